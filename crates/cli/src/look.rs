@@ -9,10 +9,10 @@ use crate::find::{Found, Front, workload};
 use crate::session::Session;
 use crate::show::brief::Row;
 use crate::show::{batch, release};
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 
 /// What was seen.
-pub(crate) struct Look {
+pub(crate) struct Observation {
     pub(crate) uid: Option<String>,
     pub(crate) row: Row,
     pub(crate) verdict: Verdict,
@@ -31,7 +31,7 @@ pub(crate) enum Way {
     Neither,
 }
 
-impl Look {
+impl Observation {
     /// Of what was read, with what has to be read besides.
     pub(crate) async fn at(
         session: &Session,
@@ -77,7 +77,7 @@ fn way(rollout: &Rollout, summary: &release::Summary) -> Way {
     let ended_back = crate::facts::release::condition(rollout, "Succeeded")
         .is_some_and(|condition| condition.status == "False");
     match summary.standing {
-        Standing::Healthy if ended_back => Way::Back,
+        RolloutState::Healthy if ended_back => Way::Back,
         // A template that nobody has seen yet may be a roll back.
         _ if summary.current && summary.standing.is_under_way() => Way::Forward,
         _ => Way::Neither,

@@ -13,7 +13,7 @@ const GONE: &str = "Workload Not Found";
 
 /// Where it stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub(crate) enum RolloutState {
     /// Nobody has looked at it.
     Unseen,
     /// Something has to be mended first: reason and message.
@@ -46,7 +46,7 @@ pub(crate) enum Standing {
     Disabled,
 }
 
-impl Standing {
+impl RolloutState {
     /// Of a Rollout and its workload.
     pub(crate) fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
         let Some(status) = status(rollout) else { return Self::Unseen };
@@ -141,15 +141,15 @@ fn is_of_release(blocked: &Condition) -> bool {
     Reason::of_release(&blocked.reason).is_some()
 }
 
-fn progressing(rollout: &Rollout) -> Standing {
+fn progressing(rollout: &Rollout) -> RolloutState {
     let reason = condition(rollout, "Progressing").map_or("", |it| it.reason.as_str());
-    let Some(canary) = canary(rollout) else { return Standing::Beginning };
+    let Some(canary) = canary(rollout) else { return RolloutState::Beginning };
     let step = canary.current_step_index;
     match reason {
-        "Initializing" => return Standing::Beginning,
-        "Finalising" | "Completed" => return Standing::Ending,
-        "Cancelling" => return Standing::RollingBack,
-        _ if rollout.spec.strategy.paused == Some(true) => return Standing::Paused(step),
+        "Initializing" => return RolloutState::Beginning,
+        "Finalising" | "Completed" => return RolloutState::Ending,
+        "Cancelling" => return RolloutState::RollingBack,
+        _ if rollout.spec.strategy.paused == Some(true) => return RolloutState::Paused(step),
         _ => {}
     }
     match StepState::of(&canary.current_step_state) {
@@ -161,14 +161,14 @@ fn progressing(rollout: &Rollout) -> Standing {
                 Some(StepPause::Seconds(seconds)) => {
                     let pause = SignedDuration::from_secs(i64::from(seconds));
                     let since = canary.last_update_time;
-                    Standing::Clock(step, since.and_then(|since| since.checked_add(pause).ok()))
+                    RolloutState::Clock(step, since.and_then(|since| since.checked_add(pause).ok()))
                 }
-                _ => Standing::Approval(step),
+                _ => RolloutState::Approval(step),
             }
         }
-        Some(StepState::StepReady) => Standing::Approved(step),
-        Some(StepState::Completed) => Standing::Ending,
-        _ => Standing::Updating(step),
+        Some(StepState::StepReady) => RolloutState::Approved(step),
+        Some(StepState::Completed) => RolloutState::Ending,
+        _ => RolloutState::Updating(step),
     }
 }
 
@@ -179,9 +179,9 @@ mod tests {
     use super::*;
     use crate::far_side::web::{deployment, deployment_done, healthy, rollout_at};
 
-    fn check(rollout: &Value, workload: &Value, expect: &Standing) {
+    fn check(rollout: &Value, workload: &Value, expect: &RolloutState) {
         let rollout: Rollout = serde_json::from_value(rollout.clone()).unwrap();
-        let found = Standing::of(&rollout, Some(workload));
+        let found = RolloutState::of(&rollout, Some(workload));
         assert_eq!(&found, expect, "{:?}", rollout.status);
     }
 
@@ -194,34 +194,34 @@ mod tests {
             rollout_at(&json!({"conditions": [progressing]}), &json!({}))
         };
         let held = deployment("v2");
-        check(&at(json!({})), &held, &Standing::Approval(2));
-        check(&at(json!({"currentStepState": "StepUpgrade"})), &held, &Standing::Updating(2));
-        check(&at(json!({"currentStepState": "StepReady"})), &held, &Standing::Approved(2));
-        check(&at(json!({"currentStepState": "Completed"})), &held, &Standing::Ending);
-        check(&because("Initializing"), &held, &Standing::Beginning);
-        check(&because("Finalising"), &held, &Standing::Ending);
-        check(&because("Cancelling"), &held, &Standing::RollingBack);
+        check(&at(json!({})), &held, &RolloutState::Approval(2));
+        check(&at(json!({"currentStepState": "StepUpgrade"})), &held, &RolloutState::Updating(2));
+        check(&at(json!({"currentStepState": "StepReady"})), &held, &RolloutState::Approved(2));
+        check(&at(json!({"currentStepState": "Completed"})), &held, &RolloutState::Ending);
+        check(&because("Initializing"), &held, &RolloutState::Beginning);
+        check(&because("Finalising"), &held, &RolloutState::Ending);
+        check(&because("Cancelling"), &held, &RolloutState::RollingBack);
         let mut clock = at(json!({}));
         clock["spec"]["strategy"]["canary"]["steps"][1]["pause"] = json!({"duration": 30});
         let until = "2026-11-29T11:58:30Z".parse().ok();
-        check(&clock, &held, &Standing::Clock(2, until));
+        check(&clock, &held, &RolloutState::Clock(2, until));
         clock["spec"]["strategy"]["paused"] = json!(true);
-        check(&clock, &held, &Standing::Paused(2));
+        check(&clock, &held, &RolloutState::Paused(2));
     }
 
     #[test]
     fn outside_of_a_release_the_phase_says_it_and_the_mark_of_the_workload() {
         let at = |phase: &str| rollout_at(&json!({"phase": phase}), &json!({}));
         let (held, free) = (deployment("v2"), deployment_done());
-        check(&healthy("True"), &free, &Standing::Healthy);
-        check(&healthy("True"), &held, &Standing::Held);
-        check(&at(""), &free, &Standing::Unseen);
-        check(&at("Initial"), &free, &Standing::NoWorkload);
-        check(&at("Disabling"), &held, &Standing::Leaving);
-        check(&at("Terminating"), &held, &Standing::Leaving);
-        check(&at("Disabled"), &free, &Standing::Disabled);
+        check(&healthy("True"), &free, &RolloutState::Healthy);
+        check(&healthy("True"), &held, &RolloutState::Held);
+        check(&at(""), &free, &RolloutState::Unseen);
+        check(&at("Initial"), &free, &RolloutState::NoWorkload);
+        check(&at("Disabling"), &held, &RolloutState::Leaving);
+        check(&at("Terminating"), &held, &RolloutState::Leaving);
+        check(&at("Disabled"), &free, &RolloutState::Disabled);
         // In mid-release it keeps its step, and an approval would lead to nothing.
         let gone = rollout_at(&json!({"message": "Workload Not Found"}), &json!({}));
-        check(&gone, &Value::Null, &Standing::NoWorkload);
+        check(&gone, &Value::Null, &RolloutState::NoWorkload);
     }
 }

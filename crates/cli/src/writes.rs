@@ -24,7 +24,7 @@ use crate::session::Session;
 
 /// One write.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Write {
+pub(crate) struct PatchRequest {
     how: How,
     path: String,
     /// What errors call the object.
@@ -38,7 +38,7 @@ enum How {
     Json,
 }
 
-impl Write {
+impl PatchRequest {
     /// Sends it; answers with the object as it is then.
     pub(crate) async fn send(&self, session: &Session) -> Result<Value, Failure> {
         match self.how {
@@ -49,42 +49,47 @@ impl Write {
 }
 
 /// A merge patch of a rollout, whichever it is.
-pub(crate) fn merge(found: &Found, body: Value) -> Write {
-    Write { how: How::Merge, path: found.path(), title: found.title(), body }
+pub(crate) fn merge(found: &Found, body: Value) -> PatchRequest {
+    PatchRequest { how: How::Merge, path: found.path(), title: found.title(), body }
 }
 
 /// A JSON patch of a rollout, refused if somebody has changed it since.
-pub(crate) fn replace(found: &Found, fields: &[(&str, Value)]) -> Write {
+pub(crate) fn replace(found: &Found, fields: &[(&str, Value)]) -> PatchRequest {
     let body = under(found.version(), fields);
-    Write { how: How::Json, path: found.path(), title: found.title(), body }
+    PatchRequest { how: How::Json, path: found.path(), title: found.title(), body }
 }
 
 /// Goes on from a step that waits.
-pub(crate) fn approve(found: &Found) -> Write {
+pub(crate) fn approve(found: &Found) -> PatchRequest {
     status(found, &json!({"currentStepState": "StepReady"}))
 }
 
 /// Goes on with another step than the next.
-pub(crate) fn jump(found: &Found, step: i64) -> Write {
+pub(crate) fn jump(found: &Found, step: i64) -> PatchRequest {
     status(found, &json!({"nextStepIndex": step}))
 }
 
-fn status(found: &Found, canary: &Value) -> Write {
+fn status(found: &Found, canary: &Value) -> PatchRequest {
     let body = json!({
         // What has gone on since is not approved unseen.
         "metadata": {"resourceVersion": found.version()},
         "status": {"canaryStatus": canary},
     });
-    Write { how: How::Merge, path: format!("{}/status", found.path()), title: found.title(), body }
+    PatchRequest {
+        how: How::Merge,
+        path: format!("{}/status", found.path()),
+        title: found.title(),
+        body,
+    }
 }
 
 /// Has the Rollout stand still, or go on.
-pub(crate) fn pause(found: &Found, paused: bool) -> Write {
+pub(crate) fn pause(found: &Found, paused: bool) -> PatchRequest {
     merge(found, json!({"spec": {"strategy": {"paused": paused}}}))
 }
 
 /// Has a BatchRelease of one's own stand still, or go on.
-pub(crate) fn hold(found: &Found, held: bool) -> Write {
+pub(crate) fn hold(found: &Found, held: bool) -> PatchRequest {
     // A string, as annotations are; none is the same as one that says nothing.
     let value = if held { json!("true") } else { Value::Null };
     merge(found, json!({"metadata": {"annotations": {PAUSED: value}}}))
@@ -96,9 +101,9 @@ pub(crate) fn is_held(found: &Found) -> bool {
 }
 
 /// Has another template in the workload.
-pub(crate) fn template(workload: &Workload, template: &Value) -> Write {
+pub(crate) fn template(workload: &Workload, template: &Value) -> PatchRequest {
     let version = workload.raw["metadata"]["resourceVersion"].as_str().unwrap_or_default();
-    Write {
+    PatchRequest {
         how: How::Json,
         path: kind::path_of(workload.kind, &workload.raw),
         title: workload.title(),
@@ -107,9 +112,9 @@ pub(crate) fn template(workload: &Workload, template: &Value) -> Write {
 }
 
 /// Has every Pod of the workload made anew.
-pub(crate) fn restart(workload: &Workload, now: Timestamp) -> Write {
+pub(crate) fn restart(workload: &Workload, now: Timestamp) -> PatchRequest {
     let template = restarted(now);
-    Write {
+    PatchRequest {
         how: How::Merge,
         path: kind::path_of(workload.kind, &workload.raw),
         title: workload.title(),
@@ -142,7 +147,12 @@ mod tests {
     const PATH: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts/web";
 
     /// The Rollout after our write, and after that of `kubectl kruise`.
-    async fn check(ours: impl Fn(&Found) -> Write, path: &str, theirs: &Value, paused: bool) {
+    async fn check(
+        ours: impl Fn(&Found) -> PatchRequest,
+        path: &str,
+        theirs: &Value,
+        paused: bool,
+    ) {
         let mut left = Vec::new();
         for own in [true, false] {
             let session = embedded().await;

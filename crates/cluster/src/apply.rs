@@ -15,11 +15,11 @@ use serde_json::{Value, json};
 
 use crate::error::Error;
 use crate::observe::statefulset_rollout::Observed;
-use crate::wire::{self, Answer, Ask, Content, FIELD_MANAGER};
+use crate::wire::{self, ApiRequest, ApiResponse, Content, FIELD_MANAGER};
 
 /// What became of a write to the StatefulSet.
 #[derive(Debug)]
-pub(crate) enum Write {
+pub(crate) enum ApplyResult {
     /// It is done.
     Done {
         /// UID of the StatefulSet.
@@ -34,7 +34,7 @@ pub(crate) enum Write {
 }
 
 /// Applies what the rollout asks for, with this strategy.
-pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) -> Write {
+pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) -> ApplyResult {
     let desired = match &seen.desired {
         Ok(desired) => desired,
         Err(message) => return refused(seen, true, message.clone()),
@@ -51,8 +51,8 @@ pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) 
         return stop;
     }
     match patch(client, seen, "apply", &query, Content::Apply, &document).await {
-        Write::Refused(refused) if refused.invalid => {
-            Write::Refused(name_immutable(client, seen, desired, refused).await)
+        ApplyResult::Refused(refused) if refused.invalid => {
+            ApplyResult::Refused(name_immutable(client, seen, desired, refused).await)
         }
         write => write,
     }
@@ -61,12 +61,16 @@ pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) 
 /// Makes sure that an apply that names no `replicas` does not take them away. What the caches hold
 /// has no `managedFields`, and may be older than our own last apply: so the set is read, which is
 /// rare. Says what came in between, if something did.
-async fn give_up_replicas(client: &Client, seen: &Observed, desired: &Desired) -> Option<Write> {
+async fn give_up_replicas(
+    client: &Client,
+    seen: &Observed,
+    desired: &Desired,
+) -> Option<ApplyResult> {
     let live = match read(client, seen).await {
         Ok(live) => live,
         // The apply is for the set that was looked at, and will say so.
         Err(Error::Gone { .. }) => return None,
-        Err(error) => return Some(Write::Failed(error)),
+        Err(error) => return Some(ApplyResult::Failed(error)),
     };
     if !bedrock::owns_replicas(&live["metadata"]["managedFields"], FIELD_MANAGER) {
         return None;
@@ -74,7 +78,7 @@ async fn give_up_replicas(client: &Client, seen: &Observed, desired: &Desired) -
     let document = bedrock::hand_over_replicas(desired, &live)?;
     let query = format!("fieldManager={REPLICAS_MANAGER}&force=true");
     match patch(client, seen, "apply", &query, Content::Apply, &document).await {
-        Write::Done { .. } => None,
+        ApplyResult::Done { .. } => None,
         write => Some(write),
     }
 }
@@ -96,7 +100,7 @@ async fn name_immutable(
 async fn read(client: &Client, seen: &Observed) -> Result<Value, Error> {
     let (object, path) = address(seen);
     let (verb, method, content) = ("get", Method::GET, Content::Json);
-    let ask = Ask { verb, object: &object, method, path, content, body: None };
+    let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
     wire::ask(client, &ask).await
 }
 
@@ -108,7 +112,11 @@ fn address(seen: &Observed) -> (String, String) {
 }
 
 /// Changes the strategy and nothing else, if the set is still as it was looked at.
-pub(crate) async fn set_strategy(client: &Client, seen: &Observed, strategy: Strategy) -> Write {
+pub(crate) async fn set_strategy(
+    client: &Client,
+    seen: &Observed,
+    strategy: Strategy,
+) -> ApplyResult {
     let mut metadata = json!({ "resourceVersion": seen.workload_version });
     if let Some(workload) = &seen.world.workload {
         metadata["uid"] = json!(workload.uid.0);
@@ -125,13 +133,20 @@ async fn patch(
     query: &str,
     content: Content,
     body: &Value,
-) -> Write {
+) -> ApplyResult {
     let (object, path) = address(seen);
     let path = format!("{path}?{query}");
-    let ask = Ask { verb, object: &object, method: Method::PATCH, path, content, body: Some(body) };
+    let ask = ApiRequest {
+        verb,
+        object: &object,
+        method: Method::PATCH,
+        path,
+        content,
+        body: Some(body),
+    };
     let answer = match wire::send(client, &ask).await {
         Ok(answer) => answer,
-        Err(error) => return Write::Failed(error),
+        Err(error) => return ApplyResult::Failed(error),
     };
     if is_invalid(&answer) {
         return refused(seen, true, answer.message);
@@ -140,8 +155,8 @@ async fn patch(
         Ok(body) => {
             let metadata = &body["metadata"];
             match (metadata["uid"].as_str(), metadata["generation"].as_i64()) {
-                (Some(uid), Some(generation)) => Write::Done { uid: uid.into(), generation },
-                _ => Write::Failed(Error::Unreadable {
+                (Some(uid), Some(generation)) => ApplyResult::Done { uid: uid.into(), generation },
+                _ => ApplyResult::Failed(Error::Unreadable {
                     object,
                     message: "it has no metadata.uid and metadata.generation".to_owned(),
                 }),
@@ -150,12 +165,12 @@ async fn patch(
         // Its namespace is not there; the set itself would be created.
         Err(Error::Gone { message, .. }) if verb == "apply" => refused(seen, false, message),
         Err(Error::Refused { message, .. }) => refused(seen, false, message),
-        Err(error) => Write::Failed(error),
+        Err(error) => ApplyResult::Failed(error),
     }
 }
 
 /// Whether trying again cannot help until the rollout is changed.
-fn is_invalid(answer: &Answer) -> bool {
+fn is_invalid(answer: &ApiResponse) -> bool {
     match answer.effective_code() {
         400 | 422 => true,
         // An apply with a field that the server does not know, or with two entries of one name, ends
@@ -167,6 +182,10 @@ fn is_invalid(answer: &Answer) -> bool {
     }
 }
 
-fn refused(seen: &Observed, invalid: bool, message: String) -> Write {
-    Write::Refused(ApplyRefused { hash: seen.world.rollout.desired_hash.clone(), invalid, message })
+fn refused(seen: &Observed, invalid: bool, message: String) -> ApplyResult {
+    ApplyResult::Refused(ApplyRefused {
+        hash: seen.world.rollout.desired_hash.clone(),
+        invalid,
+        message,
+    })
 }

@@ -13,7 +13,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
 
-use crate::concern::{Kept, Woken};
+use crate::concern::{Cached, Woken};
 use crate::key::Key;
 use crate::kind::Kind;
 use crate::seen::meta::Meta;
@@ -23,12 +23,12 @@ use crate::seen::{
 use crate::subject::{Front, Subject, Workload};
 use crate::table::Table;
 use crate::unseen::Unseen;
-use crate::watch::{self, Seen};
+use crate::watch::{self, WatchUpdate};
 use crate::written::Written;
 
 /// Why a subject is to be looked at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Why {
+pub enum Trigger {
     /// Something around it has changed.
     Event,
     /// What it asks for has changed: no interval holds it back.
@@ -36,17 +36,17 @@ pub enum Why {
 }
 
 /// Told who is to be looked at, and why. It must not call back into [`Caches`].
-pub type Wakes = Box<dyn Fn(&Subject, Why) + Send + Sync>;
+pub type Wakes = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
 
 /// The tables, shared by watches and loop.
 pub struct Caches {
-    held: Mutex<Held>,
+    stores: Mutex<Stores>,
     wakes: Wakes,
 }
 
 /// The tables themselves.
 #[derive(Default)]
-pub(crate) struct Held {
+pub(crate) struct Stores {
     pub(crate) statefulset_rollouts: Table<Resource<StatefulsetRollout>>,
     pub(crate) rollouts: Table<Resource<Rollout>>,
     pub(crate) releases: Table<Resource<BatchRelease>>,
@@ -80,21 +80,21 @@ impl Workloads {
 /// Does the same for each table, in the order in which they are told: with the type of its rows, and the
 /// shelf that it stands on.
 macro_rules! each_table {
-    ($seen:ident, $shelf:ident => $what:expr) => {{
+    ($seen:ident, $store_key:ident => $what:expr) => {{
         let mut all = Vec::new();
-        each_table!(all, $seen, $shelf => $what;
+        each_table!(all, $seen, $store_key => $what;
             Resource<StatefulsetRollout>, Resource<Rollout>, Resource<BatchRelease>);
-        for $shelf in Kind::ALL {
+        for $store_key in Kind::ALL {
             type $seen = WorkloadSeen;
             all.push($what);
         }
-        each_table!(all, $seen, $shelf => $what; ReplicaSetSeen, RevisionSeen, PodSeen, BudgetSeen);
+        each_table!(all, $seen, $store_key => $what; ReplicaSetSeen, RevisionSeen, PodSeen, BudgetSeen);
         all
     }};
-    ($all:ident, $seen:ident, $shelf:ident => $what:expr; $($type:ty),*) => {
+    ($all:ident, $seen:ident, $store_key:ident => $what:expr; $($type:ty),*) => {
         $({
             type $seen = $type;
-            let $shelf = ();
+            let $store_key = ();
             $all.push($what);
         })*
     };
@@ -104,7 +104,7 @@ impl Caches {
     /// Empty ones. `wakes` is told of every subject that a change concerns; not before all kinds
     /// have been listed, and then of every subject once.
     pub fn new(wakes: Wakes) -> Arc<Self> {
-        Arc::new(Self { held: Mutex::default(), wakes })
+        Arc::new(Self { stores: Mutex::default(), wakes })
     }
 
     /// The watches that feed the tables, by kind, in a fixed order; each runs until dropped.
@@ -116,50 +116,50 @@ impl Caches {
         seed: u64,
     ) -> Vec<(&'static str, BoxFuture<'static, ()>)> {
         let mut seed = seed;
-        each_table!(K, shelf => {
+        each_table!(K, store_key => {
             seed = seed.wrapping_add(1);
-            self.feed::<K>(shelf, client, namespace, seed)
+            self.feed::<K>(store_key, client, namespace, seed)
         })
     }
 
-    fn feed<K: Kept>(
+    fn feed<K: Cached>(
         self: &Arc<Self>,
-        shelf: K::Shelf,
+        store_key: K::StoreKey,
         client: &Client,
         namespace: Option<&str>,
         seed: u64,
     ) -> (&'static str, BoxFuture<'static, ()>) {
         let (caches, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
-        let source = K::source(shelf);
-        let tell = move |seen: Seen<K>| caches.take(shelf, seen);
+        let source = K::source(store_key);
+        let tell = move |seen: WatchUpdate<K>| caches.take(store_key, seen);
         (source.title, watch::watch(client, source, namespace, seed, tell).boxed())
     }
 
     /// Takes what a watch has seen, and wakes whom it concerns.
-    fn take<K: Kept>(&self, shelf: K::Shelf, seen: Seen<K>) {
+    fn take<K: Cached>(&self, store_key: K::StoreKey, seen: WatchUpdate<K>) {
         let woken = {
-            let mut held = self.lock();
-            let all = matches!(seen, Seen::All(..));
-            let table = K::table_mut(&mut held, shelf);
+            let mut stores = self.lock();
+            let all = matches!(seen, WatchUpdate::All(..));
+            let table = K::table_mut(&mut stores, store_key);
             let served = table.served();
             let changes = table.take(seen);
             let comes_or_goes = table.served() != served;
             if all {
-                K::listed(&mut held);
+                K::listed(&mut stores);
             }
             let mut woken = Woken::new();
             for change in &changes {
-                K::concerned(&mut held, shelf, change, &mut woken);
+                K::concerned(&mut stores, store_key, change, &mut woken);
             }
             if comes_or_goes {
-                K::comes_or_goes(&held, shelf, &mut woken);
+                K::comes_or_goes(&stores, store_key, &mut woken);
             }
-            if !held.awake {
-                held.awake = held.waiting_for().is_empty();
+            if !stores.awake {
+                stores.awake = stores.waiting_for().is_empty();
                 woken.clear();
-                if held.awake {
-                    woken = held.subjects().map(|subject| (subject, Why::Changed)).collect();
+                if stores.awake {
+                    woken = stores.subjects().map(|subject| (subject, Trigger::Changed)).collect();
                 }
             }
             woken
@@ -181,10 +181,10 @@ impl Caches {
 
     /// The kinds whose watch is broken just now, and why; what is shown of them may be old.
     pub fn broken(&self) -> BTreeMap<&'static str, String> {
-        let held = self.lock();
-        let all = each_table!(K, shelf => {
-            let broken = K::table(&held, shelf).broken();
-            (K::source(shelf).title, broken.map(str::to_owned))
+        let stores = self.lock();
+        let all = each_table!(K, store_key => {
+            let broken = K::table(&stores, store_key).broken();
+            (K::source(store_key).title, broken.map(str::to_owned))
         });
         all.into_iter().filter_map(|(kind, why)| Some((kind, why?))).collect()
     }
@@ -213,8 +213,8 @@ impl Caches {
     /// Whether the Rollout that wrote this BatchRelease is paused: read again before each single
     /// disruption, as a pause stops a batch before it has come through.
     pub fn is_paused_by_rollout(&self, key: &Key) -> bool {
-        let held = self.lock();
-        held.releases.get(key).is_some_and(|release| held.is_paused_by_rollout(release))
+        let stores = self.lock();
+        stores.releases.get(key).is_some_and(|release| stores.is_paused_by_rollout(release))
     }
 
     /// Remembers a status that we wrote, until the watch shows it: a decision on an older one would
@@ -226,35 +226,35 @@ impl Caches {
         resource_version: &str,
         status: T::Status,
     ) where
-        Resource<T>: Kept<Shelf = ()>,
+        Resource<T>: Cached<StoreKey = ()>,
     {
-        let mut held = self.lock();
-        T::written(&mut held.written).put(key, uid, resource_version, status);
-        held.forget_written::<T>(key);
+        let mut stores = self.lock();
+        T::written(&mut stores.written).put(key, uid, resource_version, status);
+        stores.forget_written::<T>(key);
     }
 
     /// Takes out of `unseen` what the tables show by now.
     pub fn forget_seen(&self, unseen: &mut Unseen) {
-        let held = self.lock();
+        let stores = self.lock();
         unseen.forget(|kind, version| {
-            let all = each_table!(K, shelf => {
-                K::source(shelf).title == kind && K::table(&held, shelf).shows(version)
+            let all = each_table!(K, store_key => {
+                K::source(store_key).title == kind && K::table(&stores, store_key).shows(version)
             });
             all.into_iter().any(|shown| shown)
         });
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Held> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Stores> {
         // A panic while it was held is a bug, but the tables are whole after each single change.
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stores.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Held {
+impl Stores {
     pub(crate) fn waiting_for(&self) -> Vec<String> {
-        let all = each_table!(K, shelf => {
-            let table = K::table(self, shelf);
-            (K::source(shelf).title, table.listed(), table.broken())
+        let all = each_table!(K, store_key => {
+            let table = K::table(self, store_key);
+            (K::source(store_key).title, table.listed(), table.broken())
         });
         let missing = all.into_iter().filter(|(_, listed, _)| !listed);
         missing
@@ -285,9 +285,9 @@ impl Held {
 
     pub(crate) fn forget_written<T: Served>(&mut self, key: &Key)
     where
-        Resource<T>: Kept<Shelf = ()>,
+        Resource<T>: Cached<StoreKey = ()>,
     {
-        let meta = <Resource<T> as Kept>::table(self, ()).get(key).map(|seen| seen.meta.clone());
+        let meta = <Resource<T> as Cached>::table(self, ()).get(key).map(|seen| seen.meta.clone());
         T::written(&mut self.written).forget(key, meta.as_ref());
     }
 
@@ -316,9 +316,9 @@ impl Held {
         workload: &Workload,
     ) -> impl Iterator<Item = &Resource<T>> + use<'_, T>
     where
-        Resource<T>: Kept<Shelf = ()>,
+        Resource<T>: Cached<StoreKey = ()>,
     {
-        let table = <Resource<T> as Kept>::table(self, ());
+        let table = <Resource<T> as Cached>::table(self, ());
         let named = self.naming(workload).filter(|subject| subject.front == T::FRONT);
         named.filter_map(|subject| table.get(&subject.key))
     }
@@ -350,7 +350,7 @@ impl Held {
     /// Wakes those that name a workload.
     pub(crate) fn wake_naming(&self, workload: &Workload, woken: &mut Woken) {
         for subject in self.naming(workload) {
-            woken.entry(subject.clone()).or_insert(Why::Event);
+            woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
     }
 
@@ -364,7 +364,7 @@ impl Held {
     /// Wakes those that look at the Pods of a workload one by one.
     pub(crate) fn wake_for_pods(&self, workload: &Workload, woken: &mut Woken) {
         for subject in self.naming(workload).filter(|it| it.front != Front::Rollout) {
-            woken.entry(subject.clone()).or_insert(Why::Event);
+            woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
     }
 }

@@ -6,7 +6,7 @@ use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
 use serde_json::Value;
 
-use crate::caches::{Held, Why};
+use crate::caches::{Stores, Trigger};
 use crate::key::Key;
 use crate::kind::{Kind, Owns};
 use crate::seen::meta::{Meta, Owner};
@@ -18,45 +18,50 @@ use crate::table::{Change, Row, Table};
 use crate::watch::Source;
 
 /// Subjects to be woken.
-pub(crate) type Woken = BTreeMap<Subject, Why>;
+pub(crate) type Woken = BTreeMap<Subject, Trigger>;
 
 /// A kind with a table among the caches.
-pub(crate) trait Kept: Row {
+pub(crate) trait Cached: Row {
     /// What tells its table from others of the same rows.
-    type Shelf: Copy + Send + 'static;
+    type StoreKey: Copy + Send + 'static;
 
     /// Where it is watched.
-    fn source(shelf: Self::Shelf) -> Source;
+    fn source(store_key: Self::StoreKey) -> Source;
 
-    fn table(held: &Held, shelf: Self::Shelf) -> &Table<Self>;
+    fn table(stores: &Stores, store_key: Self::StoreKey) -> &Table<Self>;
 
-    fn table_mut(held: &mut Held, shelf: Self::Shelf) -> &mut Table<Self>;
+    fn table_mut(stores: &mut Stores, store_key: Self::StoreKey) -> &mut Table<Self>;
 
     /// After the table shows the change: keeps the indexes and adds the subjects concerned.
-    fn concerned(held: &mut Held, shelf: Self::Shelf, change: &Change<Self>, woken: &mut Woken);
+    fn concerned(
+        stores: &mut Stores,
+        store_key: Self::StoreKey,
+        change: &Change<Self>,
+        woken: &mut Woken,
+    );
 
     /// A whole list has come in.
-    fn listed(_held: &mut Held) {}
+    fn listed(_stores: &mut Stores) {}
 
     /// The kind was not served and is, or the other way round, or in another version.
-    fn comes_or_goes(_held: &Held, _shelf: Self::Shelf, _woken: &mut Woken) {}
+    fn comes_or_goes(_stores: &Stores, _store_key: Self::StoreKey, _woken: &mut Woken) {}
 }
 
 /// Tells of rows that have one table which it is, and where they are watched.
 macro_rules! table {
     ($name:ident, $source:expr) => {
-        type Shelf = ();
+        type StoreKey = ();
 
         fn source((): ()) -> Source {
             $source
         }
 
-        fn table(held: &Held, (): ()) -> &Table<Self> {
-            &held.$name
+        fn table(stores: &Stores, (): ()) -> &Table<Self> {
+            &stores.$name
         }
 
-        fn table_mut(held: &mut Held, (): ()) -> &mut Table<Self> {
-            &mut held.$name
+        fn table_mut(stores: &mut Stores, (): ()) -> &mut Table<Self> {
+            &mut stores.$name
         }
     };
 }
@@ -71,48 +76,48 @@ impl<T: Served> Row for Resource<T> {
     }
 }
 
-impl Kept for Resource<StatefulsetRollout> {
+impl Cached for Resource<StatefulsetRollout> {
     table!(statefulset_rollouts, StatefulsetRollout::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
-        resource(held, change, woken);
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+        resource(stores, change, woken);
     }
 
-    fn listed(held: &mut Held) {
-        held.written.statefulset_rollouts.clear();
+    fn listed(stores: &mut Stores) {
+        stores.written.statefulset_rollouts.clear();
     }
 }
 
-impl Kept for Resource<Rollout> {
+impl Cached for Resource<Rollout> {
     table!(rollouts, Rollout::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
-        resource(held, change, woken);
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+        resource(stores, change, woken);
     }
 
-    fn listed(held: &mut Held) {
-        held.written.rollouts.clear();
+    fn listed(stores: &mut Stores) {
+        stores.written.rollouts.clear();
     }
 }
 
-impl Kept for Resource<BatchRelease> {
+impl Cached for Resource<BatchRelease> {
     table!(releases, BatchRelease::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
-        resource(held, change, woken);
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+        resource(stores, change, woken);
         // The Rollout that wrote it reads how far it is.
-        woken.entry(Subject::new(Front::Rollout, change.key.clone())).or_insert(Why::Event);
+        woken.entry(Subject::new(Front::Rollout, change.key.clone())).or_insert(Trigger::Event);
     }
 
-    fn listed(held: &mut Held) {
-        held.written.releases.clear();
+    fn listed(stores: &mut Stores) {
+        stores.written.releases.clear();
     }
 }
 
 /// A resource that is served: it itself, and those that wait for the workload that it names or named.
-fn resource<T: Served>(held: &mut Held, change: &Change<Resource<T>>, woken: &mut Woken)
+fn resource<T: Served>(stores: &mut Stores, change: &Change<Resource<T>>, woken: &mut Woken)
 where
-    Resource<T>: Kept<Shelf = ()>,
+    Resource<T>: Cached<StoreKey = ()>,
 {
     let subject = Subject::new(T::FRONT, change.key.clone());
     let (old, new) = (change.old.as_deref(), change.new.as_deref());
@@ -120,19 +125,19 @@ where
         (Some(old), Some(new)) => new.asks_otherwise(old),
         _ => true,
     };
-    woken.insert(subject.clone(), if anew { Why::Changed } else { Why::Event });
-    held.forget_written::<T>(&change.key);
+    woken.insert(subject.clone(), if anew { Trigger::Changed } else { Trigger::Event });
+    stores.forget_written::<T>(&change.key);
     if !anew {
         return;
     }
     if let Some(workload) = old.and_then(|old| old.workload.as_ref()) {
-        held.unname(workload, &subject);
+        stores.unname(workload, &subject);
         // Those that wait for its claim.
-        held.wake_naming(workload, woken);
+        stores.wake_naming(workload, woken);
     }
     if let Some(workload) = new.and_then(|new| new.workload.as_ref()) {
-        held.name(workload.clone(), subject);
-        held.wake_naming(workload, woken);
+        stores.name(workload.clone(), subject);
+        stores.wake_naming(workload, woken);
     }
 }
 
@@ -150,31 +155,31 @@ impl Row for WorkloadSeen {
     }
 }
 
-impl Kept for WorkloadSeen {
-    type Shelf = Kind;
+impl Cached for WorkloadSeen {
+    type StoreKey = Kind;
 
     fn source(kind: Kind) -> Source {
         kind.facts().source
     }
 
-    fn table(held: &Held, kind: Kind) -> &Table<Self> {
-        held.workloads.of(kind)
+    fn table(stores: &Stores, kind: Kind) -> &Table<Self> {
+        stores.workloads.of(kind)
     }
 
-    fn table_mut(held: &mut Held, kind: Kind) -> &mut Table<Self> {
-        held.workloads.of_mut(kind)
+    fn table_mut(stores: &mut Stores, kind: Kind) -> &mut Table<Self> {
+        stores.workloads.of_mut(kind)
     }
 
-    fn concerned(held: &mut Held, kind: Kind, change: &Change<Self>, woken: &mut Woken) {
-        held.wake_naming(&Workload::new(kind, change.key.clone()), woken);
+    fn concerned(stores: &mut Stores, kind: Kind, change: &Change<Self>, woken: &mut Woken) {
+        stores.wake_naming(&Workload::new(kind, change.key.clone()), woken);
         if kind == Kind::AdvancedStatefulSet && (change.old.is_none() || change.new.is_none()) {
             // Its Pods have the names of those of a StatefulSet, which can have them now, or can not.
-            held.wake_naming(&Workload::new(Kind::StatefulSet, change.key.clone()), woken);
+            stores.wake_naming(&Workload::new(Kind::StatefulSet, change.key.clone()), woken);
         }
     }
 
-    fn comes_or_goes(held: &Held, kind: Kind, woken: &mut Woken) {
-        held.wake_naming_any(kind, woken);
+    fn comes_or_goes(stores: &Stores, kind: Kind, woken: &mut Woken) {
+        stores.wake_naming_any(kind, woken);
     }
 }
 
@@ -184,11 +189,11 @@ fn belongs_to(owner: Option<&Owner>, owns: Owns) -> bool {
 }
 
 /// Wakes those that name the workload that controls an object, or did before a change.
-fn wake_for_owners<'a>(held: &Held, metas: impl Iterator<Item = &'a Meta>, woken: &mut Woken) {
+fn wake_for_owners<'a>(stores: &Stores, metas: impl Iterator<Item = &'a Meta>, woken: &mut Woken) {
     for meta in metas {
         let owner = meta.owner.as_ref();
         if let Some(workload) = owner.and_then(|owner| owner.workload(&meta.namespace)) {
-            held.wake_naming(&workload, woken);
+            stores.wake_naming(&workload, woken);
         }
     }
 }
@@ -211,12 +216,12 @@ impl Row for ReplicaSetSeen {
     }
 }
 
-impl Kept for ReplicaSetSeen {
+impl Cached for ReplicaSetSeen {
     table!(replica_sets, ReplicaSetSeen::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
-        wake_for_owners(held, both.map(|set| &set.meta), woken);
+        wake_for_owners(stores, both.map(|set| &set.meta), woken);
     }
 }
 
@@ -238,12 +243,12 @@ impl Row for RevisionSeen {
     }
 }
 
-impl Kept for RevisionSeen {
+impl Cached for RevisionSeen {
     table!(revisions, RevisionSeen::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
-        wake_for_owners(held, both.map(|revision| &revision.meta), woken);
+        wake_for_owners(stores, both.map(|revision| &revision.meta), woken);
     }
 }
 
@@ -269,19 +274,19 @@ impl Row for PodSeen {
     }
 }
 
-impl Kept for PodSeen {
+impl Cached for PodSeen {
     table!(pods, PodSeen::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         for pod in [&change.old, &change.new].into_iter().flatten() {
             let Some(owner) = &pod.owner else { continue };
             let namespace = change.key.namespace.as_str();
             let workload = owner.workload(namespace).or_else(|| {
-                let set = held.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;
+                let set = stores.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;
                 set.meta.owner.as_ref()?.workload(namespace)
             });
             if let Some(workload) = workload {
-                held.wake_for_pods(&workload, woken);
+                stores.wake_for_pods(&workload, woken);
             }
         }
     }
@@ -299,30 +304,30 @@ impl Row for BudgetSeen {
     }
 }
 
-impl Kept for BudgetSeen {
+impl Cached for BudgetSeen {
     table!(budgets, BudgetSeen::SOURCE);
 
-    fn concerned(held: &mut Held, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         let selects = |labels: &Value| {
             [&change.old, &change.new].into_iter().flatten().any(|budget| budget.selects(labels))
         };
         let namespace = &change.key.namespace;
-        for rollout in held.statefulset_rollouts.in_namespace(namespace) {
-            let live = rollout.workload.as_ref().and_then(|it| held.template_labels(it));
+        for rollout in stores.statefulset_rollouts.in_namespace(namespace) {
+            let live = rollout.workload.as_ref().and_then(|it| stores.template_labels(it));
             if selects(rollout.template_labels()) || live.is_some_and(selects) {
-                woken.entry(rollout.subject()).or_insert(Why::Event);
+                woken.entry(rollout.subject()).or_insert(Trigger::Event);
             }
         }
-        for release in held.releases.in_namespace(namespace) {
-            let live = release.workload.as_ref().and_then(|it| held.template_labels(it));
+        for release in stores.releases.in_namespace(namespace) {
+            let live = release.workload.as_ref().and_then(|it| stores.template_labels(it));
             if live.is_some_and(selects) {
-                woken.entry(release.subject()).or_insert(Why::Event);
+                woken.entry(release.subject()).or_insert(Trigger::Event);
             }
         }
     }
 }
 
-impl Held {
+impl Stores {
     /// The labels of a workload's Pod template, as it stands.
     fn template_labels(&self, workload: &Workload) -> Option<&Value> {
         self.workload(workload).map(|seen| seen.spec.template_labels())

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::Notify;
 
-use crate::watch::{Seen, Source, Watched, watch};
+use crate::watch::{Source, WatchUpdate, Watched, watch};
 
 /// How long until a kind is looked for again whose definition is there, or cannot be watched just now.
 const ABSENT: Duration = Duration::from_secs(30);
@@ -72,13 +72,13 @@ pub(crate) fn comes<'a>(
     async move {
         let (news, said) = (Arc::new(Mutex::new(News::Absent)), Arc::new(Notify::new()));
         let (hears, told) = (Arc::clone(&news), Arc::clone(&said));
-        let tell = move |seen: Seen<Definition>| {
+        let tell = move |seen: WatchUpdate<Definition>| {
             let heard = match seen {
-                Seen::All(all, _) => read(source, all.first()),
-                Seen::Applied(one) => read(source, Some(&one)),
-                Seen::Deleted(_) => News::Absent,
-                Seen::Broken(_) => News::Unknown,
-                Seen::Open | Seen::Served(_) => return,
+                WatchUpdate::All(all, _) => read(source, all.first()),
+                WatchUpdate::Applied(one) => read(source, Some(&one)),
+                WatchUpdate::Deleted(_) => News::Absent,
+                WatchUpdate::Broken(_) => News::Unknown,
+                WatchUpdate::Open | WatchUpdate::Served(_) => return,
             };
             *hears.lock().unwrap_or_else(PoisonError::into_inner) = heard;
             told.notify_one();

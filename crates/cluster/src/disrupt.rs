@@ -14,11 +14,11 @@ use http::Method;
 use kube::Client;
 use serde_json::json;
 
-use crate::wire::{self, Answer, Ask, Content};
+use crate::wire::{self, ApiRequest, ApiResponse, Content};
 
 /// How a Pod is asked to go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum Removal {
     /// Its disruption budgets are asked.
     Evict,
     /// Nobody is asked.
@@ -42,11 +42,16 @@ pub enum Disruption {
 }
 
 /// Asks `victim` to go, once.
-pub async fn disrupt(client: &Client, namespace: &str, victim: &Victim, way: Way) -> Disruption {
+pub async fn disrupt(
+    client: &Client,
+    namespace: &str,
+    victim: &Victim,
+    way: Removal,
+) -> Disruption {
     let Victim { name, uid, resource_version } = victim;
     let pod = format!("/api/v1/namespaces/{namespace}/pods/{name}");
     let (verb, method, path, body) = match way {
-        Way::Evict => (
+        Removal::Evict => (
             "evict",
             Method::POST,
             format!("{pod}/eviction"),
@@ -57,7 +62,7 @@ pub async fn disrupt(client: &Client, namespace: &str, victim: &Victim, way: Way
                 "deleteOptions": { "preconditions": { "uid": uid.0 } },
             }),
         ),
-        Way::Delete => (
+        Removal::Delete => (
             "delete",
             Method::DELETE,
             pod,
@@ -70,14 +75,16 @@ pub async fn disrupt(client: &Client, namespace: &str, victim: &Victim, way: Way
     };
     let object = format!("Pod {namespace}/{name}");
     let (content, body) = (Content::Json, Some(&body));
-    match wire::send(client, &Ask { verb, object: &object, method, path, content, body }).await {
+    match wire::send(client, &ApiRequest { verb, object: &object, method, path, content, body })
+        .await
+    {
         Ok(answer) => read(&answer),
         Err(error) => Disruption::Unknown(error.to_string()),
     }
 }
 
 /// Tells the answers apart, as Kubernetes 1.36 gives them. Of budgets only the Eviction API speaks.
-fn read(answer: &Answer) -> Disruption {
+fn read(answer: &ApiResponse) -> Disruption {
     let message = answer.message.clone();
     let refusal = match answer.effective_code() {
         200..300 => return Disruption::Accepted,
@@ -97,7 +104,7 @@ fn read(answer: &Answer) -> Disruption {
 }
 
 /// The causes name the budget and its numbers; the message itself never does.
-fn budget_words(answer: &Answer) -> String {
+fn budget_words(answer: &ApiResponse) -> String {
     let words: Vec<&str> = answer
         .causes()
         .filter(|cause| cause["reason"] == "DisruptionBudget")

@@ -17,7 +17,7 @@ use tracing::{info, warn};
 use crate::clock::Clock;
 use crate::error::Error;
 use crate::lease::{Durations, Judgement, LeaseFacts, evaluate};
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 
 /// The name of the Lease.
 pub const NAME: &str = "sluice";
@@ -207,7 +207,7 @@ impl Elector {
         let leases = format!("/apis/coordination.k8s.io/v1/namespaces/{}/leases", self.namespace);
         let path = if method == Method::POST { leases } else { format!("{leases}/{NAME}") };
         let object = format!("Lease {}/{NAME}", self.namespace);
-        let ask = Ask { verb, object: &object, method, path, content: Content::Json, body };
+        let ask = ApiRequest { verb, object: &object, method, path, content: Content::Json, body };
         wire::ask(&self.client, &ask).await
     }
 

@@ -16,12 +16,12 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use tracing::debug;
 
-use crate::act::Hands;
+use crate::act::ApiClient;
 use crate::error::Error;
 use crate::key::Key;
 use crate::lease::stamp;
 use crate::subject::{Subject, Workload};
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 
 /// How long a thing said again counts as the same series (as in Kubernetes' own recorders).
 const SERIES: SignedDuration = SignedDuration::from_mins(6);
@@ -32,7 +32,7 @@ const TIME_OUT: Duration = Duration::from_secs(5);
 
 /// Something to tell about an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Told {
+pub struct Event {
     /// Whether it asks for somebody's attention.
     pub warning: bool,
     /// CamelCase, at most 128 bytes: why it is told.
@@ -45,27 +45,27 @@ pub struct Told {
 
 /// What an event is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct About {
+pub struct Regarding {
     api_version: &'static str,
     kind: &'static str,
     key: Key,
 }
 
-impl From<&Subject> for About {
+impl From<&Subject> for Regarding {
     fn from(subject: &Subject) -> Self {
         let (api_version, kind) = (subject.front.api_version(), subject.front.kind());
         Self { api_version, kind, key: subject.key.clone() }
     }
 }
 
-impl From<&Workload> for About {
+impl From<&Workload> for Regarding {
     fn from(workload: &Workload) -> Self {
         let (api_version, kind) = ("apps/v1", workload.kind.name());
         Self { api_version, kind, key: workload.key.clone() }
     }
 }
 
-impl fmt::Display for About {
+impl fmt::Display for Regarding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.kind, self.key)
     }
@@ -73,10 +73,10 @@ impl fmt::Display for About {
 
 /// Tells about objects, and remembers what it told a short while ago.
 pub struct Events {
-    hands: Hands,
+    api_client: ApiClient,
     /// The Pod that runs this process.
     instance: String,
-    series: Mutex<BTreeMap<(String, Told), Series>>,
+    series: Mutex<BTreeMap<(String, Event), Series>>,
 }
 
 #[derive(Clone, Debug)]
@@ -88,12 +88,12 @@ struct Series {
 
 impl Events {
     /// `instance` names this process, at most 128 bytes.
-    pub fn new(hands: Hands, instance: impl Into<String>) -> Self {
-        Self { hands, instance: instance.into(), series: Mutex::default() }
+    pub fn new(api_client: ApiClient, instance: impl Into<String>) -> Self {
+        Self { api_client, instance: instance.into(), series: Mutex::default() }
     }
 
     /// Tells once; never fails and never takes longer than five seconds.
-    pub async fn tell(&self, about: impl Into<About>, uid: &Uid, told: &Told) {
+    pub async fn tell(&self, about: impl Into<Regarding>, uid: &Uid, told: &Event) {
         let about = about.into();
         match tokio::time::timeout(TIME_OUT, self.write(&about, uid, told)).await {
             Ok(Ok(())) => {}
@@ -102,8 +102,8 @@ impl Events {
         }
     }
 
-    async fn write(&self, about: &About, uid: &Uid, told: &Told) -> Result<(), Error> {
-        let now = self.hands.clock.now();
+    async fn write(&self, about: &Regarding, uid: &Uid, told: &Event) -> Result<(), Error> {
+        let now = self.api_client.clock.now();
         let id = (uid.0.clone(), told.clone());
         let again = self.next_of_series(&id, now);
         if let Some(series) = &again {
@@ -120,7 +120,7 @@ impl Events {
     }
 
     /// The series that this belongs to, counted up, if it was told a short while ago.
-    fn next_of_series(&self, id: &(String, Told), now: Timestamp) -> Option<Series> {
+    fn next_of_series(&self, id: &(String, Event), now: Timestamp) -> Option<Series> {
         let mut all = self.series.lock().unwrap_or_else(PoisonError::into_inner);
         let series = all.get_mut(id).filter(|series| now.duration_since(series.last) < SERIES)?;
         series.count += 1;
@@ -128,7 +128,7 @@ impl Events {
         Some(series.clone())
     }
 
-    fn remember(&self, id: (String, Told), series: Series, now: Timestamp) {
+    fn remember(&self, id: (String, Event), series: Series, now: Timestamp) {
         let mut all = self.series.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, series| now.duration_since(series.last) < SERIES);
         all.insert(id, series);
@@ -136,9 +136,9 @@ impl Events {
 
     async fn create(
         &self,
-        about: &About,
+        about: &Regarding,
         uid: &Uid,
-        told: &Told,
+        told: &Event,
         series: &Series,
     ) -> Result<(), Error> {
         let body = json!({
@@ -163,7 +163,7 @@ impl Events {
         self.request("create", Method::POST, Content::Json, about, None, &body).await
     }
 
-    async fn count(&self, about: &About, series: &Series) -> Result<(), Error> {
+    async fn count(&self, about: &Regarding, series: &Series) -> Result<(), Error> {
         let body = json!({
             "series": { "count": series.count, "lastObservedTime": stamp(series.last) },
         });
@@ -176,21 +176,21 @@ impl Events {
         verb: &'static str,
         method: Method,
         content: Content,
-        about: &About,
+        about: &Regarding,
         name: Option<&str>,
         body: &Value,
     ) -> Result<(), Error> {
         let events = format!("/apis/events.k8s.io/v1/namespaces/{}/events", about.key.namespace);
         let path = name.map_or_else(|| events.clone(), |name| format!("{events}/{name}"));
         let object = format!("event about {about}");
-        let ask = Ask { verb, object: &object, method, path, content, body: Some(body) };
-        wire::ask(&self.hands.client, &ask).await.map(drop)
+        let ask = ApiRequest { verb, object: &object, method, path, content, body: Some(body) };
+        wire::ask(&self.api_client.client, &ask).await.map(drop)
     }
 }
 
 /// The same for the same thing told at the same time, so that a repeated request makes no second
 /// event, and a run replays.
-fn event_name(rollout: &str, (uid, told): &(String, Told), now: Timestamp) -> String {
+fn event_name(rollout: &str, (uid, told): &(String, Event), now: Timestamp) -> String {
     let hash = api::canonical::fingerprint(&json!([
         uid,
         told.reason,

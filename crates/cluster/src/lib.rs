@@ -31,12 +31,12 @@ pub mod wire;
 pub mod workload;
 pub mod written;
 
-pub use act::{ActReport, GoOn, Hands};
-pub use caches::{Caches, Wakes, Why};
+pub use act::{ActReport, ApiClient, GoOn};
+pub use caches::{Caches, Trigger, Wakes};
 pub use clock::Clock;
 pub use elector::{Elector, Leadership};
 pub use error::Error;
-pub use events::{About, Events, Told};
+pub use events::{Event, Events, Regarding};
 pub use key::Key;
 pub use kind::Kind;
 pub use lease::Durations;

@@ -21,7 +21,7 @@ use tracing::{info, warn};
 use crate::clock::Clock;
 use crate::key::Key;
 use crate::lease::LeaseFacts;
-use crate::watch::{self, Seen, Source, Watched};
+use crate::watch::{self, Source, WatchUpdate, Watched};
 
 /// What is known of the original's manager.
 pub struct Original {
@@ -66,7 +66,7 @@ impl Original {
     ) -> BoxFuture<'static, ()> {
         let (original, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
-        let tell = move |seen: Seen<LeaseSeen>| original.take(seen);
+        let tell = move |seen: WatchUpdate<LeaseSeen>| original.take(seen);
         watch::watch(client, LEASES, namespace, seed, tell).boxed()
     }
 
@@ -81,17 +81,17 @@ impl Original {
         alive.max_by_key(|running| running.until)
     }
 
-    fn take(&self, seen: Seen<LeaseSeen>) {
+    fn take(&self, seen: WatchUpdate<LeaseSeen>) {
         let now = self.clock.now();
         let before = self.running(now).is_some();
         match seen {
-            Seen::Applied(lease) => self.put(lease, now),
-            Seen::Deleted(lease) => drop(self.lock().remove(&lease.key)),
-            Seen::All(leases, _) => {
+            WatchUpdate::Applied(lease) => self.put(lease, now),
+            WatchUpdate::Deleted(lease) => drop(self.lock().remove(&lease.key)),
+            WatchUpdate::All(leases, _) => {
                 self.lock().retain(|key, _| leases.iter().any(|lease| lease.key == *key));
                 leases.into_iter().for_each(|lease| self.put(lease, now));
             }
-            Seen::Served(_) | Seen::Broken(_) | Seen::Open => {}
+            WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => {}
         }
         match (before, self.running(now)) {
             (false, Some(Running { holder, .. })) => {
@@ -183,19 +183,19 @@ mod tests {
         let runs = || original.running(clock.now()).is_some();
         let pass = |seconds| tokio::time::sleep(std::time::Duration::from_secs(seconds));
         assert!(!runs());
-        original.take(Seen::All(vec![lease("one", "a", 1)], "1".to_owned()));
+        original.take(WatchUpdate::All(vec![lease("one", "a", 1)], "1".to_owned()));
         assert!(runs(), "nobody knows yet whether it is renewed");
         pass(10).await;
-        original.take(Seen::Applied(lease("one", "b", 2)));
+        original.take(WatchUpdate::Applied(lease("one", "b", 2)));
         pass(10).await;
         assert!(runs());
         // Another write to it is no sign of life.
-        original.take(Seen::Applied(lease("one", "b", 3)));
+        original.take(WatchUpdate::Applied(lease("one", "b", 3)));
         pass(5).await;
         assert!(!runs());
-        original.take(Seen::Applied(lease("two", "c", 4)));
+        original.take(WatchUpdate::Applied(lease("two", "c", 4)));
         assert!(runs());
-        original.take(Seen::Applied(lease("", "d", 5)));
+        original.take(WatchUpdate::Applied(lease("", "d", 5)));
         assert!(!runs(), "it was given back");
         assert_eq!(woken.load(Ordering::Relaxed), 3);
     }

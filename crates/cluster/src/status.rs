@@ -16,15 +16,15 @@ use http::Method;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::act::Hands;
+use crate::act::ApiClient;
 use crate::caches::Caches;
-use crate::concern::Kept;
+use crate::concern::Cached;
 use crate::error::Error;
 use crate::key::Key;
 use crate::observe;
 use crate::seen::{Resource, Served};
 use crate::subject::Subject;
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 
 /// Writes the status of a `StatefulsetRollout` and remembers it until the watch shows it; answers with the
 /// version that came of it.
@@ -32,7 +32,7 @@ use crate::wire::{self, Ask, Content};
 /// # Errors
 /// What the server said, or that it said nothing.
 pub async fn statefulset_rollout(
-    hands: &Hands,
+    api_client: &ApiClient,
     caches: &Caches,
     seen: &observe::statefulset_rollout::Observed,
     status: &statefulset_rollout::Status,
@@ -43,7 +43,8 @@ pub async fn statefulset_rollout(
         resource_version: &seen.resource_version,
         spec: &seen.rollout.spec,
     };
-    put::<StatefulsetRollout>(hands, caches, target, bedrock::status(status, &seen.rollout)).await
+    put::<StatefulsetRollout>(api_client, caches, target, bedrock::status(status, &seen.rollout))
+        .await
 }
 
 /// The same for a `Rollout`.
@@ -51,7 +52,7 @@ pub async fn statefulset_rollout(
 /// # Errors
 /// What the server said, or that it said nothing.
 pub async fn rollout(
-    hands: &Hands,
+    api_client: &ApiClient,
     caches: &Caches,
     seen: &observe::rollout::Observed,
     status: &rollout::Status,
@@ -63,7 +64,7 @@ pub async fn rollout(
         spec: &seen.rollout.spec,
     };
     let status = rollout_status(status, seen.rollout.status.as_ref());
-    put::<Rollout>(hands, caches, target, status).await
+    put::<Rollout>(api_client, caches, target, status).await
 }
 
 /// The same for a `BatchRelease`.
@@ -71,7 +72,7 @@ pub async fn rollout(
 /// # Errors
 /// What the server said, or that it said nothing.
 pub async fn batch_release(
-    hands: &Hands,
+    api_client: &ApiClient,
     caches: &Caches,
     seen: &observe::batch_release::Observed,
     status: &batch_release::Status,
@@ -82,7 +83,7 @@ pub async fn batch_release(
         resource_version: &seen.resource_version,
         spec: &seen.release.spec,
     };
-    put::<BatchRelease>(hands, caches, target, release_status(status, &seen.release)).await
+    put::<BatchRelease>(api_client, caches, target, release_status(status, &seen.release)).await
 }
 
 /// The object that a status is written to.
@@ -97,13 +98,13 @@ struct Target<'a, S> {
 
 /// Writes `status` and remembers it until the watch shows it; answers with the version that came of it.
 async fn put<T: Served>(
-    hands: &Hands,
+    api_client: &ApiClient,
     caches: &Caches,
     target: Target<'_, impl Serialize>,
     status: T::Status,
 ) -> Result<String, Error>
 where
-    Resource<T>: Kept<Shelf = ()>,
+    Resource<T>: Cached<StoreKey = ()>,
     T::Status: Serialize,
 {
     let Target { key, uid, resource_version, spec } = target;
@@ -121,7 +122,7 @@ where
         "spec": spec,
         "status": status,
     });
-    let ask = Ask {
+    let ask = ApiRequest {
         verb: "update the status of",
         object: &object,
         method: Method::PUT,
@@ -129,7 +130,7 @@ where
         content: Content::Json,
         body: Some(&body),
     };
-    let written = wire::ask(&hands.client, &ask).await?;
+    let written = wire::ask(&api_client.client, &ask).await?;
     let version = written["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned();
     if version.is_empty() {
         let message = "it has no metadata.resourceVersion".to_owned();

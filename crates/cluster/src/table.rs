@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::key::Key;
-use crate::watch::{Seen, Watched};
+use crate::watch::{WatchUpdate, Watched};
 
 /// A kind that is kept in a table.
 pub(crate) trait Row: Watched {
@@ -63,27 +63,27 @@ impl<K> Default for Table<K> {
 
 impl<K: Row> Table<K> {
     /// Takes what a watch has told; answers with what changed, in order of keys.
-    pub(crate) fn take(&mut self, seen: Seen<K>) -> Vec<Change<K>> {
+    pub(crate) fn take(&mut self, seen: WatchUpdate<K>) -> Vec<Change<K>> {
         self.broken = None;
         match seen {
-            Seen::Broken(why) => {
+            WatchUpdate::Broken(why) => {
                 self.broken = Some(why);
                 Vec::new()
             }
-            Seen::Open => Vec::new(),
-            Seen::Served(at) => {
+            WatchUpdate::Open => Vec::new(),
+            WatchUpdate::Served(at) => {
                 self.served = Some(at);
                 Vec::new()
             }
-            Seen::Applied(row) => {
+            WatchUpdate::Applied(row) => {
                 self.has_come_to(row.resource_version());
                 self.put(row).into_iter().collect()
             }
-            Seen::Deleted(row) => {
+            WatchUpdate::Deleted(row) => {
                 self.has_come_to(row.resource_version());
                 self.remove(row.key()).into_iter().collect()
             }
-            Seen::All(rows, version) => {
+            WatchUpdate::All(rows, version) => {
                 self.listed = true;
                 // A list has a version; where none could be made, the kind is not served.
                 self.served = self.served.filter(|_| !version.is_empty());

@@ -88,7 +88,7 @@ pub trait Watched: DeserializeOwned + Clone + Send + 'static {
 
 /// What a watch has to tell.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Seen<K> {
+pub enum WatchUpdate<K> {
     /// Where the kind is served, one of [`Source::served`]; told before a list.
     Served(&'static str),
     /// All objects that there are, and as of which resourceVersion: any other is gone.
@@ -138,7 +138,7 @@ pub async fn watch<K: Watched>(
     source: Source,
     namespace: Option<String>,
     jitter: u64,
-    mut tell: impl FnMut(Seen<K>),
+    mut tell: impl FnMut(WatchUpdate<K>),
 ) {
     let kind = source.title;
     let mut backoff = Backoff::new(jitter);
@@ -154,8 +154,8 @@ pub async fn watch<K: Watched>(
             None => match list::<K>(&at).await {
                 Ok((items, listed)) => {
                     debug!(kind, items = items.len(), version = listed, "listed");
-                    tell(Seen::Served(places.found()));
-                    tell(Seen::All(items, listed.clone()));
+                    tell(WatchUpdate::Served(places.found()));
+                    tell(WatchUpdate::All(items, listed.clone()));
                     backoff.reset();
                     broken = false;
                     version = Some(listed);
@@ -166,7 +166,7 @@ pub async fn watch<K: Watched>(
             Some(version) => match open::<K>(&at, version).await {
                 Ok(stream) => {
                     if std::mem::take(&mut broken) {
-                        tell(Seen::Open);
+                        tell(WatchUpdate::Open);
                     }
                     follow(stream, version, &mut backoff, &mut tell).await
                 }
@@ -190,7 +190,7 @@ pub async fn watch<K: Watched>(
                 }
                 if let Some(name) = source.definition {
                     debug!(kind, why, "there is no such kind");
-                    tell(Seen::All(Vec::new(), String::new()));
+                    tell(WatchUpdate::All(Vec::new(), String::new()));
                     broken = false;
                     backoff.reset();
                     match namespace {
@@ -205,7 +205,7 @@ pub async fn watch<K: Watched>(
         let pause = backoff.pause().max(Duration::from_secs(asked.unwrap_or(0).into()));
         warn!(kind, ?pause, why, "watch is broken");
         broken = true;
-        tell(Seen::Broken(why));
+        tell(WatchUpdate::Broken(why));
         tokio::time::sleep(pause).await;
     }
 }
@@ -304,7 +304,7 @@ async fn follow<K: Watched>(
     mut stream: Events<K>,
     version: &mut String,
     backoff: &mut Backoff,
-    tell: &mut impl FnMut(Seen<K>),
+    tell: &mut impl FnMut(WatchUpdate<K>),
 ) -> End {
     let opened = Instant::now();
     let mut silent = true;
@@ -321,12 +321,12 @@ async fn follow<K: Watched>(
             WatchEvent::Added(object) | WatchEvent::Modified(object) => {
                 version.clear();
                 version.push_str(object.resource_version());
-                tell(Seen::Applied(object));
+                tell(WatchUpdate::Applied(object));
             }
             WatchEvent::Deleted(object) => {
                 version.clear();
                 version.push_str(object.resource_version());
-                tell(Seen::Deleted(object));
+                tell(WatchUpdate::Deleted(object));
             }
             WatchEvent::Bookmark(mark) => *version = mark.metadata.resource_version,
             WatchEvent::Error(status) if status.code == 410 => {

@@ -40,7 +40,7 @@ impl Content {
 
 /// A request to be made.
 #[derive(Debug)]
-pub(crate) struct Ask<'a> {
+pub(crate) struct ApiRequest<'a> {
     pub(crate) verb: &'static str,
     /// Kind and key, for errors.
     pub(crate) object: &'a str,
@@ -53,7 +53,7 @@ pub(crate) struct Ask<'a> {
 
 /// What the server said, success or not.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Answer {
+pub(crate) struct ApiResponse {
     pub(crate) code: u16,
     /// The header `Retry-After`, else `details.retryAfterSeconds`.
     pub(crate) retry_after: Option<u32>,
@@ -63,7 +63,7 @@ pub(crate) struct Answer {
     pub(crate) message: String,
 }
 
-impl Answer {
+impl ApiResponse {
     /// Whether the code and, for a Status, the body say success: kube has seen a 201 with a
     /// `Failure` inside.
     pub(crate) fn succeeded(&self) -> bool {
@@ -116,13 +116,13 @@ fn with_remedy(code: u16, message: String) -> String {
 }
 
 /// Sends, and takes the body of a success out of the answer.
-pub(crate) async fn ask(client: &Client, ask: &Ask<'_>) -> Result<Value, Error> {
+pub(crate) async fn ask(client: &Client, ask: &ApiRequest<'_>) -> Result<Value, Error> {
     send(client, ask).await?.or_error(ask.verb, ask.object)
 }
 
 /// Sends, and reads the answer whole. An error means that there was none: the write may have taken
 /// effect all the same.
-pub(crate) async fn send(client: &Client, ask: &Ask<'_>) -> Result<Answer, Error> {
+pub(crate) async fn send(client: &Client, ask: &ApiRequest<'_>) -> Result<ApiResponse, Error> {
     let lost = |message: String| Error::Unknown {
         verb: ask.verb,
         object: ask.object.to_owned(),
@@ -148,7 +148,7 @@ pub(crate) async fn send(client: &Client, ask: &Ask<'_>) -> Result<Answer, Error
     }
 }
 
-async fn exchange(client: &Client, request: Request<Body>) -> Result<Answer, kube::Error> {
+async fn exchange(client: &Client, request: Request<Body>) -> Result<ApiResponse, kube::Error> {
     let response = client.send(request).await?;
     let code = response.status().as_u16();
     let header = response.headers().get(header::RETRY_AFTER).and_then(|value| value.to_str().ok());
@@ -161,7 +161,7 @@ async fn exchange(client: &Client, request: Request<Body>) -> Result<Answer, kub
         None => String::from_utf8_lossy(&bytes).trim().chars().take(1000).collect(),
     };
     let from_body = from_body.and_then(|seconds| u32::try_from(seconds).ok());
-    Ok(Answer { code, retry_after: from_header.or(from_body), body, message })
+    Ok(ApiResponse { code, retry_after: from_header.or(from_body), body, message })
 }
 
 /// An error with all that is behind it, since the outer layers of a connection error say nothing.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
-use cluster::{Caches, Clock, Front, Hands, Leadership, Original, Subject, Why};
+use cluster::{ApiClient, Caches, Clock, Front, Leadership, Original, Subject, Trigger};
 use jiff::Timestamp;
 use kube::Client;
 use tokio::sync::{Notify, watch};
@@ -59,7 +59,7 @@ pub struct Context {
     /// What is counted.
     pub metrics: Metrics,
     /// What is known of the cluster, and who is to be looked at.
-    pub attention: Attention,
+    pub triggers: Triggers,
 }
 
 impl Context {
@@ -71,29 +71,29 @@ impl Context {
 
 /// Which rollouts are to be looked at, as the caches say. Clones share it.
 #[derive(Clone)]
-pub struct Attention {
+pub struct Triggers {
     /// The caches that feed it.
     pub caches: Arc<Caches>,
-    woken: Arc<Mutex<BTreeMap<Subject, Why>>>,
-    rung: Arc<Notify>,
+    woken: Arc<Mutex<BTreeMap<Subject, Trigger>>>,
+    notified: Arc<Notify>,
     /// Weak, as it wakes those that are woken here.
     original: Arc<OnceLock<Weak<Original>>>,
 }
 
-impl Attention {
+impl Triggers {
     /// Empty caches that call for attention.
     #[expect(clippy::new_without_default, reason = "it makes caches, not a default value")]
     pub fn new() -> Self {
-        let woken: Arc<Mutex<BTreeMap<Subject, Why>>> = Arc::default();
-        let rung = Arc::new(Notify::new());
-        let (inner, bell) = (Arc::clone(&woken), Arc::clone(&rung));
+        let woken: Arc<Mutex<BTreeMap<Subject, Trigger>>> = Arc::default();
+        let notified = Arc::new(Notify::new());
+        let (inner, bell) = (Arc::clone(&woken), Arc::clone(&notified));
         let caches = Caches::new(Box::new(move |subject, why| {
             let mut woken = inner.lock().unwrap_or_else(PoisonError::into_inner);
             let entry = woken.entry(subject.clone()).or_insert(why);
             *entry = (*entry).max(why);
             bell.notify_one();
         }));
-        Self { caches, woken, rung, original: Arc::default() }
+        Self { caches, woken, notified, original: Arc::default() }
     }
 
     /// Hands in who knows whether the original's manager runs.
@@ -109,8 +109,8 @@ impl Attention {
     }
 
     /// Resolves when somebody was woken.
-    pub(crate) async fn rung(&self) {
-        self.rung.notified().await;
+    pub(crate) async fn notified(&self) {
+        self.notified.notified().await;
     }
 
     /// Wakes all that stand aside while the original's manager runs.
@@ -119,21 +119,21 @@ impl Attention {
         let batches = batches.filter(|subject| subject.front != Front::StatefulsetRollout);
         let mut woken = self.woken.lock().unwrap_or_else(PoisonError::into_inner);
         for subject in batches {
-            woken.entry(subject).or_insert(Why::Event);
+            woken.entry(subject).or_insert(Trigger::Event);
         }
-        self.rung.notify_one();
+        self.notified.notify_one();
     }
 
     /// Who was woken since, and why.
-    pub(crate) fn take(&self) -> BTreeMap<Subject, Why> {
+    pub(crate) fn take(&self) -> BTreeMap<Subject, Trigger> {
         std::mem::take(&mut *self.woken.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 /// What every look shares.
-pub(crate) struct Shop {
+pub(crate) struct Reconciler {
     pub(crate) context: Context,
-    pub(crate) hands: Hands,
+    pub(crate) api_client: ApiClient,
     pub(crate) outbox: Outbox,
     /// Whether the original's manager runs.
     pub(crate) original: Arc<Original>,

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 
 /// What is remembered of one rollout.
 #[derive(Debug)]
-pub struct Memory {
+pub struct ReconcileState {
     /// What came of our actions, as far as the caches do not show it yet.
     pub outcome: Outcome,
     /// Writes that the caches do not show yet; those of the batches' fronts.
@@ -74,7 +74,7 @@ impl Undone {
 /// A write to the StatefulSet that fails this often in a row is told: once or twice passes by itself.
 const WORTH_TELLING: u32 = 3;
 
-impl Memory {
+impl ReconcileState {
     /// Nothing yet. `seed` spreads the pauses after failures.
     pub fn new(seed: u64) -> Self {
         Self {
@@ -145,7 +145,7 @@ mod tests {
 
     use super::*;
 
-    fn told(memory: &Memory) -> Option<&str> {
+    fn told(memory: &ReconcileState) -> Option<&str> {
         memory.outcome.apply_refused.as_ref().map(|refused| refused.message.as_str())
     }
 
@@ -176,7 +176,7 @@ mod tests {
     fn an_event_waits_for_an_interval_after_the_last_write_and_the_last_action() {
         let at = |second| Timestamp::from_second(second).expect("a time");
         let settled = |wrote, acted| {
-            let mut memory = Memory::new(1);
+            let mut memory = ReconcileState::new(1);
             (memory.wrote_at, memory.outcome.acted_at) = (wrote, acted);
             memory.settled_at(at(10), SignedDuration::from_secs(2))
         };
@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn after_a_failure_every_action_waits() {
         let at = |second| Timestamp::from_second(second).expect("a time");
-        let mut memory = Memory::new(1);
+        let mut memory = ReconcileState::new(1);
         memory.hold_back(Some(at(9)));
         assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(8)), Some(at(9)));
         assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(9)), None);
@@ -197,7 +197,7 @@ mod tests {
 
     #[test]
     fn a_write_that_goes_on_failing_is_told_until_one_goes_through() {
-        let mut memory = Memory::new(1);
+        let mut memory = ReconcileState::new(1);
         for expect in [None, None, Some("failed calling webhook"), Some("failed calling webhook")] {
             memory.learn(failure());
             assert_eq!(told(&memory), expect);

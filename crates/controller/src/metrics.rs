@@ -74,7 +74,7 @@ impl Metrics {
         r.register("admissions", "Admission reviews, by verdict", self.admissions.clone());
     }
 
-    pub(crate) fn pass(&self) {
+    pub(crate) fn reconcile(&self) {
         self.passes.inc();
     }
 
@@ -116,25 +116,25 @@ impl Metrics {
     }
 
     /// Moves one rollout from where it stood to where it stands.
-    pub(crate) fn stands(&self, before: Option<&Stand>, after: Option<&Stand>) {
-        for (stand, by) in [(before, -1), (after, 1)] {
-            let Some(stand) = stand else { continue };
-            let phases = match stand.front {
+    pub(crate) fn rollouts(&self, before: Option<&Gauges>, after: Option<&Gauges>) {
+        for (gauges, by) in [(before, -1), (after, 1)] {
+            let Some(gauges) = gauges else { continue };
+            let phases = match gauges.front {
                 Front::StatefulsetRollout | Front::Rollout => &self.rollouts,
                 Front::BatchRelease => &self.releases,
             };
-            phases.get_or_create(&Word::new(stand.phase)).inc_by(by);
-            if let Some(reason) = &stand.blocked {
+            phases.get_or_create(&Word::new(gauges.phase)).inc_by(by);
+            if let Some(reason) = &gauges.blocked {
                 self.blocked.get_or_create(&Word::new(reason)).inc_by(by);
             }
-            self.leaked.inc_by(by * i64::from(stand.leaked));
+            self.leaked.inc_by(by * i64::from(gauges.leaked));
         }
     }
 }
 
 /// Where one rollout stands, as far as it is counted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stand {
+pub struct Gauges {
     /// Whose rules it is looked at by.
     pub front: Front,
     /// `status.phase`.
@@ -145,7 +145,7 @@ pub struct Stand {
     pub leaked: u32,
 }
 
-impl Stand {
+impl Gauges {
     pub(crate) fn of(status: &engine::status::Status) -> Self {
         let blocked = status.reason_code.filter(|reason| reason.blocks());
         Self {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::observe::orphans::{Orphan, orphans};
-use cluster::{Clock, Events, Front, Hands, Leadership, Original, Subject, Told, Why};
+use cluster::{ApiClient, Clock, Event, Events, Front, Leadership, Original, Subject, Trigger};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -17,12 +17,12 @@ use thiserror::Error;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-use crate::context::{Context, Settings, Shop};
-use crate::memory::Memory;
-use crate::metrics::Stand;
+use crate::context::{Context, Reconciler, Settings};
+use crate::memory::ReconcileState;
+use crate::metrics::Gauges;
 use crate::outbox::Outbox;
-use crate::pass::{Done, pass};
 use crate::queue::Queue;
+use crate::reconcile::{Reconciled, reconcile};
 
 /// The lease was lost: somebody else may act now, so this process must not.
 #[derive(Debug, Error)]
@@ -46,28 +46,28 @@ const GRACE: Duration = Duration::from_secs(15);
 pub async fn run(context: Context, shutdown: impl Future<Output = ()>) -> Result<(), Lost> {
     let namespace = context.settings.namespace.as_deref();
     let watches =
-        context.attention.caches.watches(&context.client, namespace, context.settings.seed);
+        context.triggers.caches.watches(&context.client, namespace, context.settings.seed);
     let mut watches: FuturesUnordered<_> = watches.into_iter().map(|(_, watch)| watch).collect();
-    let hands = Hands { client: context.client.clone(), clock: context.clock.clone() };
-    let (outbox, empty) = Outbox::new(Events::new(hands.clone(), &context.settings.identity));
+    let api_client = ApiClient { client: context.client.clone(), clock: context.clock.clone() };
+    let (outbox, empty) = Outbox::new(Events::new(api_client.clone(), &context.settings.identity));
     watches.push(empty.boxed());
-    let attention = context.attention.clone();
-    let original = Original::new(context.clock.clone(), Box::new(move || attention.wake_batches()));
-    context.attention.ask(&original);
+    let triggers = context.triggers.clone();
+    let original = Original::new(context.clock.clone(), Box::new(move || triggers.wake_batches()));
+    context.triggers.ask(&original);
     watches.push(original.watch(&context.client, namespace, context.settings.seed));
     let mut shutdown = pin!(shutdown);
     let mut lease = Lease::of(&context);
-    let mut looks = Looks::new();
-    let mut state = State::new(Shop { context, hands, outbox, original });
+    let mut looks = Reconciles::new();
+    let mut state = State::new(Reconciler { context, api_client, outbox, original });
     loop {
         state.start(&mut looks);
-        let (alarm, rung) = (state.alarm(looks.len()), state.rung());
+        let (alarm, notified) = (state.alarm(looks.len()), state.notified());
         tokio::select! {
             biased;
             () = &mut shutdown => break,
             lost = lease.change() => lost?,
             Some(done) = looks.next() => state.finish(done),
-            () = rung => {}
+            () = notified => {}
             Some(()) = watches.next() => {}
             () = alarm => {}
         }
@@ -85,16 +85,16 @@ pub async fn run(context: Context, shutdown: impl Future<Output = ()>) -> Result
     tokio::time::timeout(GRACE, end).await.unwrap_or(Ok(()))
 }
 
-type Looks = FuturesUnordered<BoxFuture<'static, Done>>;
+type Reconciles = FuturesUnordered<BoxFuture<'static, Reconciled>>;
 
 /// What the loop's one task owns.
 struct State {
-    shop: Arc<Shop>,
+    reconciler: Arc<Reconciler>,
     queue: Queue,
-    memories: BTreeMap<Subject, Memory>,
+    memories: BTreeMap<Subject, ReconcileState>,
     /// Those that something happened around while they were being looked at.
     overtaken: BTreeSet<Subject>,
-    stands: BTreeMap<Subject, Stand>,
+    rollouts: BTreeMap<Subject, Gauges>,
     /// Workloads whose release nobody goes on with.
     orphans: BTreeSet<Orphan>,
     /// When they are looked for again: somebody has gone.
@@ -102,13 +102,13 @@ struct State {
 }
 
 impl State {
-    fn new(shop: Shop) -> Self {
+    fn new(reconciler: Reconciler) -> Self {
         Self {
-            shop: Arc::new(shop),
+            reconciler: Arc::new(reconciler),
             queue: Queue::default(),
             memories: BTreeMap::new(),
             overtaken: BTreeSet::new(),
-            stands: BTreeMap::new(),
+            rollouts: BTreeMap::new(),
             orphans: BTreeSet::new(),
             sweep: Some(Timestamp::MIN),
         }
@@ -117,41 +117,42 @@ impl State {
     /// Least time between two looks that only events ask for.
     fn interval(&self, subject: &Subject) -> SignedDuration {
         match subject.front {
-            Front::StatefulsetRollout => self.shop.context.settings.engine.interval,
+            Front::StatefulsetRollout => self.reconciler.context.settings.engine.interval,
             Front::Rollout | Front::BatchRelease => BATCHES,
         }
     }
 
     fn may_look(&self) -> bool {
-        self.shop.context.leads() && self.shop.context.attention.caches.ready()
+        self.reconciler.context.leads() && self.reconciler.context.triggers.caches.ready()
     }
 
     /// Takes in who was woken, and starts looks as far as there is room.
-    fn start(&mut self, looks: &mut Looks) {
-        let now = self.shop.context.clock.now();
-        let Settings { concurrency, seed, .. } = self.shop.context.settings;
-        for (subject, why) in self.shop.context.attention.take() {
-            if why == Why::Event && self.queue.is_running(&subject) {
+    fn start(&mut self, looks: &mut Reconciles) {
+        let now = self.reconciler.context.clock.now();
+        let Settings { concurrency, seed, .. } = self.reconciler.context.settings;
+        for (subject, why) in self.reconciler.context.triggers.take() {
+            if why == Trigger::Event && self.queue.is_running(&subject) {
                 // Its memory is with the look: what comes after is paced when that is over.
                 self.overtaken.insert(subject);
                 continue;
             }
             let at = match (why, self.memories.get(&subject)) {
-                (Why::Event, Some(memory)) => memory.settled_at(now, self.interval(&subject)),
+                (Trigger::Event, Some(memory)) => memory.settled_at(now, self.interval(&subject)),
                 _ => now,
             };
             self.queue.ask(&subject, at);
         }
-        self.shop.context.metrics.leading(self.shop.context.leads());
-        self.shop.context.metrics.queue_length(self.queue.len());
+        self.reconciler.context.metrics.leading(self.reconciler.context.leads());
+        self.reconciler.context.metrics.queue_length(self.queue.len());
         if self.may_look() && self.sweep.is_some_and(|at| at <= now) {
             self.find_orphans(now);
         }
         while self.may_look() && looks.len() < concurrency {
             let Some(subject) = self.queue.take(now) else { break };
-            let memory = self.memories.remove(&subject).unwrap_or_else(|| Memory::new(seed));
-            let shop = Arc::clone(&self.shop);
-            looks.push(async move { pass(&shop, subject, memory).await }.boxed());
+            let memory =
+                self.memories.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
+            let reconciler = Arc::clone(&self.reconciler);
+            looks.push(async move { reconcile(&reconciler, subject, memory).await }.boxed());
         }
     }
 
@@ -164,33 +165,33 @@ impl State {
             return;
         }
         let found: BTreeSet<Orphan> =
-            orphans(&self.shop.context.attention.caches).into_iter().collect();
+            orphans(&self.reconciler.context.triggers.caches).into_iter().collect();
         for orphan in found.difference(&self.orphans) {
             let note = orphan.text();
             warn!(workload = %orphan.workload, "{note}");
             let (reason, action) = ("ReleaseGone".to_owned(), "Hold".to_owned());
-            let told = Told { warning: true, reason, action, note };
-            self.shop.outbox.put(&orphan.workload, &orphan.uid, vec![told]);
+            let told = Event { warning: true, reason, action, note };
+            self.reconciler.outbox.put(&orphan.workload, &orphan.uid, vec![told]);
         }
-        self.shop.context.metrics.orphans(found.len());
+        self.reconciler.context.metrics.orphans(found.len());
         self.orphans = found;
     }
 
-    fn finish(&mut self, done: Done) {
+    fn finish(&mut self, done: Reconciled) {
         if self.sweep.is_none() && (done.memory.is_none() || !self.orphans.is_empty()) {
-            self.sweep = self.shop.context.clock.now().checked_add(SETTLED).ok();
+            self.sweep = self.reconciler.context.clock.now().checked_add(SETTLED).ok();
         }
         self.queue.over(&done.subject);
-        let before = self.stands.remove(&done.subject);
-        self.shop.context.metrics.stands(before.as_ref(), done.stand.as_ref());
-        if let Some(stand) = done.stand {
-            self.stands.insert(done.subject.clone(), stand);
+        let before = self.rollouts.remove(&done.subject);
+        self.reconciler.context.metrics.rollouts(before.as_ref(), done.gauges.as_ref());
+        if let Some(gauges) = done.gauges {
+            self.rollouts.insert(done.subject.clone(), gauges);
         }
         if let Some(wake) = done.wake {
             self.queue.ask(&done.subject, wake);
         }
         if self.overtaken.remove(&done.subject) {
-            let now = self.shop.context.clock.now();
+            let now = self.reconciler.context.clock.now();
             let interval = self.interval(&done.subject);
             let at = done.memory.as_ref().map_or(now, |memory| memory.settled_at(now, interval));
             self.queue.ask(&done.subject, at);
@@ -202,10 +203,10 @@ impl State {
 
     /// Resolves when the next rollout is due.
     fn alarm(&self, looks: usize) -> impl Future<Output = ()> + use<> {
-        let room = looks < self.shop.context.settings.concurrency;
+        let room = looks < self.reconciler.context.settings.concurrency;
         let due = self.queue.next().filter(|_| room);
         let next = [due, self.sweep].into_iter().flatten().min().filter(|_| self.may_look());
-        let pause = next.map(|at| until(at, self.shop.context.clock.now()));
+        let pause = next.map(|at| until(at, self.reconciler.context.clock.now()));
         async move {
             match pause {
                 Some(pause) => tokio::time::sleep(pause).await,
@@ -214,9 +215,9 @@ impl State {
         }
     }
 
-    fn rung(&self) -> impl Future<Output = ()> + use<> {
-        let attention = self.shop.context.attention.clone();
-        async move { attention.rung().await }
+    fn notified(&self) -> impl Future<Output = ()> + use<> {
+        let triggers = self.reconciler.context.triggers.clone();
+        async move { triggers.notified().await }
     }
 }
 

@@ -3,9 +3,9 @@
 use jiff::Timestamp;
 
 use crate::account::Account;
-use crate::ground::{Facts, Ground};
-use crate::nature::First;
+use crate::inputs::{Facts, Inputs};
 use crate::status::{PodState, Reason};
+use crate::traits::First;
 use crate::world::{Budget, Discovery, Outcome, Pod, PodManagement, PodPhase};
 
 /// Why nothing moves, or no more than moves.
@@ -25,7 +25,7 @@ impl Hold {
 
 /// Room for ready Pods to go.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Room {
+pub struct Allowance {
     /// How many may go now.
     pub pods: u32,
     /// Why not more; `None` where the budget has room to spare.
@@ -34,31 +34,31 @@ pub struct Room {
     pub remark: Option<String>,
 }
 
-impl Room {
+impl Allowance {
     fn none(hold: Hold) -> Self {
         Self { pods: 0, hold: Some(hold), remark: None }
     }
 }
 
 /// The room that budgets, Pods on their way and the set's own order leave.
-pub fn room(ground: &Ground<'_>, account: &Account<'_>, now: Timestamp) -> Room {
-    let (facts, terms) = (&ground.facts, &ground.terms);
+pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allowance {
+    let (facts, limits) = (&inputs.facts, &inputs.limits);
     let busy = busy(facts.outcome, now).map(|(_, hold)| hold);
-    if let Some(hold) = busy.or_else(|| unseen(ground)) {
-        return Room::none(hold);
+    if let Some(hold) = busy.or_else(|| unseen(inputs)) {
+        return Allowance::none(hold);
     }
     let mut room = match facts.budgets {
-        [] => without_budget(terms.unbudgeted, account),
+        [] => without_budget(limits.unbudgeted, account),
         [budget] => under_budget(facts, budget, account),
-        several => Room::none(ambiguous(facts.namespace, several)),
+        several => Allowance::none(ambiguous(facts.namespace, several)),
     };
-    if let Some(most) = terms.most {
+    if let Some(most) = limits.most {
         at_most(&mut room, most, account);
     }
     if room.pods > 0
-        && let Some(hold) = broken_update(ground, account)
+        && let Some(hold) = broken_update(inputs, account)
     {
-        return Room { pods: 0, hold: Some(hold), remark: room.remark };
+        return Allowance { pods: 0, hold: Some(hold), remark: room.remark };
     }
     if facts.workload.management == PodManagement::OrderedReady {
         let blocked = if account.awaited() > 0 { Some(waiting(account)) } else { lower(account) };
@@ -97,17 +97,17 @@ pub(crate) fn busy(outcome: &Outcome, now: Timestamp) -> Option<(Timestamp, Hold
 }
 
 /// Why service discovery does not say which Pods are good, where it is asked.
-pub(crate) fn unseen(ground: &Ground<'_>) -> Option<Hold> {
-    match ground.facts.discovery {
+pub(crate) fn unseen(inputs: &Inputs<'_>) -> Option<Hold> {
+    match inputs.facts.discovery {
         Discovery::Unreachable { message, .. } => Some(Hold::new(
             Reason::DiscoveryUnreachable,
             format!("service discovery cannot be reached, so no further Pod is moved: {message}"),
         )),
         Discovery::Read { services, .. } => {
             let gone = |name: &&String| {
-                !services.contains(name) && ground.memory.services_seen.contains(name)
+                !services.contains(name) && inputs.recorded.services_seen.contains(name)
             };
-            let name = ground.terms.services.iter().find(gone)?;
+            let name = inputs.limits.services.iter().find(gone)?;
             Some(Hold::new(
                 Reason::ServiceVanished,
                 format!(
@@ -122,26 +122,26 @@ pub(crate) fn unseen(ground: &Ground<'_>) -> Option<Hold> {
 
 /// Pods of the new revision that are in trouble are the reason to stop, not to go on: a Pod that is not
 /// ready at the old revision may recover, at the new one it would not.
-pub(crate) fn broken_update(ground: &Ground<'_>, account: &Account<'_>) -> Option<Hold> {
+pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Option<Hold> {
     let broken = account.slots.iter().filter(|slot| slot.state == PodState::Broken);
-    let tolerated = usize::try_from(ground.terms.tolerated).unwrap_or(usize::MAX);
+    let tolerated = usize::try_from(inputs.limits.tolerated).unwrap_or(usize::MAX);
     (broken.count() > tolerated).then(|| waiting(account))
 }
 
 /// As many as may be on their way, less those that are.
-fn without_budget(unbudgeted: u32, account: &Account<'_>) -> Room {
+fn without_budget(unbudgeted: u32, account: &Account<'_>) -> Allowance {
     let remark = (unbudgeted == 1).then(|| {
         "no PodDisruptionBudget selects the Pods, so one moves at a time; create one to move more"
             .to_owned()
     });
     match unbudgeted.saturating_sub(account.awaited()) {
-        0 => Room { pods: 0, hold: Some(waiting(account)), remark },
-        pods => Room { pods, hold: None, remark },
+        0 => Allowance { pods: 0, hold: Some(waiting(account)), remark },
+        pods => Allowance { pods, hold: None, remark },
     }
 }
 
 /// The workload's own limit, beside what a disruption budget says.
-fn at_most(room: &mut Room, most: u32, account: &Account<'_>) {
+fn at_most(room: &mut Allowance, most: u32, account: &Account<'_>) {
     let most = most.saturating_sub(account.awaited());
     if room.pods > 0 && most == 0 {
         room.hold = Some(waiting(account));
@@ -149,7 +149,7 @@ fn at_most(room: &mut Room, most: u32, account: &Account<'_>) {
     room.pods = room.pods.min(most);
 }
 
-fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Room {
+fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Allowance {
     let place = format!("{}/{}", facts.namespace, budget.name);
     if let Some(message) = &budget.sync_failed {
         // Of a DaemonSet, which has no scale, nothing else can be computed.
@@ -157,7 +157,7 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Ro
             true => "; give it minAvailable as a number",
             false => "",
         };
-        return Room::none(Hold::new(
+        return Allowance::none(Hold::new(
             Reason::BudgetNotReady,
             format!(
                 "PodDisruptionBudget {place} cannot be computed by its controller: {message}{remedy}"
@@ -165,14 +165,14 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Ro
         ));
     }
     if !budget.observed {
-        return Room::none(Hold::new(
+        return Allowance::none(Hold::new(
             Reason::BudgetNotReady,
             format!("PodDisruptionBudget {place} has changed and its controller has not seen it"),
         ));
     }
     if budget.limit == Budget::NO_LIMIT {
         // The controller counts its Pods and no more: none is expected, and so none may go.
-        return Room::none(Hold::new(
+        return Allowance::none(Hold::new(
             Reason::BudgetNeverAllows,
             format!(
                 "PodDisruptionBudget {place} has {}, so it never allows a disruption; {}",
@@ -182,7 +182,7 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Ro
         ));
     }
     if budget.expected > 0 && budget.desired_healthy >= budget.expected {
-        return Room::none(Hold::new(
+        return Allowance::none(Hold::new(
             Reason::BudgetNeverAllows,
             format!(
                 "PodDisruptionBudget {place} ({}) wants {} of {} Pods healthy, so it never allows a \
@@ -200,10 +200,10 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Ro
         if account.awaited() > 0 {
             waiting(account)
         } else {
-            exhausted(facts.nature.name, budget, &place, account)
+            exhausted(facts.traits.name, budget, &place, account)
         }
     });
-    Room { pods, hold, remark: None }
+    Allowance { pods, hold, remark: None }
 }
 
 /// Pods that the budget counts as healthy and we do not yet: ready, but not for minReadySeconds or
@@ -309,15 +309,15 @@ pub(crate) fn waiting(account: &Account<'_>) -> Hold {
 
 /// That the workload's own controller has yet to come to Pods that it may replace. One that goes by ordinals
 /// counts whatever is not ready as unavailable, and comes to none while that uses up its `maxUnavailable`.
-pub(crate) fn its_turn(ground: &Ground<'_>, account: &Account<'_>, opened: usize) -> Hold {
+pub(crate) fn its_turn(inputs: &Inputs<'_>, account: &Account<'_>, opened: usize) -> Hold {
     if account.worst().is_some() {
         return waiting(account);
     }
-    let name = ground.facts.nature.name;
+    let name = inputs.facts.traits.name;
     let opened = crate::front::pods(u32::try_from(opened).unwrap_or(u32::MAX));
     let message = format!("waiting for the controller of the {name} to replace {opened}");
     let unready = account.slots.iter().find(|slot| slot.movable() && !slot.open && !slot.ready());
-    let unready = unready.filter(|_| ground.facts.nature.first != First::Unready);
+    let unready = unready.filter(|_| inputs.facts.traits.first != First::Unready);
     let remedy = unready.map(|slot| {
         format!(
             "; {}, and counts as unavailable there: mend it, or raise maxUnavailable of the {name}",
@@ -328,11 +328,11 @@ pub(crate) fn its_turn(ground: &Ground<'_>, account: &Account<'_>, opened: usize
 }
 
 /// Whether evicting an unready Pod would be allowed, by the rules of the Eviction API.
-pub fn unready_may_go(ground: &Ground<'_>, pod: &Pod) -> Result<(), Hold> {
+pub fn unready_may_go(inputs: &Inputs<'_>, pod: &Pod) -> Result<(), Hold> {
     if pod.phase != PodPhase::Running {
         return Ok(());
     }
-    match ground.facts.budgets {
+    match inputs.facts.budgets {
         [] => Ok(()),
         [budget] => {
             let met =
@@ -347,14 +347,14 @@ pub fn unready_may_go(ground: &Ground<'_>, pod: &Pod) -> Result<(), Hold> {
                      its eviction: {} healthy, {} needed, unhealthyPodEvictionPolicy is not AlwaysAllow; \
                      set that policy{}",
                     pod.name,
-                    ground.facts.namespace,
+                    inputs.facts.namespace,
                     budget.name,
                     budget.current_healthy,
                     budget.desired_healthy,
-                    ground.terms.remedies.unready
+                    inputs.limits.remedies.unready
                 ),
             ))
         }
-        several => Err(ambiguous(ground.facts.namespace, several)),
+        several => Err(ambiguous(inputs.facts.namespace, several)),
     }
 }

@@ -4,8 +4,8 @@
 //! in the operator, in a rehearsal on a virtual clock, and in thousands of fault simulations.
 //!
 //! In reading order: the facts ([`world`]), what is remembered ([`status`]), what comes out
-//! ([`decision`]), what tells kinds of workload apart ([`nature`]), what account, budget and movers stand
-//! on ([`ground`]), the account of Pods that everything is checked on ([`account`]), who says no
+//! ([`decision`]), what tells kinds of workload apart ([`traits`]), what account, budget and movers stand
+//! on ([`inputs`]), the account of Pods that everything is checked on ([`account`]), who says no
 //! ([`budget`]), how far a rollout may be ([`front`]), which write brings it there ([`mover`]).
 
 mod names;
@@ -13,8 +13,8 @@ pub mod quantity;
 pub mod world;
 pub mod status;
 pub mod decision;
-pub mod nature;
-pub mod ground;
+pub mod traits;
+pub mod inputs;
 pub mod account;
 pub mod budget;
 pub mod front;

@@ -4,8 +4,8 @@ use jiff::Timestamp;
 
 use crate::account::Account;
 use crate::budget::{self, Hold};
-use crate::front::statefulset_rollout::terms::ground;
-use crate::mover::{Mover, Scene, evict, partition, slices};
+use crate::front::statefulset_rollout::limits::inputs;
+use crate::mover::{MoveContext, Mover, evict, partition, slices};
 use crate::status::PodState;
 use crate::world::{PodManagement, VersionLeak, World};
 
@@ -51,13 +51,13 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         workload.update_revision = "(new)".to_owned();
     }
     let workload = world.workload.as_ref()?;
-    let ground = ground(&world, workload);
-    let account = Account::take(&ground, now);
-    let scene = Scene { ground: &ground, account: &account, now };
-    let slots = match Mover::of(&ground) {
-        Mover::Evict => evict::order(&scene),
-        Mover::Partition => partition::order(&scene),
-        Mover::Slices => slices::order(&scene),
+    let inputs = inputs(&world, workload);
+    let account = Account::take(&inputs, now);
+    let context = MoveContext { inputs: &inputs, account: &account, now };
+    let slots = match Mover::of(&inputs) {
+        Mover::Evict => evict::order(&context),
+        Mover::Partition => partition::order(&context),
+        Mover::Slices => slices::order(&context),
     };
     let left = usize::try_from(account.left()).unwrap_or(usize::MAX);
     let order = slots
@@ -69,7 +69,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
             Some(Planned { name: slot.name.clone(), revision: pod.revision.clone(), unready })
         })
         .collect();
-    let room = budget::room(&ground, &account, now);
+    let room = budget::room(&inputs, &account, now);
     let (at_once, pace) = pace(&world, workload.management);
     Some(Plan {
         replicas: account.replicas(),

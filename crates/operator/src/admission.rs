@@ -1,12 +1,12 @@
 //! The admission endpoint: its certificate kept fresh, the API server told of it, requests served.
 
 use crate::Error;
-use crate::certificates::{Authority, Serving, Shelf, Shown};
+use crate::certificates::{Authority, AuthorityStore, Serving, Shown};
 use crate::client::Connection;
 use crate::patience::until_it_works;
 use crate::ready::Handle;
-use crate::registration::{Registration, Told, Way};
-use crate::standing::Standing;
+use crate::registration::{Endpoint, Registered, Registration};
+use crate::registration_watch::RegistrationWatch;
 use cluster::Clock;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -20,7 +20,7 @@ pub(crate) struct Upkeep {
     pub(crate) connection: Connection,
     /// Where the authority's Secret is.
     pub(crate) namespace: String,
-    pub(crate) way: Way,
+    pub(crate) way: Endpoint,
     /// The one namespace that is served; `None` for all.
     pub(crate) only: Option<String>,
     pub(crate) clock: Clock,
@@ -37,7 +37,7 @@ impl Upkeep {
     pub(crate) async fn keep(&self, shown: &Shown, handle: Handle) -> Result<(), Error> {
         let names = self.way.names()?;
         let mut handle = Some(handle);
-        let mut standing = Standing::new(&self.connection.client);
+        let mut registration_watch = RegistrationWatch::new(&self.connection.client);
         loop {
             let (authority, serving) = self.renew(&names, handle.as_ref()).await?;
             let registration =
@@ -55,9 +55,9 @@ impl Upkeep {
                 handle.release();
             }
             let due = serving.validity.renew_at().min(authority.validity.renew_at());
-            while let Some(thing) = self.until_altered(&mut standing, &told, due).await {
-                let shelf = Shelf::new(self.connection.client.clone(), &self.namespace);
-                let shared = shelf.authority(self.clock.now()).await;
+            while let Some(thing) = self.until_altered(&mut registration_watch, &told, due).await {
+                let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
+                let shared = store.authority(self.clock.now()).await;
                 // Nobody is to be told of an authority that the others do not share any more.
                 if shared.is_ok_and(|it| it.bundle_pem != authority.bundle_pem) {
                     break;
@@ -71,11 +71,11 @@ impl Upkeep {
     /// What does not stand as it was told, as soon as something does not; `None` when a certificate is due.
     async fn until_altered(
         &self,
-        standing: &mut Standing,
-        told: &Told,
+        registration_watch: &mut RegistrationWatch,
+        told: &Registered,
         due: Timestamp,
     ) -> Option<&'static str> {
-        let altered = standing.altered(told);
+        let altered = registration_watch.altered(told);
         tokio::pin!(altered);
         loop {
             let left = Duration::try_from(due.duration_since(self.clock.now())).unwrap_or_default();
@@ -96,9 +96,9 @@ impl Upkeep {
         names: &[String],
         handle: Option<&Handle>,
     ) -> Result<(Authority, Serving), Error> {
-        let shelf = Shelf::new(self.connection.client.clone(), &self.namespace);
+        let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
         let authority = until_it_works(handle, "authority of the webhook", || async {
-            shelf.authority(self.clock.now()).await
+            store.authority(self.clock.now()).await
         })
         .await;
         let serving = authority.issue(names, self.clock.now())?;
@@ -106,7 +106,7 @@ impl Upkeep {
     }
 
     /// The API server is told of the authority before its certificate is shown.
-    async fn tell(&self, registration: &Registration, handle: Option<&Handle>) -> Told {
+    async fn tell(&self, registration: &Registration, handle: Option<&Handle>) -> Registered {
         let client = &self.connection.client;
         let mut told = until_it_works(handle, "webhook configurations sluice", || async {
             registration.apply(client).await
@@ -122,7 +122,7 @@ impl Upkeep {
 }
 
 /// The definitions that are not installed.
-fn missing(told: &Told) -> impl Iterator<Item = &'static str> {
+fn missing(told: &Registered) -> impl Iterator<Item = &'static str> {
     told.iter().filter(|(_, version)| version.is_none()).map(|(name, _)| *name)
 }
 
@@ -172,7 +172,7 @@ mod tests {
             let upkeep = Upkeep {
                 connection,
                 namespace: "default".to_owned(),
-                way: Way::Url("https://192.0.2.7:9443".to_owned()),
+                way: Endpoint::Url("https://192.0.2.7:9443".to_owned()),
                 only: None,
                 clock,
             };

@@ -22,7 +22,7 @@ mod https;
 mod servers;
 mod stopping;
 mod registration;
-mod standing;
+mod registration_watch;
 
 pub mod permissions;
 pub mod manifests;

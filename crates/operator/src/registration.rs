@@ -21,20 +21,20 @@ pub(crate) const CONVERTED: [&str; 2] =
     ["rollouts.rollouts.kruise.io", "batchreleases.rollouts.kruise.io"];
 /// The mark of each object that the API server was told by, by its plural or, of a definition, its
 /// name; `None` for a definition that is not installed.
-pub(crate) type Told = BTreeMap<&'static str, Option<String>>;
+pub(crate) type Registered = BTreeMap<&'static str, Option<String>>;
 /// The field manager of everything that Sluice applies.
 const MANAGER: &str = "sluice";
 
 /// The way from the API server to the webhook.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum Endpoint {
     /// An address outside of the cluster, `https://host[:port]`.
     Url(String),
     /// A Service inside of it, port 443.
     Service { namespace: String, name: String },
 }
 
-impl Way {
+impl Endpoint {
     /// The names that the certificate must hold for the API server to accept it.
     ///
     /// # Errors
@@ -106,7 +106,7 @@ pub(crate) struct Registration {
 impl Registration {
     /// Of a webhook that is reached this way and whose certificates this bundle vouches for; with a
     /// namespace, it is asked about that alone.
-    pub(crate) fn new(way: &Way, bundle_pem: &str, namespace: Option<&str>) -> Self {
+    pub(crate) fn new(way: &Endpoint, bundle_pem: &str, namespace: Option<&str>) -> Self {
         let client_config = |path: &str| way.client_config(path, bundle_pem);
         let mut conversion = client_config(CONVERT_PATH);
         // The one or the other; what the manifest says of it is replaced.
@@ -126,7 +126,7 @@ impl Registration {
     ///
     /// # Errors
     /// What the API server says.
-    pub(crate) async fn apply(&self, client: &kube::Client) -> Result<Told, kube::Error> {
+    pub(crate) async fn apply(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
         let parameters = PatchParams::apply(MANAGER).force();
         let all: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
         let one = all.patch(NAME, &parameters, &Patch::Apply(&self.validating)).await?;
@@ -142,7 +142,7 @@ impl Registration {
     ///
     /// # Errors
     /// What the API server says.
-    pub(crate) async fn convert(&self, client: &kube::Client) -> Result<Told, kube::Error> {
+    pub(crate) async fn convert(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
         let all: Api<CustomResourceDefinition> = Api::all(client.clone());
         let mut told = BTreeMap::new();
         for name in CONVERTED {
@@ -209,13 +209,13 @@ mod tests {
         check("https://sluice.example.org", "https://sluice.example.org");
     }
 
-    fn told(way: &Way) -> Registration {
+    fn told(way: &Endpoint) -> Registration {
         Registration::new(way, "PEM", None)
     }
 
     #[test]
     fn inside_of_the_cluster_the_way_is_a_service() {
-        let way = Way::Service { namespace: "sluice".into(), name: "sluice-webhook".into() };
+        let way = Endpoint::Service { namespace: "sluice".into(), name: "sluice-webhook".into() };
         assert_eq!(way.names().unwrap()[0], "sluice-webhook.sluice.svc");
         let service = |path: &str| json!({"namespace": "sluice", "name": "sluice-webhook", "path": path, "port": 443});
         assert_eq!(
@@ -230,7 +230,7 @@ mod tests {
 
     #[test]
     fn outside_of_the_cluster_the_way_is_a_url() {
-        let way = Way::Url("https://192.0.2.7:9443/".into());
+        let way = Endpoint::Url("https://192.0.2.7:9443/".into());
         assert_eq!(way.names().unwrap(), ["192.0.2.7"]);
         for hook in told(&way).mutating["webhooks"].as_array().unwrap() {
             let url = "https://192.0.2.7:9443/admit/workloads";

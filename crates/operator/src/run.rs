@@ -6,13 +6,13 @@ use crate::client::{self, Connection};
 use crate::election::Election;
 use crate::flags::Flags;
 use crate::ready::Readiness;
-use crate::registration::{Way, at_port};
+use crate::registration::{Endpoint, at_port};
 use crate::servers::{Servers, listen};
 use crate::{Error, https, identity, probes, stopping};
 use axum::Router;
 use cluster::Clock;
 use controller::admission::Admission;
-use controller::{Attention, Context, Metrics, Settings};
+use controller::{Context, Metrics, Settings, Triggers};
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
 use std::future::Future;
@@ -84,7 +84,7 @@ struct Parts {
     readiness: Readiness,
     metrics: Metrics,
     registry: Arc<Registry>,
-    attention: Attention,
+    triggers: Triggers,
 }
 
 impl Parts {
@@ -94,9 +94,9 @@ impl Parts {
         let metrics = Metrics::default();
         let mut registry = Registry::default();
         metrics.register(&mut registry);
-        let attention = Attention::new();
+        let triggers = Triggers::new();
         let readiness = Readiness::default();
-        let caches = attention.caches.clone();
+        let caches = triggers.caches.clone();
         readiness.ask("caches", move || caches.waiting_for());
         Self {
             connection,
@@ -105,7 +105,7 @@ impl Parts {
             readiness,
             metrics,
             registry: Arc::new(registry),
-            attention,
+            triggers,
         }
     }
 
@@ -153,7 +153,7 @@ impl Parts {
             settings,
             leadership: election.leadership(),
             metrics: self.metrics.clone(),
-            attention: self.attention.clone(),
+            triggers: self.triggers.clone(),
         };
         let ended = controller::run(context, stop.cancelled()).await;
         let ended = ended.map_err(|controller::Lost| election.lost());
@@ -164,7 +164,7 @@ impl Parts {
     /// What judges reviews, by the same caches as the controller.
     fn admission(&self, flags: &Flags) -> Admission {
         Admission {
-            attention: self.attention.clone(),
+            triggers: self.triggers.clone(),
             clock: self.clock.clone(),
             settings: settings(flags).engine,
             rules: flags.rules(),
@@ -176,8 +176,8 @@ impl Parts {
     /// What keeps the admission endpoint's certificate fresh.
     fn upkeep(&self, flags: &Flags, url: Option<String>) -> Upkeep {
         let way = match url {
-            Some(url) => Way::Url(url),
-            None => Way::Service {
+            Some(url) => Endpoint::Url(url),
+            None => Endpoint::Service {
                 namespace: self.namespace.clone(),
                 name: flags.webhook_service.clone(),
             },

@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::Router;
 use cluster::{Clock, Durations, Elector};
 use controller::admission::{Admission, hooks};
-use controller::{Attention, Context, Lost, Metrics, Settings};
+use controller::{Context, Lost, Metrics, Settings, Triggers};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -98,10 +98,10 @@ impl Harness {
             durations,
             settings.seed,
         );
-        let attention = Attention::new();
+        let triggers = Triggers::new();
         let metrics = Metrics::default();
         let admission = Admission {
-            attention: attention.clone(),
+            triggers: triggers.clone(),
             clock: self.clock.clone(),
             settings: settings.engine,
             rules: api::batches::Rules::default(),
@@ -114,7 +114,7 @@ impl Harness {
             settings: Settings { identity: identity.to_owned(), ..settings },
             leadership,
             metrics,
-            attention,
+            triggers,
         };
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);

@@ -10,7 +10,7 @@ use crate::facts::{Facts, release};
 use crate::find::{Found, Front};
 use crate::out::Out;
 use crate::session::Session;
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 use crate::writes;
 
 /// Give up what is being released: back to the stable revision at once, also while paused
@@ -76,8 +76,8 @@ fn by_steps(found: &Found, facts: &release::Facts) -> Result<Change, Failure> {
         ));
     };
     let name = found.argument();
-    let standing = Standing::of(&facts.rollout, Some(&workload.raw));
-    if standing == Standing::RollingBack {
+    let standing = RolloutState::of(&facts.rollout, Some(&workload.raw));
+    if standing == RolloutState::RollingBack {
         return Ok(Change::none("goes back to the stable revision already"));
     }
     if !standing.is_under_way() {

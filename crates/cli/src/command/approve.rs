@@ -10,7 +10,7 @@ use crate::facts::release::{canary, plan};
 use crate::find::{Found, Front};
 use crate::out::Out;
 use crate::session::Session;
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 use crate::writes;
 
 /// Go on from a step that waits, or to a step of your choice
@@ -48,7 +48,7 @@ fn decide(found: &Found, step: Option<i64>) -> Result<Change, Failure> {
 
 fn steps(found: &Found, step: Option<i64>) -> Result<Change, Failure> {
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
-    let standing = Standing::of(&rollout, None);
+    let standing = RolloutState::of(&rollout, None);
     let name = found.argument();
     let count = plan(&rollout).map_or(0, |plan| plan.steps.len());
     let waits = canary(&rollout).is_some_and(|it| it.current_step_state == "StepPaused")
@@ -56,7 +56,7 @@ fn steps(found: &Found, step: Option<i64>) -> Result<Change, Failure> {
     let (current, next) =
         canary(&rollout).map_or((0, 0), |it| (it.current_step_index, it.next_step_index));
     let later = match standing {
-        Standing::Paused(_) => {
+        RolloutState::Paused(_) => {
             format!("; it is paused, and goes on after `sluice resume {name}`")
         }
         _ => String::new(),

@@ -13,7 +13,7 @@ use crate::find::{Found, find};
 use crate::name::Named;
 use crate::out::{Out, PlainFormat};
 use crate::session::{Connection, Session};
-use crate::writes::Write;
+use crate::writes::PatchRequest;
 
 /// The flags of a command that changes a rollout.
 #[derive(clap::Args, Debug)]
@@ -50,14 +50,14 @@ pub(crate) struct Done {
 /// A change that a command decides on after it has looked.
 pub(crate) struct Change {
     /// In this order; none when it is so already.
-    pub(crate) writes: Vec<Write>,
+    pub(crate) writes: Vec<PatchRequest>,
     /// What is so then.
     pub(crate) message: String,
 }
 
 impl Change {
     /// One write.
-    pub(crate) fn by(write: Write, message: impl Into<String>) -> Self {
+    pub(crate) fn by(write: PatchRequest, message: impl Into<String>) -> Self {
         Self { writes: vec![write], message: message.into() }
     }
 
@@ -131,7 +131,10 @@ pub(super) async fn retried<T>(
 }
 
 /// Sends them; answers with what the last one made.
-pub(super) async fn write(session: &Session, writes: &[Write]) -> Result<Option<Value>, Failure> {
+pub(super) async fn write(
+    session: &Session,
+    writes: &[PatchRequest],
+) -> Result<Option<Value>, Failure> {
     let mut made = None;
     for write in writes {
         made = Some(write.send(session).await?);
@@ -147,7 +150,7 @@ pub(crate) fn spec(found: &Found, spec: &Value, message: impl Into<String>) -> C
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::far_side::{FarSide, Paper, flags, rollout};
+    use crate::far_side::{FarSide, OutputBuffer, flags, rollout};
 
     #[derive(clap::Args)]
     #[group(skip)]
@@ -157,16 +160,16 @@ mod tests {
     }
 
     async fn made(far_side: &FarSide, arguments: &[&str], new: Option<Value>) -> (Outcome, String) {
-        let (paper, flags) = (Paper::default(), flags::<Outer>(arguments).flags);
+        let (buffer, flags) = (OutputBuffer::default(), flags::<Outer>(arguments).flags);
         let decide = async |found: &Found| {
             Ok(match &new {
                 Some(new) => spec(found, new, "is so"),
                 None => Change::none("is so"),
             })
         };
-        let out = &mut Out::to(paper.clone());
+        let out = &mut Out::to(buffer.clone());
         let outcome = make(&far_side.session(), &flags, "try", out, decide).await;
-        (outcome, paper.text())
+        (outcome, buffer.text())
     }
 
     #[tokio::test(start_paused = true)]

@@ -293,21 +293,21 @@ fn pods(revisions: &[RevisionView], paint: Paint, now: Timestamp) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::far_side::{FarSide, Paper, flags, noon};
+    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
 
     #[tokio::test(start_paused = true)]
     async fn everything_is_described() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::rolling_out().session();
-        show(&session, &flags(&["tester"]), &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags(&["tester"]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_rollout_by_steps_is_described_with_its_batch_release() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::in_steps().session();
-        show(&session, &flags(&["web"]), &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags(&["web"]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 }

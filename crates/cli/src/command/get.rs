@@ -123,14 +123,14 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::far_side::{FarSide, Paper, flags, noon};
+    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
 
     async fn shown(arguments: &[&str]) -> String {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::rolling_out().session();
         let flags = flags(arguments);
-        show(&session, &flags, &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        paper.text()
+        show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        buffer.text()
     }
 
     #[tokio::test(start_paused = true)]
@@ -146,11 +146,11 @@ mod tests {
     }
 
     async fn by_steps(arguments: &[&str]) -> String {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::in_steps().session();
         let flags = flags(arguments);
-        show(&session, &flags, &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        paper.text()
+        show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        buffer.text()
     }
 
     #[tokio::test(start_paused = true)]
@@ -167,12 +167,12 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_batch_release_of_ones_own_is_shown_with_its_batches() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
         let own = crate::far_side::web::release_of_ones_own();
         let session = FarSide::in_steps().with(path, &own).session();
-        let out = &mut Out::to(paper.clone());
+        let out = &mut Out::to(buffer.clone());
         show(&session, &flags(&["br/own"]), out, &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        insta::assert_snapshot!(buffer.text());
     }
 }

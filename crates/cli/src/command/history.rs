@@ -208,22 +208,22 @@ fn recorded(releases: &[Release], paint: Paint, now: Timestamp) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::far_side::{FarSide, Paper, flags, noon};
+    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
 
     #[tokio::test(start_paused = true)]
     async fn each_revision_is_listed_with_who_runs_it() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::rolling_out().session();
         let flags = flags(&["tester", "-o", "wide"]);
-        show(&session, &flags, &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_rollout_by_steps_has_revisions_and_recorded_releases() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::in_steps().session();
-        show(&session, &flags(&["web"]), &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags(&["web"]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 }

@@ -225,15 +225,15 @@ fn cells(row: &Brief, flags: &Flags, mixed: bool, now: Timestamp) -> Vec<Cell> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::far_side::{FarSide, Paper, flags, noon};
+    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
 
     #[tokio::test(start_paused = true)]
     async fn rollouts_are_listed_with_where_they_are_and_why() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::rolling_out().session();
         let flags = flags(&["-o", "wide"]);
-        show(&session, &flags, &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 
     #[tokio::test(start_paused = true)]
@@ -250,15 +250,15 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn rollouts_by_percent_and_by_steps_are_in_one_list() {
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let percent = crate::facts::rollouts_path(Some("default"));
         let list = serde_json::json!({"items": [crate::far_side::rollout()]});
         let releases = Front::Release.collection(Some("default"));
         let own = serde_json::json!({"items": [crate::far_side::web::release_of_ones_own()]});
         let session = FarSide::in_steps().with(&percent, &list).with(&releases, &own).session();
         let flags = flags(&["-o", "wide"]);
-        show(&session, &flags, &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        insta::assert_snapshot!(paper.text());
+        show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        insta::assert_snapshot!(buffer.text());
     }
 
     #[tokio::test(start_paused = true)]
@@ -266,9 +266,9 @@ mod tests {
         let path_unknown = serde_json::json!({"kind": "Status", "apiVersion": "v1",
             "status": "Failure", "code": 404, "reason": "NotFound", "message": "no such path"});
         let percent = crate::facts::rollouts_path(Some("default"));
-        let paper = Paper::default();
+        let buffer = OutputBuffer::default();
         let session = FarSide::in_steps().with(&percent, &path_unknown).session();
-        show(&session, &flags(&[]), &mut Out::to(paper.clone()), &noon()).await.unwrap();
-        assert!(paper.text().contains("\nweb "), "{}", paper.text());
+        show(&session, &flags(&[]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        assert!(buffer.text().contains("\nweb "), "{}", buffer.text());
     }
 }

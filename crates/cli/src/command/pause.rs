@@ -50,16 +50,16 @@ fn decide(found: &Found) -> Result<Change, Failure> {
 mod tests {
     use super::*;
     use crate::far_side::web::{release_of_ones_own, rollout};
-    use crate::far_side::{FarSide, Paper, flags};
+    use crate::far_side::{FarSide, OutputBuffer, flags};
 
     #[tokio::test(start_paused = true)]
     async fn each_resource_is_paused_in_its_own_field() {
         async fn check(far_side: FarSide, name: &str, write: serde_json::Value) {
-            let paper = Paper::default();
-            let out = &mut Out::to(paper.clone());
+            let buffer = OutputBuffer::default();
+            let out = &mut Out::to(buffer.clone());
             pause(&far_side.session(), &flags(&[name]), out).await.unwrap();
             let says = format!("is to pause; go on with `sluice resume {name}`");
-            assert!(paper.text().contains(&says), "{}", paper.text());
+            assert!(buffer.text().contains(&says), "{}", buffer.text());
             assert_eq!(far_side.patches(), [write]);
         }
         let percent = json!({"spec": {"pauseRequested": true}});

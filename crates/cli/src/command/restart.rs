@@ -13,7 +13,7 @@ use crate::facts::{Facts, release};
 use crate::find::{Found, Front};
 use crate::out::Out;
 use crate::session::Session;
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 use crate::writes;
 
 /// Make every Pod anew, as carefully as a new version: by percent or in steps, within the budget
@@ -73,10 +73,10 @@ fn by_steps(found: &Found, facts: &release::Facts, now: Timestamp) -> Result<Cha
         ));
     };
     let (title, name) = (workload.title(), found.argument());
-    let standing = Standing::of(&facts.rollout, Some(&workload.raw));
+    let standing = RolloutState::of(&facts.rollout, Some(&workload.raw));
     let message = match &standing {
-        Standing::Healthy => format!("restarts the Pods of {title}, through its steps"),
-        Standing::Disabled => {
+        RolloutState::Healthy => format!("restarts the Pods of {title}, through its steps"),
+        RolloutState::Disabled => {
             format!("restarts the Pods of {title}; it is disabled, so not through its steps")
         }
         other => {
@@ -116,13 +116,13 @@ mod tests {
 
     use super::*;
     use crate::far_side::web::{deployment, deployment_done, healthy, rollout, rollout_at};
-    use crate::far_side::{FarSide, Paper, flags};
+    use crate::far_side::{FarSide, OutputBuffer, flags};
 
     async fn restarted(far_side: &FarSide, name: &str) -> String {
-        let paper = Paper::default();
-        let out = &mut Out::to(paper.clone());
+        let buffer = OutputBuffer::default();
+        let out = &mut Out::to(buffer.clone());
         match restart(&far_side.session(), &flags(&[name]), out).await {
-            Ok(_) => paper.text(),
+            Ok(_) => buffer.text(),
             Err(failure) => format!("{:?}: {failure}", failure.exit()),
         }
     }

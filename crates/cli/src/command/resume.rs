@@ -10,7 +10,7 @@ use crate::facts::decoded;
 use crate::find::{Found, Front};
 use crate::out::Out;
 use crate::session::Session;
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 use crate::writes;
 
 /// Let a paused rollout go on
@@ -67,8 +67,8 @@ fn by_steps(found: &Found) -> Result<Change, Failure> {
         return Ok(Change::by(writes::pause(found, false), "goes on"));
     }
     let name = found.argument();
-    Ok(Change::none(match Standing::of(&rollout, None) {
-        Standing::Approval(step) | Standing::Clock(step, _) => format!(
+    Ok(Change::none(match RolloutState::of(&rollout, None) {
+        RolloutState::Approval(step) | RolloutState::Clock(step, _) => format!(
             "is not paused as a whole: it is step {step} that waits; go on with `sluice approve {name}`"
         ),
         _ => "is not paused".to_owned(),
@@ -81,14 +81,14 @@ mod tests {
 
     use super::*;
     use crate::far_side::web::{deployment, rollout};
-    use crate::far_side::{FarSide, Paper, flags};
+    use crate::far_side::{FarSide, OutputBuffer, flags};
 
     async fn check(rollout: &Value, says: &str, writes: &[Value]) {
         let far_side = FarSide::in_steps_with(rollout, &deployment("v2"));
-        let paper = Paper::default();
-        let out = &mut Out::to(paper.clone());
+        let buffer = OutputBuffer::default();
+        let out = &mut Out::to(buffer.clone());
         resume(&far_side.session(), &flags(&["web"]), out).await.unwrap();
-        assert!(paper.text().contains(says), "{}", paper.text());
+        assert!(buffer.text().contains(says), "{}", buffer.text());
         assert_eq!(far_side.patches(), writes);
     }
 

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::verdict::{Goal, Verdict};
 use crate::exit::{Exit, Failure, Outcome};
 use crate::find::{Found, Front, find};
-use crate::look::{Look, Way};
+use crate::look::{Observation, Way};
 use crate::name::Named;
 use crate::out::{Format, Out, PlainFormat, complain};
 use crate::session::{Connection, Session};
@@ -97,7 +97,7 @@ async fn wait(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
         let again = async {
             let found = found.again(session).await?;
             let seen = look(session, flags, &found).await?;
-            Ok::<(Found, Look), Failure>((found, seen))
+            Ok::<(Found, Observation), Failure>((found, seen))
         };
         match again.await {
             Ok(now) => {
@@ -110,8 +110,8 @@ async fn wait(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
     }
 }
 
-async fn look(session: &Session, flags: &Flags, found: &Found) -> Result<Look, Failure> {
-    Look::at(session, found, &flags.goals).await
+async fn look(session: &Session, flags: &Flags, found: &Found) -> Result<Observation, Failure> {
+    Observation::at(session, found, &flags.goals).await
 }
 
 fn end(flags: &Flags, exit: Exit, message: String, rollout: Row, out: &mut Out) -> Outcome {
@@ -165,7 +165,7 @@ impl<'a> Watch<'a> {
     }
 
     /// A line for each change.
-    fn tell(&mut self, seen: &Look, out: &mut Out) -> std::io::Result<()> {
+    fn tell(&mut self, seen: &Observation, out: &mut Out) -> std::io::Result<()> {
         let text = self.flags.output == PlainFormat::Text;
         let anew = self.uid.is_some() && self.uid != seen.uid;
         self.uid.clone_from(&seen.uid);
@@ -206,7 +206,7 @@ impl<'a> Watch<'a> {
     }
 
     /// Whether the wait is over, how and why.
-    fn judge(&mut self, seen: &Look) -> Option<(Exit, String)> {
+    fn judge(&mut self, seen: &Observation) -> Option<(Exit, String)> {
         let verdict = seen.verdict.clone();
         self.forward |= seen.way == Way::Forward;
         if self.forward && seen.way == Way::Back {

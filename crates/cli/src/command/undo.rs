@@ -14,8 +14,8 @@ use crate::find::{Found, Front, find};
 use crate::name::Named;
 use crate::out::{Out, PlainFormat};
 use crate::session::{Connection, Session};
-use crate::standing::Standing;
-use crate::writes::{self, Write};
+use crate::standing::RolloutState;
+use crate::writes::{self, PatchRequest};
 
 /// Roll back to an earlier revision
 ///
@@ -73,7 +73,7 @@ struct Back<'a> {
     to: &'a Revision,
     from_version: String,
     how: &'static str,
-    write: Write,
+    write: PatchRequest,
     warning: Option<String>,
 }
 
@@ -171,20 +171,20 @@ fn by_steps<'a>(
             to.number
         ));
     }
-    let standing = Standing::of(&facts.rollout, Some(&workload.raw));
+    let standing = RolloutState::of(&facts.rollout, Some(&workload.raw));
     let in_batches = found.raw["metadata"]["annotations"][ROLLBACK_IN_BATCH] == "true"
         && workload.kind.facts().rolls_back_in_batches;
     let at_once = standing.is_under_way() && to.hash == stable && !in_batches;
     let name = found.argument();
     let (how, warning) = match &standing {
-        Standing::Disabled => (
+        RolloutState::Disabled => (
             "at once",
             Some(
                 "the Rollout is disabled: the workload's own controller moves the Pods".to_owned(),
             ),
         ),
         _ if at_once => ("at once", None),
-        Standing::Paused(_) => (
+        RolloutState::Paused(_) => (
             "through the steps",
             Some(format!("it is paused and moves nothing before `sluice resume {name}`")),
         ),

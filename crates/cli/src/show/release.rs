@@ -18,7 +18,7 @@ use crate::facts::kind;
 use crate::facts::release::{Facts, canary, condition, plan};
 use crate::facts::workload::replicas;
 use crate::find::Front;
-use crate::standing::{Standing, held};
+use crate::standing::{RolloutState, held};
 
 /// A Rollout, by itself and with the counts of its workload.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -67,7 +67,7 @@ pub(crate) struct Summary {
     pub(crate) blocked: Option<Blocked>,
     pub(crate) created: Option<Timestamp>,
     #[serde(skip)]
-    pub(crate) standing: Standing,
+    pub(crate) standing: RolloutState,
     /// Its workload is there, and of a kind whose Pods are counted here.
     #[serde(skip)]
     is_counted: bool,
@@ -77,14 +77,14 @@ impl Summary {
     /// What the Rollout says, and its workload.
     pub(crate) fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
         let meta = &rollout.metadata;
-        let standing = Standing::of(rollout, workload);
+        let standing = RolloutState::of(rollout, workload);
         let status = rollout.status.clone().unwrap_or_default();
         let canary = canary(rollout).cloned().unwrap_or_default();
         let plan = plan(rollout).ok();
         let reference = &rollout.spec.workload_ref;
         let kind = kind::of(reference);
         let counted = Counts::of(kind, workload);
-        let under_way = standing.is_under_way() && standing != Standing::Held;
+        let under_way = standing.is_under_way() && standing != RolloutState::Held;
         let index = usize::try_from(canary.current_step_index - 1).ok();
         let targets = plan.as_ref().map(|plan| targets(plan, kind, counted.replicas));
         let target = index.and_then(|index| targets?.get(index).copied());
@@ -92,7 +92,7 @@ impl Summary {
         let name = meta.name.clone().unwrap_or_default();
         let stuck = condition(rollout, "Stuck").filter(|it| it.status == "True");
         let blocked = match &standing {
-            Standing::Blocked(reason, message) => {
+            RolloutState::Blocked(reason, message) => {
                 Some(Blocked { reason: reason.clone(), message: message.clone() })
             }
             _ => held(rollout)
@@ -109,7 +109,7 @@ impl Summary {
             waits_for: waits_for(&standing, &canary.message),
             remedy: standing.remedy(&format!("rollout/{name}")),
             current: status.observed_generation >= generation
-                && !matches!(standing, Standing::Unseen | Standing::Held)
+                && !matches!(standing, RolloutState::Unseen | RolloutState::Held)
                 && counted.seen
                 && canary.observed_workload_generation >= counted.generation,
             paused: rollout.spec.strategy.paused == Some(true),
@@ -139,7 +139,7 @@ impl Summary {
 
     /// `step 2/3`, in the midst of a release.
     pub(crate) fn progress(&self) -> String {
-        if self.standing.is_under_way() && self.step > 0 && self.standing != Standing::Held {
+        if self.standing.is_under_way() && self.step > 0 && self.standing != RolloutState::Held {
             format!("step {}/{}", self.step, self.steps)
         } else {
             format!("{} steps", self.steps)
@@ -167,8 +167,8 @@ impl Summary {
     /// Mark and tone.
     pub(crate) fn mark(&self) -> (&'static str, Tone) {
         match &self.standing {
-            Standing::Approval(_) | Standing::Paused(_) => ("‖", Tone::Busy),
-            Standing::Blocked(..) => ("✖", Tone::Bad),
+            RolloutState::Approval(_) | RolloutState::Paused(_) => ("‖", Tone::Busy),
+            RolloutState::Blocked(..) => ("✖", Tone::Bad),
             _ => phase(&self.phase),
         }
     }
@@ -192,9 +192,9 @@ impl Summary {
 
 /// What it waits for; for Pods with what its BatchRelease says of them, which stands at the end of
 /// `BatchRelease is at state Upgrading, rollout-id web-v2, step 2, …`.
-fn waits_for(standing: &Standing, said: &str) -> String {
+fn waits_for(standing: &RolloutState, said: &str) -> String {
     let why = match standing {
-        Standing::Updating(step) | Standing::Approved(step) => {
+        RolloutState::Updating(step) | RolloutState::Approved(step) => {
             said.split_once(&format!(", step {step}, ")).map(|(_, why)| why)
         }
         _ => None,
@@ -368,19 +368,19 @@ mod tests {
 
     #[test]
     fn why_pods_do_not_come_is_told_in_the_words_of_the_batch_release() {
-        let check = |standing: &Standing, said: &str, expect: &str| {
+        let check = |standing: &RolloutState, said: &str, expect: &str| {
             assert_eq!(waits_for(standing, said), expect);
         };
         let said =
             "BatchRelease is at state Upgrading, rollout-id web-v2, step 2, web-x is not ready";
-        let updating = Standing::Updating(2);
+        let updating = RolloutState::Updating(2);
         check(&updating, said, "the Pods of step 2: web-x is not ready");
         check(
             &updating,
             "BatchRelease is at state Upgrading, rollout-id a, step 2",
             "the Pods of step 2",
         );
-        check(&Standing::Updating(1), said, "the Pods of step 1");
-        check(&Standing::Approval(2), said, "an approval of step 2");
+        check(&RolloutState::Updating(1), said, "the Pods of step 1");
+        check(&RolloutState::Approval(2), said, "an approval of step 2");
     }
 }

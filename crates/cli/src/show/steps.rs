@@ -9,7 +9,7 @@ use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};
 use cluster::Kind;
 
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 
 /// One step.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -61,7 +61,7 @@ pub(crate) fn steps(
     plan: &Plan,
     kind: Option<Kind>,
     replicas: Option<u32>,
-    standing: Option<&Standing>,
+    standing: Option<&RolloutState>,
 ) -> Vec<StepView> {
     let targets = replicas.map(|replicas| targets(plan, kind, replicas));
     let mut before = 0;
@@ -82,16 +82,16 @@ pub(crate) fn steps(
 }
 
 /// Where step `index`, from 0, stands.
-fn state(standing: &Standing, index: usize) -> String {
+fn state(standing: &RolloutState, index: usize) -> String {
     let own = i64::try_from(index + 1).unwrap_or(i64::MAX);
     let (current, word) = match standing {
-        Standing::Updating(step) => (*step, "updating"),
-        Standing::Approval(step) => (*step, "waits for approval"),
-        Standing::Clock(step, _) => (*step, "pauses"),
-        Standing::Approved(step) => (*step, "approved"),
-        Standing::Paused(step) => (*step, "paused"),
-        Standing::Held | Standing::Beginning => return String::new(),
-        Standing::Ending => return "done".to_owned(),
+        RolloutState::Updating(step) => (*step, "updating"),
+        RolloutState::Approval(step) => (*step, "waits for approval"),
+        RolloutState::Clock(step, _) => (*step, "pauses"),
+        RolloutState::Approved(step) => (*step, "approved"),
+        RolloutState::Paused(step) => (*step, "paused"),
+        RolloutState::Held | RolloutState::Beginning => return String::new(),
+        RolloutState::Ending => return "done".to_owned(),
         _ => return String::new(),
     };
     match own.cmp(&current) {
@@ -165,15 +165,15 @@ mod tests {
     fn the_table_says_what_each_step_means_and_where_it_stands() {
         let plan = plan(&json!([1, "50%", "100%"]));
         let kind = Some(Kind::Deployment);
-        let text = |standing: &Standing| {
+        let text = |standing: &RolloutState| {
             table(&steps(&plan, kind, Some(5), Some(standing)), Paint { on: false })
         };
-        insta::assert_snapshot!(text(&Standing::Clock(2, None)), @r"
+        insta::assert_snapshot!(text(&RolloutState::Clock(2, None)), @r"
         STEP  REPLICAS  PODS  ADDS  PAUSE  STATE
         1     1         1     +1    30s    done
         2     50%       3     +2    30s    pauses
         3     100%      5     +2    none
         ");
-        assert!(!text(&Standing::Healthy).contains("done"));
+        assert!(!text(&RolloutState::Healthy).contains("done"));
     }
 }

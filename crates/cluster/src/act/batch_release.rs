@@ -7,9 +7,9 @@
 //! faster is looked at first. A label needs the UID alone.
 
 use api::batches::names::{BATCH_ID, BATCH_RELEASE_FINALIZER, NO_NEED_UPDATE, ROLLOUT_ID};
-use engine::decision::Action as Motion;
-use engine::front::batch_release::{Action, Held, Label, Mark, Original, Target};
-use engine::mover::replica_sets::Write as Size;
+use engine::decision::Action as PodAction;
+use engine::front::batch_release::{Action, HoldBy, Label, Mark, Original, Target};
+use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
 use http::Method;
@@ -19,13 +19,13 @@ use serde_json::{Value, json};
 use tracing::warn;
 
 use super::work::{Object, Work, managed, patch};
-use super::{ActReport, GoOn, Hands};
-use crate::disrupt::Way;
+use super::{ActReport, ApiClient, GoOn};
+use crate::disrupt::Removal;
 use crate::error::Error;
 use crate::observe::batch_release::{Live, Observed};
 use crate::seen::{PodSeen, ReplicaSetSeen};
 use crate::subject::{Front, Subject};
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 use crate::workload::Take;
 use crate::workload::replica_sets::{self, NAMES};
 
@@ -35,27 +35,29 @@ const AT_ONCE: usize = 8;
 /// Carries out `action` on what was seen. `go_on` is asked before each request; anything but
 /// [`GoOn::Yes`] ends the action there.
 pub async fn act(
-    hands: &Hands,
+    api_client: &ApiClient,
     seen: &Observed,
     action: &Action,
     go_on: &(dyn Fn() -> GoOn + Send + Sync),
 ) -> ActReport {
     let subject = Subject::new(Front::BatchRelease, seen.key.clone());
-    let mut writer = Writer { work: Work::new(hands, subject, go_on), seen };
+    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen };
     match action {
         Action::AddFinalizer => writer.finalizers(true).await,
         Action::RemoveFinalizer => writer.finalizers(false).await,
         Action::Take { keep, held } => writer.take(*keep, *held).await,
         Action::Release { restore } => writer.release(*restore).await,
-        Action::Move(Motion::SetStrategy { strategy } | Motion::Apply { strategy }) => {
+        Action::Move(PodAction::SetStrategy { strategy } | PodAction::Apply { strategy }) => {
             writer.strategy(*strategy, None).await;
         }
-        Action::Move(Motion::Open { partition, percent }) => {
+        Action::Move(PodAction::Open { partition, percent }) => {
             let strategy = Strategy::RollingUpdate { partition: *partition };
             writer.strategy(strategy, *percent).await;
         }
-        Action::Move(Motion::Evict { pods }) => writer.work.disrupt(pods, Way::Evict).await,
-        Action::Move(Motion::Delete { pods }) => writer.work.disrupt(pods, Way::Delete).await,
+        Action::Move(PodAction::Evict { pods }) => writer.work.disrupt(pods, Removal::Evict).await,
+        Action::Move(PodAction::Delete { pods }) => {
+            writer.work.disrupt(pods, Removal::Delete).await;
+        }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
         Action::Size(Size::Size { name, size }) => writer.size(name, *size).await,
         Action::Label { pods } => writer.label(pods).await,
@@ -78,7 +80,7 @@ impl Writer<'_> {
         self.patch(&object, json!({"metadata": {"finalizers": finalizers}})).await;
     }
 
-    async fn take(&mut self, keep: Option<Original>, held: Held) {
+    async fn take(&mut self, keep: Option<Original>, held: HoldBy) {
         let seen = self.seen;
         let (Some(live), Target::Found(body)) = (&seen.workload, &seen.world.target) else {
             return;
@@ -95,20 +97,20 @@ impl Writer<'_> {
             stable: body.stable_revision.as_deref(),
             update: &body.workload.update_revision,
         };
-        let patch = live.workload.kind.adapter().hand.take(&live.object, &take);
+        let patch = live.workload.kind.adapter().patcher.take(&live.object, &take);
         self.patch(&object(live), patch).await;
     }
 
     async fn release(&mut self, restore: Option<Original>) {
         let Some(live) = &self.seen.workload else { return };
-        let patch = live.workload.kind.adapter().hand.release(&live.object, restore);
+        let patch = live.workload.kind.adapter().patcher.release(&live.object, restore);
         self.patch(&object(live), patch).await;
     }
 
     async fn strategy(&mut self, strategy: Strategy, percent: Option<u32>) {
         let Some(live) = &self.seen.workload else { return };
-        let hand = live.workload.kind.adapter().hand;
-        let Some(patch) = hand.set_strategy(&live.object, strategy, percent) else { return };
+        let patcher = live.workload.kind.adapter().patcher;
+        let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
         self.patch(&object(live), patch).await;
     }
 
@@ -134,7 +136,7 @@ impl Writer<'_> {
         if !self.work.may() {
             return;
         }
-        match twin(&self.work.hands.client, self.replica_sets(), live).await {
+        match twin(&self.work.api_client.client, self.replica_sets(), live).await {
             Ok(None) => {}
             Ok(Some(name)) => {
                 let message = format!("ReplicaSet {name} is there already");
@@ -149,7 +151,7 @@ impl Writer<'_> {
             let set = live.new_set(size, nth);
             let name = set["metadata"]["name"].as_str().unwrap_or_default();
             let object = format!("ReplicaSet {}/{name}", self.seen.key.namespace);
-            let ask = Ask {
+            let ask = ApiRequest {
                 verb: "create",
                 object: &object,
                 method: Method::POST,
@@ -157,7 +159,7 @@ impl Writer<'_> {
                 content: Content::Json,
                 body: Some(&set),
             };
-            let made = wire::ask(&self.work.hands.client, &ask).await;
+            let made = wire::ask(&self.work.api_client.client, &ask).await;
             let taken = matches!(&made, Err(Error::Conflict { .. })) && nth + 1 < NAMES;
             if !taken {
                 return self.note(ReplicaSetSeen::SOURCE.title, made);
@@ -176,7 +178,7 @@ impl Writer<'_> {
         let namespace = &self.seen.key.namespace;
         for some in pods.chunks(AT_ONCE) {
             let some: Vec<&Label> = some.iter().take_while(|_| self.work.may()).collect();
-            let client = &self.work.hands.client;
+            let client = &self.work.api_client.client;
             let writes = some.iter().map(async |label| {
                 let object = Object {
                     title: PodSeen::SOURCE.title,
@@ -264,7 +266,7 @@ async fn twin(client: &Client, path: String, live: &Live) -> Result<Option<Strin
     let labels = labels.into_iter().flatten();
     let labels = labels.map(|(key, value)| format!("{key}={}", value.as_str().unwrap_or_default()));
     let path = format!("{path}?labelSelector={}", labels.collect::<Vec<_>>().join(","));
-    let ask = Ask { verb, object: &object, method, path, content, body: None };
+    let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
     let list = wire::ask(client, &ask).await?;
     let template = crate::seen::replica_set::fingerprint(&live.object["spec"]["template"]);
     let uid = live.object["metadata"]["uid"].as_str().unwrap_or_default();

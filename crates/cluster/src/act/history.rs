@@ -9,11 +9,11 @@ use api::canonical::fingerprint;
 use http::Method;
 use serde_json::{Value, json};
 
-use super::Hands;
+use super::ApiClient;
 use super::work::managed;
 use crate::error::Error;
 use crate::observe::rollout::Observed;
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 
 const VERSION: &str = "rollouts.kruise.io/v1alpha1";
 const LETTERS: usize = 6;
@@ -23,7 +23,7 @@ const LETTERS: usize = 6;
 ///
 /// # Errors
 /// What the server said, or that it said nothing.
-pub async fn begin(hands: &Hands, seen: &Observed, id: &str) -> Result<(), Error> {
+pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
     let named = &seen.rollout.spec.workload_ref;
     let name = name(seen, id);
     let body = json!({
@@ -45,7 +45,7 @@ pub async fn begin(hands: &Hands, seen: &Observed, id: &str) -> Result<(), Error
         },
     });
     let path = managed(&collection(seen));
-    match ask(hands, seen, "create", Method::POST, path, Some(&body)).await {
+    match ask(api_client, seen, "create", Method::POST, path, Some(&body)).await {
         // It is there already.
         Err(Error::Conflict { .. }) => Ok(()),
         other => other.map(drop),
@@ -56,9 +56,9 @@ pub async fn begin(hands: &Hands, seen: &Observed, id: &str) -> Result<(), Error
 ///
 /// # Errors
 /// What the server said, or that it said nothing.
-pub async fn complete(hands: &Hands, seen: &Observed, id: &str) -> Result<(), Error> {
+pub async fn complete(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
     let path = format!("{}/{}", collection(seen), name(seen, id));
-    let history = match ask(hands, seen, "get", Method::GET, path.clone(), None).await {
+    let history = match ask(api_client, seen, "get", Method::GET, path.clone(), None).await {
         Ok(history) => history,
         // The gate came later.
         Err(Error::Gone { .. }) => return Ok(()),
@@ -72,10 +72,10 @@ pub async fn complete(hands: &Hands, seen: &Observed, id: &str) -> Result<(), Er
         seen.key.namespace,
         format_args!("{}%3D{id}", ROLLOUT_ID.replace('/', "%2F")),
     );
-    let pods = ask(hands, seen, "list the Pods of", Method::GET, pods, None).await?;
+    let pods = ask(api_client, seen, "list the Pods of", Method::GET, pods, None).await?;
     let status = json!({ "status": { "phase": "completed", "canarySteps": steps(&pods) } });
     let path = managed(&format!("{path}/status"));
-    ask(hands, seen, "patch", Method::PATCH, path, Some(&status)).await.map(drop)
+    ask(api_client, seen, "patch", Method::PATCH, path, Some(&status)).await.map(drop)
 }
 
 /// The Pods by step.
@@ -110,7 +110,7 @@ fn collection(seen: &Observed) -> String {
 }
 
 async fn ask(
-    hands: &Hands,
+    api_client: &ApiClient,
     seen: &Observed,
     verb: &'static str,
     method: Method,
@@ -122,6 +122,6 @@ async fn ask(
         Method::PATCH => Content::MergePatch,
         _ => Content::Json,
     };
-    let ask = Ask { verb, object: &object, method, path, content, body };
-    wire::ask(&hands.client, &ask).await
+    let ask = ApiRequest { verb, object: &object, method, path, content, body };
+    wire::ask(&api_client.client, &ask).await
 }

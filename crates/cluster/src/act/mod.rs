@@ -20,7 +20,7 @@ pub(crate) const BUSY: SignedDuration = SignedDuration::from_secs(5);
 
 /// What it takes to act.
 #[derive(Clone)]
-pub struct Hands {
+pub struct ApiClient {
     /// The API server. Built without a retry of its own, which would hold an eviction for minutes.
     pub client: Client,
     /// The clock of the process.

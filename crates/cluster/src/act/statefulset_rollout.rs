@@ -7,22 +7,22 @@ use engine::world::{Applied, ApplyRefused, Strategy};
 use tracing::warn;
 
 use super::work::Work;
-use super::{ActReport, GoOn, Hands};
-use crate::apply::{self, Write};
-use crate::disrupt::Way;
+use super::{ActReport, ApiClient, GoOn};
+use crate::apply::{self, ApplyResult};
+use crate::disrupt::Removal;
 use crate::observe::statefulset_rollout::Observed;
 use crate::subject::{Front, Subject};
 
 /// Carries out `action` on what was seen. `go_on` is asked before each request; anything but
 /// [`GoOn::Yes`] ends the action there.
 pub async fn act(
-    hands: &Hands,
+    api_client: &ApiClient,
     seen: &Observed,
     action: &Action,
     go_on: &(dyn Fn() -> GoOn + Send + Sync),
 ) -> ActReport {
     let subject = Subject::new(Front::StatefulsetRollout, seen.key.clone());
-    let mut writer = Writer { work: Work::new(hands, subject, go_on), seen };
+    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen };
     match action {
         Action::Apply { strategy } => {
             writer.write(*strategy, Part::Whole).await;
@@ -34,8 +34,8 @@ pub async fn act(
             let strategy = Strategy::RollingUpdate { partition: *partition };
             writer.write(strategy, Part::Strategy).await;
         }
-        Action::Evict { pods } => writer.work.disrupt(pods, Way::Evict).await,
-        Action::Delete { pods } => writer.work.disrupt(pods, Way::Delete).await,
+        Action::Evict { pods } => writer.work.disrupt(pods, Removal::Evict).await,
+        Action::Delete { pods } => writer.work.disrupt(pods, Removal::Delete).await,
     }
     writer.work.report
 }
@@ -57,24 +57,24 @@ impl Writer<'_> {
         if !self.work.may() {
             return;
         }
-        let client = &self.work.hands.client;
+        let client = &self.work.api_client.client;
         let write = match part {
             Part::Whole => apply::apply(client, self.seen, strategy).await,
             Part::Strategy => apply::set_strategy(client, self.seen, strategy).await,
         };
         match write {
-            Write::Done { uid, generation } => {
+            ApplyResult::Done { uid, generation } => {
                 let hash = match part {
                     Part::Whole => Some(self.seen.world.rollout.desired_hash.clone()),
                     Part::Strategy => self.standing_hash(),
                 };
                 self.work.report.applied = hash.map(|hash| Applied { uid, hash, generation });
             }
-            Write::Refused(refused) => {
+            ApplyResult::Refused(refused) => {
                 warn!(rollout = %self.seen.key, message = refused.message, "cannot write the StatefulSet");
                 self.work.report.apply_refused = Some(refused);
             }
-            Write::Failed(error) => {
+            ApplyResult::Failed(error) => {
                 if let crate::Error::Unknown { message, retry_after, .. } = &error {
                     if retry_after.is_some() {
                         self.work.hold(*retry_after);

@@ -9,11 +9,11 @@ use kube::Client;
 use serde_json::{Value, json};
 use tracing::{debug, info, warn};
 
-use super::{ActReport, BUSY, GoOn, Hands};
-use crate::disrupt::{Disruption, Way, disrupt};
+use super::{ActReport, ApiClient, BUSY, GoOn};
+use crate::disrupt::{Disruption, Removal, disrupt};
 use crate::error::Error;
 use crate::subject::{Subject, Workload};
-use crate::wire::{self, Ask, Content, FIELD_MANAGER};
+use crate::wire::{self, ApiRequest, Content, FIELD_MANAGER};
 
 /// An object to be written, as it was looked at.
 pub(super) struct Object<'a> {
@@ -56,7 +56,7 @@ pub(super) async fn patch(
     if !object.resource_version.is_empty() {
         body["metadata"]["resourceVersion"] = json!(object.resource_version);
     }
-    let ask = Ask {
+    let ask = ApiRequest {
         verb: "patch",
         object: &object.words,
         method: Method::PATCH,
@@ -74,7 +74,7 @@ pub(super) fn managed(path: &str) -> String {
 
 /// An action that is under way.
 pub(super) struct Work<'a> {
-    pub(super) hands: &'a Hands,
+    pub(super) api_client: &'a ApiClient,
     /// Whose action it is.
     pub(super) subject: Subject,
     go_on: &'a (dyn Fn() -> GoOn + Send + Sync),
@@ -83,18 +83,18 @@ pub(super) struct Work<'a> {
 
 impl<'a> Work<'a> {
     pub(super) fn new(
-        hands: &'a Hands,
+        api_client: &'a ApiClient,
         subject: Subject,
         go_on: &'a (dyn Fn() -> GoOn + Send + Sync),
     ) -> Self {
-        Self { hands, subject, go_on, report: ActReport::default() }
+        Self { api_client, subject, go_on, report: ActReport::default() }
     }
 
     /// Asks whether the next request may be made, and notes that it is.
     pub(super) fn may(&mut self) -> bool {
         match (self.go_on)() {
             GoOn::Yes => {
-                self.report.acted_at = Some(self.hands.clock.now());
+                self.report.acted_at = Some(self.api_client.clock.now());
                 self.report.requests += 1;
                 true
             }
@@ -111,7 +111,7 @@ impl<'a> Work<'a> {
         if !self.may() {
             return Ok(());
         }
-        let written = patch(&self.hands.client, object, body).await?;
+        let written = patch(&self.api_client.client, object, body).await?;
         self.note(object.title, &written);
         Ok(())
     }
@@ -128,13 +128,13 @@ impl<'a> Work<'a> {
 
     /// One Pod after another; stops at the first that is refused for a reason that would hold for
     /// the next as well.
-    pub(super) async fn disrupt(&mut self, pods: &[Victim], way: Way) {
+    pub(super) async fn disrupt(&mut self, pods: &[Victim], way: Removal) {
         for (done, pod) in pods.iter().enumerate() {
             if !self.may() {
                 self.leave(&pods[done..]);
                 return;
             }
-            let (client, namespace) = (&self.hands.client, &self.subject.key.namespace);
+            let (client, namespace) = (&self.api_client.client, &self.subject.key.namespace);
             let disruption = disrupt(client, namespace, pod, way).await;
             debug!(subject = %self.subject, pod = pod.name, ?disruption, "asked a Pod to go");
             match disruption {
@@ -169,7 +169,7 @@ impl<'a> Work<'a> {
     /// The server wants to be left alone.
     pub(super) fn hold(&mut self, seconds: Option<u32>) {
         let pause = seconds.map_or(BUSY, |seconds| SignedDuration::from_secs(seconds.into()));
-        self.report.hold_until = self.hands.clock.now().checked_add(pause).ok();
+        self.report.hold_until = self.api_client.clock.now().checked_add(pause).ok();
     }
 
     pub(super) fn fail(&mut self, message: String) {

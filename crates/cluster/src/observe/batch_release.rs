@@ -11,13 +11,13 @@ use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::Value;
 
-use crate::caches::{Caches, Held};
+use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::seen::meta::Meta;
 use crate::seen::{PodSeen, ReplicaSetSeen, Resource};
 use crate::subject::Workload;
 use crate::unseen::Unseen;
-use crate::workload::{Claimed, Sight, annotation, replica_sets};
+use crate::workload::{Ownership, Snapshot, annotation, replica_sets};
 
 /// How long a batch may take without progress where its workload does not say.
 const DEADLINE: u32 = 600;
@@ -83,25 +83,25 @@ pub fn observe(
     unseen: &mut Unseen,
 ) -> Option<Observed> {
     caches.forget_seen(unseen);
-    let held = caches.lock();
-    if !held.waiting_for().is_empty() {
+    let stores = caches.lock();
+    if !stores.waiting_for().is_empty() {
         return None;
     }
-    let seen = held.releases.get(key)?;
+    let seen = stores.releases.get(key)?;
     let mut release = Arc::clone(seen.object.as_ref().ok()?);
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = held.written.releases.over(&seen.meta) {
+    if let Some(written) = stores.written.releases.over(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut release).status = Some(written.status.clone());
     }
-    let found = seen.workload.as_ref().map(|workload| find(&held, seen, workload));
+    let found = seen.workload.as_ref().map(|workload| find(&stores, seen, workload));
     let (target, live, pods) = match found {
         None => (Target::Unsupported, None, Vec::new()),
         Some(None) => (Target::Missing, None, Vec::new()),
         Some(Some(Found { live, body, pods })) => (Target::Found(Box::new(body)), Some(live), pods),
     };
     let labels = live.as_ref().map(|live| &live.object["spec"]["template"]["metadata"]["labels"]);
-    let budgets = held.budgets.in_namespace(&key.namespace);
+    let budgets = stores.budgets.in_namespace(&key.namespace);
     let budgets = budgets.filter(|budget| labels.is_some_and(|labels| budget.selects(labels)));
     outcome
         .accepted
@@ -113,7 +113,7 @@ pub fn observe(
         workload.kind.word().clone_into(&mut asked.kind);
     }
     // It will be told so; until then nothing may move either.
-    let paused_by_rollout = held.is_paused_by_rollout(seen);
+    let paused_by_rollout = stores.is_paused_by_rollout(seen);
     asked.paused |= paused_by_rollout;
     let world = World {
         release: asked,
@@ -148,29 +148,29 @@ struct Found<'a> {
 }
 
 fn find<'a>(
-    held: &'a Held,
+    stores: &'a Stores,
     seen: &Resource<BatchRelease>,
     workload: &Workload,
 ) -> Option<Found<'a>> {
-    let sight = Sight::of(held, workload)?;
-    let claimed = Claimed {
-        control: control(held, seen, &sight.object),
-        in_progressing: annotation(&sight.object, IN_PROGRESSING).is_some(),
+    let snapshot = Snapshot::of(stores, workload)?;
+    let claimed = Ownership {
+        control: control(stores, seen, &snapshot.object),
+        in_progressing: annotation(&snapshot.object, IN_PROGRESSING).is_some(),
     };
-    let body = workload.kind.adapter().eye.body(&sight, claimed);
+    let body = workload.kind.adapter().reader.body(&snapshot, claimed);
     let by_name = |set: &&ReplicaSetSeen| (set.meta.name.clone(), (*set).clone());
     let live = Live {
         workload: workload.clone(),
-        path: held.path(workload),
-        resource_version: sight.seen.meta.resource_version.clone(),
-        sets: sight.sets.iter().map(by_name).collect(),
-        object: sight.object,
+        path: stores.path(workload),
+        resource_version: snapshot.seen.meta.resource_version.clone(),
+        sets: snapshot.sets.iter().map(by_name).collect(),
+        object: snapshot.object,
     };
-    Some(Found { live, body, pods: sight.pods })
+    Some(Found { live, body, pods: snapshot.pods })
 }
 
 /// Whose release the workload is; that of a release that is no more counts for nothing.
-fn control(held: &Held, seen: &Resource<BatchRelease>, object: &Value) -> Control {
+fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Control {
     let namespace = &seen.meta.namespace;
     let info = annotation(object, CONTROL_INFO).unwrap_or_default();
     let info: Value = serde_json::from_str(info).unwrap_or_default();
@@ -178,14 +178,14 @@ fn control(held: &Held, seen: &Resource<BatchRelease>, object: &Value) -> Contro
     if uid == seen.meta.uid {
         return Control::Ours;
     }
-    let others = held.releases.in_namespace(namespace).filter(|_| !uid.is_empty());
+    let others = stores.releases.in_namespace(namespace).filter(|_| !uid.is_empty());
     // One of our own name is the one before us, whose end the watch has not told yet.
     let mut others = others.filter(|other| other.meta.name != seen.meta.name);
     if let Some(other) = others.find(|other| other.meta.uid == uid) {
         return Control::Other { owner: format!("BatchRelease/{}", other.meta.name) };
     }
     let owner = annotation(object, OWNER_ANNOTATION).unwrap_or_default();
-    let mut rollouts = held.statefulset_rollouts.in_namespace(namespace);
+    let mut rollouts = stores.statefulset_rollouts.in_namespace(namespace);
     let rollout = rollouts.find(|rollout| !owner.is_empty() && rollout.meta.uid == owner);
     match rollout {
         Some(rollout) => {

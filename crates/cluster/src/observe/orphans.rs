@@ -5,7 +5,7 @@ use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{BatchRelease, Rollout};
 use engine::world::Uid;
 
-use crate::caches::{Caches, Held};
+use crate::caches::{Caches, Stores};
 use crate::kind::Kind;
 use crate::seen::meta::Meta;
 use crate::subject::Workload;
@@ -32,24 +32,24 @@ impl Orphan {
 
 /// All of them, in order. None as long as the caches are not ready.
 pub fn orphans(caches: &Caches) -> Vec<Orphan> {
-    let held = caches.lock();
-    if !held.waiting_for().is_empty() {
+    let stores = caches.lock();
+    if !stores.waiting_for().is_empty() {
         return Vec::new();
     }
     let of_kind = |kind| {
-        let table = held.workloads.of(kind);
-        table.rows().filter_map(|seen| orphan(&held, kind, &seen.meta)).collect::<Vec<_>>()
+        let table = stores.workloads.of(kind);
+        table.rows().filter_map(|seen| orphan(&stores, kind, &seen.meta)).collect::<Vec<_>>()
     };
     Kind::ALL.into_iter().flat_map(of_kind).collect()
 }
 
-fn orphan(held: &Held, kind: Kind, meta: &Meta) -> Option<Orphan> {
+fn orphan(stores: &Stores, kind: Kind, meta: &Meta) -> Option<Orphan> {
     let marked = [IN_PROGRESSING, CONTROL_INFO].iter().any(|it| meta.annotations.contains_key(*it));
     if !marked || meta.deletion_timestamp.is_some() {
         return None;
     }
     let workload = Workload::new(kind, meta.key());
-    let led = held.named_by::<Rollout>(&workload).next().is_some()
-        || held.named_by::<BatchRelease>(&workload).next().is_some();
+    let led = stores.named_by::<Rollout>(&workload).next().is_some()
+        || stores.named_by::<BatchRelease>(&workload).next().is_some();
     (!led).then(|| Orphan { workload, uid: Uid(meta.uid.clone()) })
 }

@@ -11,12 +11,12 @@ use serde::Deserialize;
 use serde_json::Value;
 use tracing::warn;
 
-use crate::caches::{Caches, Held};
+use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::kind::Kind;
 use crate::seen::{Resource, WorkloadSeen};
 use crate::subject::Workload;
-use crate::workload::{Sight, rolled_out};
+use crate::workload::{Snapshot, rolled_out};
 
 /// A rollout with everything that a decision looks at, and what it takes to carry one out.
 #[derive(Clone, Debug)]
@@ -49,25 +49,25 @@ pub fn observe(
     settings: &Settings,
     outcome: Outcome,
 ) -> Option<Observed> {
-    let held = caches.lock();
-    if !held.waiting_for().is_empty() {
+    let stores = caches.lock();
+    if !stores.waiting_for().is_empty() {
         return None;
     }
-    let seen = held.statefulset_rollouts.get(key)?;
+    let seen = stores.statefulset_rollouts.get(key)?;
     let mut rollout = Arc::clone(seen.object.as_ref().ok()?);
     if seen.meta.deletion_timestamp.is_some() {
         return None;
     }
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = held.written.statefulset_rollouts.over(&seen.meta) {
+    if let Some(written) = stores.written.statefulset_rollouts.over(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }
-    let scene = scene(&held, seen, &rollout)?;
+    let scene = scene(&stores, seen, &rollout)?;
     let set = scene.set.as_ref();
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
     let desired = scene.desired.clone();
-    let world = scene.world(rival(&held, seen), settings, outcome);
+    let world = scene.world(rival(&stores, seen), settings, outcome);
     Some(Observed {
         key: key.clone(),
         uid: Uid(seen.meta.uid.clone()),
@@ -103,41 +103,41 @@ pub fn candidate(
     let seen =
         Resource::<StatefulsetRollout>::deserialize(object).map_err(|error| error.to_string())?;
     let rollout = seen.object.clone()?;
-    let held = caches.lock();
-    let waiting = held.waiting_for();
+    let stores = caches.lock();
+    let waiting = stores.waiting_for();
     if !waiting.is_empty() {
         return Err(format!("not yet listed: {}", waiting.join(", ")));
     }
-    let scene = scene(&held, &seen, &rollout).ok_or("it cannot be rolled out")?;
+    let scene = scene(&stores, &seen, &rollout).ok_or("it cannot be rolled out")?;
     let live = scene.set.as_ref().map(|set| set.object.clone());
     let desired = scene.desired.clone();
-    let rival = others(&held, &seen).min_by_key(|other| age(other)).map(title);
+    let rival = others(&stores, &seen).min_by_key(|other| age(other)).map(title);
     Ok(Candidate { live, desired, world: scene.world(rival, settings, Outcome::default()) })
 }
 
 /// A rollout and what stands around it.
 struct Scene<'a> {
-    held: &'a Held,
+    stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
     asked: Rollout,
     desired: Result<Desired, String>,
-    set: Option<Sight<'a>>,
+    set: Option<Snapshot<'a>>,
 }
 
 fn scene<'a>(
-    held: &'a Held,
+    stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
 ) -> Option<Scene<'a>> {
     let (asked, desired) = asked(&seen.meta.key(), rollout)?;
-    let set = Sight::of(held, seen.workload.as_ref()?);
-    Some(Scene { held, seen, rollout, asked, desired, set })
+    let set = Snapshot::of(stores, seen.workload.as_ref()?);
+    Some(Scene { stores, seen, rollout, asked, desired, set })
 }
 
 impl Scene<'_> {
     fn world(self, rival: Option<String>, settings: &Settings, mut outcome: Outcome) -> World {
-        let Self { held, seen, rollout, asked, desired, set } = self;
+        let Self { stores, seen, rollout, asked, desired, set } = self;
         let pods = set.iter().flat_map(|set| &set.pods).map(|seen| seen.pod.clone());
         let pods: Vec<Pod> = pods.collect();
         outcome
@@ -154,7 +154,7 @@ impl Scene<'_> {
         let set = set.as_ref();
         let labels =
             set.map_or_else(|| seen.template_labels(), |set| set.seen.spec.template_labels());
-        let budgets = held.budgets.in_namespace(&seen.meta.namespace);
+        let budgets = stores.budgets.in_namespace(&seen.meta.namespace);
         let budgets = budgets.filter(|budget| budget.selects(labels));
         World {
             status: rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default(),
@@ -164,10 +164,10 @@ impl Scene<'_> {
                     Ok(all) => bedrock::drift(&set.object, all.document()),
                     Err(_) => vec!["spec.template".to_owned()],
                 };
-                rolled_out(set, &drift, claim(held, seen, set.seen))
+                rolled_out(set, &drift, claim(stores, seen, set.seen))
             }),
             rival,
-            namesake: namesake(held, seen),
+            namesake: namesake(stores, seen),
             budgets: budgets.map(|seen| seen.budget.clone()).collect(),
             // Nothing is asked yet: a reading is not there, and the status says so.
             discovery: if asked.services.is_empty() {
@@ -209,11 +209,11 @@ fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Des
 }
 
 /// Whose the set is by its annotation; that of a rollout that is no more counts for nothing.
-fn claim(held: &Held, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -> Claim {
+fn claim(stores: &Stores, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -> Claim {
     let owner = set.meta.annotations.get(OWNER_ANNOTATION).map(String::as_str).unwrap_or_default();
     if owner.is_empty() {
         // What holds it in mid-release takes back whatever would be written.
-        let holder = held_by(held, seen, set);
+        let holder = held_by(stores, seen, set);
         return holder.map_or(Claim::Free, |owner| Claim::Other { owner });
     }
     if owner == seen.meta.uid {
@@ -221,7 +221,7 @@ fn claim(held: &Held, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -
     }
     // A rollout rolls out sets of its own namespace only. One of our own name is the one before us,
     // whose end the watch has not told yet: a server keeps no two of one name.
-    let living = held.statefulset_rollouts.in_namespace(&seen.meta.namespace);
+    let living = stores.statefulset_rollouts.in_namespace(&seen.meta.namespace);
     let mut others = living.into_iter().filter(|other| other.meta.name != seen.meta.name);
     match others.find(|other| other.meta.uid == owner) {
         // One that has turned to another set has given this one up.
@@ -231,41 +231,47 @@ fn claim(held: &Held, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -
 }
 
 /// The Advanced StatefulSet of the same name, whose Pods are called as those of the set would be.
-fn namesake(held: &Held, seen: &Resource<StatefulsetRollout>) -> Option<String> {
+fn namesake(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<String> {
     let key = seen.workload.as_ref()?.key.clone();
     let other = Workload::new(Kind::AdvancedStatefulSet, key);
-    held.workload(&other).map(|_| format!("{} {}", other.kind.word(), other.key.name))
+    stores.workload(&other).map(|_| format!("{} {}", other.kind.word(), other.key.name))
 }
 
 /// Who releases the set in batches at this moment: the BatchRelease, or the Rollout that has yet to make
 /// one. Between two releases it is free to be taken over.
-fn held_by(held: &Held, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -> Option<String> {
+fn held_by(
+    stores: &Stores,
+    seen: &Resource<StatefulsetRollout>,
+    set: &WorkloadSeen,
+) -> Option<String> {
     let bears = |mark: &str| set.meta.annotations.contains_key(mark);
     let workload = seen.workload.as_ref()?;
-    let mut rollouts = held.named_by::<batches::Rollout>(workload);
+    let mut rollouts = stores.named_by::<batches::Rollout>(workload);
     let rollout = rollouts.next().filter(|_| bears(IN_PROGRESSING) || bears(CONTROL_INFO));
     if let Some(rollout) = rollout {
         return Some(format!("Rollout/{}", rollout.meta.name));
     }
-    let release =
-        held.named_by::<batches::BatchRelease>(workload).next().filter(|_| bears(CONTROL_INFO))?;
+    let release = stores
+        .named_by::<batches::BatchRelease>(workload)
+        .next()
+        .filter(|_| bears(CONTROL_INFO))?;
     Some(format!("BatchRelease/{}", release.meta.name))
 }
 
 /// The oldest other living rollout that names the same set, if it came before this one.
-fn rival(held: &Held, seen: &Resource<StatefulsetRollout>) -> Option<String> {
-    let older = others(held, seen).filter(|other| age(other) < age(seen));
+fn rival(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<String> {
+    let older = others(stores, seen).filter(|other| age(other) < age(seen));
     older.min_by_key(|other| age(other)).map(title)
 }
 
 /// The other living rollouts that name the same set.
 fn others<'a>(
-    held: &'a Held,
+    stores: &'a Stores,
     seen: &Resource<StatefulsetRollout>,
 ) -> impl Iterator<Item = &'a Resource<StatefulsetRollout>> {
     let (key, uid) = (seen.meta.key(), seen.meta.uid.clone());
     let named =
-        seen.workload.iter().flat_map(|workload| held.named_by::<StatefulsetRollout>(workload));
+        seen.workload.iter().flat_map(|workload| stores.named_by::<StatefulsetRollout>(workload));
     named.filter(move |other| {
         let same = other.meta.uid == uid || other.meta.key() == key;
         !same && other.meta.deletion_timestamp.is_none()

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use engine::front::batch_release::{Body, Machinery};
-use engine::nature::Nature;
+use engine::front::batch_release::{Body, Mechanism};
+use engine::traits::KindTraits;
 use engine::world::Workload;
 use jiff::SignedDuration;
 use serde_json::Value;
@@ -12,10 +12,10 @@ use serde_json::Value;
 use super::partition::ByPartition;
 use super::status::{self, Named};
 use super::units::Units;
-use super::{Adapter, Claimed, Counted, Eye, Sight, engine, number, statefulset};
+use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number, statefulset};
 
 /// Advanced StatefulSets.
-pub(super) const ADAPTER: Adapter = Adapter { eye: &AdvancedStatefulSets, hand: &HAND };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &AdvancedStatefulSets, patcher: &HAND };
 
 static HAND: ByPartition = ByPartition {
     within: Some("rollingUpdate"),
@@ -27,46 +27,46 @@ static HAND: ByPartition = ByPartition {
 
 struct AdvancedStatefulSets;
 
-impl Eye for AdvancedStatefulSets {
-    fn body(&self, sight: &Sight<'_>, claimed: Claimed) -> Body {
-        let nature = match unordered(sight.spec()) {
-            true => Nature::UNORDERED_STATEFUL_SET,
-            false => Nature::ADVANCED_STATEFUL_SET,
+impl Reader for AdvancedStatefulSets {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+        let traits = match unordered(snapshot.spec()) {
+            true => KindTraits::UNORDERED_STATEFUL_SET,
+            false => KindTraits::ADVANCED_STATEFUL_SET,
         };
-        let machinery = Machinery::Pods { nature, saved: HAND.own(&sight.object) };
-        status::body(&HAND, sight, workload(sight), &Named::of(sight), machinery, claimed)
+        let mechanism = Mechanism::Pods { traits, saved: HAND.own(&snapshot.object) };
+        status::body(&HAND, snapshot, workload(snapshot), &Named::of(snapshot), mechanism, claimed)
     }
 
-    fn read(&self, sight: &Sight<'_>, stable: Option<&str>) -> Counted {
-        let named = Named::of(sight);
-        let keeps = match unordered(sight.spec()) {
-            true => status::as_many_as_unmoved(sight, &named.update),
+    fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
+        let named = Named::of(snapshot);
+        let keeps = match unordered(snapshot.spec()) {
+            true => status::as_many_as_unmoved(snapshot, &named.update),
             false => {
                 // A partition counts those that there ought to be, whatever their ordinals.
-                let workload = workload(sight);
+                let workload = workload(snapshot);
                 let above = |last: u32| {
                     let below = workload.ordinals().take_while(|ordinal| *ordinal <= last);
                     u32::try_from(below.count()).unwrap_or(u32::MAX)
                 };
-                status::above_unmoved(sight, &named.update, 0, above)
+                status::above_unmoved(snapshot, &named.update, 0, above)
             }
         };
-        status::read(&HAND, sight, named, stable, keeps)
+        status::read(&HAND, snapshot, named, stable, keeps)
     }
 }
 
-fn workload(sight: &Sight<'_>) -> Workload {
-    let (spec, status) = (sight.spec(), &sight.seen.status);
+fn workload(snapshot: &Snapshot<'_>) -> Workload {
+    let (spec, status) = (snapshot.spec(), &snapshot.seen.status);
     // Not where the others have it.
     let min_ready = number(&spec["updateStrategy"]["rollingUpdate"]["minReadySeconds"], 0);
-    let strategy = HAND.strategy(&sight.object);
+    let strategy = HAND.strategy(&snapshot.object);
     Workload {
         first_ordinal: statefulset::first_ordinal(spec),
         reserved: reserved(spec),
         management: statefulset::management(spec),
         current_revision: status.current_revision.clone(),
         min_ready: SignedDuration::from_secs(min_ready.into()),
-        ..engine(sight, number(&spec["replicas"], 1), strategy, &status.update_revision)
+        ..engine(snapshot, number(&spec["replicas"], 1), strategy, &status.update_revision)
     }
 }
 

@@ -6,8 +6,8 @@ use engine::admit::workload::{Around, Leader, Release};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{Before, annotation};
-use crate::caches::{Caches, Held};
+use super::{OwnedReplicaSets, annotation};
+use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::seen::{ReplicaSetSeen, Resource};
 use crate::subject::Workload;
@@ -41,7 +41,7 @@ pub fn surroundings(
     let around = Around::Known { leader: leader.map(described), release };
     let uid = old["metadata"]["uid"].as_str().unwrap_or_default();
     let sets: Vec<&ReplicaSetSeen> = held.replica_sets.owned_by(uid).collect();
-    let Before { running, stable } = workload.kind.adapter().eye.before(&sets, new);
+    let OwnedReplicaSets { running, stable } = workload.kind.adapter().reader.before(&sets, new);
     Surroundings { around, running, stable_revision: stable }
 }
 
@@ -59,7 +59,7 @@ pub fn claims(caches: &Caches, namespace: &str) -> Vec<Claim> {
 /// The Rollout that leads a workload: whose mark it bears, or whose release is under way; else the oldest
 /// that holds changes.
 pub(crate) fn leader<'a>(
-    held: &'a Held,
+    held: &'a Stores,
     workload: &Workload,
     mark: Option<&str>,
 ) -> Option<&'a Resource<Rollout>> {
@@ -112,7 +112,7 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
 }
 
 /// The BatchRelease that control-info names.
-fn release(held: &Held, workload: &Workload, control: Option<&str>) -> Release {
+fn release(held: &Stores, workload: &Workload, control: Option<&str>) -> Release {
     let owner: Value =
         control.and_then(|owner| serde_json::from_str(owner).ok()).unwrap_or_default();
     let key = Key::new(&*workload.key.namespace, owner["name"].as_str().unwrap_or_default());
@@ -136,23 +136,23 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::concern::{Kept, Woken};
+    use crate::concern::{Cached, Woken};
     use crate::kind::Kind;
     use crate::seen::{BudgetSeen, PodSeen, RevisionSeen, WorkloadSeen};
-    use crate::watch::Seen;
+    use crate::watch::WatchUpdate;
 
     /// Annotation of a ReplicaSet, by Kubernetes: a later template has a larger number.
     const REVISION: &str = "deployment.kubernetes.io/revision";
 
-    fn fill<K: Kept<Shelf = ()>>(held: &mut Held, items: &[Value]) {
+    fn fill<K: Cached<StoreKey = ()>>(held: &mut Stores, items: &[Value]) {
         put::<K>(held, (), items);
     }
 
-    fn put<K: Kept>(held: &mut Held, shelf: K::Shelf, items: &[Value]) {
+    fn put<K: Cached>(held: &mut Stores, store_key: K::StoreKey, items: &[Value]) {
         let rows = items.iter().map(|item| K::deserialize(item).unwrap()).collect();
-        let changes = K::table_mut(held, shelf).take(Seen::All(rows, "1".to_owned()));
+        let changes = K::table_mut(held, store_key).take(WatchUpdate::All(rows, "1".to_owned()));
         for change in &changes {
-            K::concerned(held, shelf, change, &mut Woken::new());
+            K::concerned(held, store_key, change, &mut Woken::new());
         }
     }
 

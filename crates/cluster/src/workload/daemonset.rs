@@ -4,32 +4,35 @@ use api::batches::names::{
     CONTROL_INFO, DAEMONSET_ADVANCED_CONTROL, DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION,
     IN_PROGRESSING,
 };
-use engine::front::batch_release::{Body, Held, Machinery, Original};
-use engine::nature::Nature;
+use engine::front::batch_release::{Body, HoldBy, Mechanism, Original};
+use engine::traits::KindTraits;
 use engine::world::Strategy;
 use serde_json::{Value, json};
 
-use super::{Adapter, Beside, Claimed, Counted, Draft, Eye, Hand, Hold, KeepHeld, Sight, Take};
+use super::{
+    Adapter, Draft, ExtraMetadata, Hold, KeepHeld, Ownership, Patcher, Reader, Snapshot, Take,
+    WorkloadCounts,
+};
 use super::{annotated, annotation, count, mark, number, revisions};
 
 /// Native DaemonSets.
-pub(super) const ADAPTER: Adapter = Adapter { eye: &DaemonSets, hand: &DaemonSets };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &DaemonSets, patcher: &DaemonSets };
 
 struct DaemonSets;
 
-impl Eye for DaemonSets {
-    fn body(&self, sight: &Sight<'_>, claimed: Claimed) -> Body {
-        let strategy = read(kind(&sight.object));
-        let saved = annotation(&sight.object, DAEMONSET_ORIGINAL_STRATEGY).map(read);
+impl Reader for DaemonSets {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+        let strategy = read(kind(&snapshot.object));
+        let saved = annotation(&snapshot.object, DAEMONSET_ORIGINAL_STRATEGY).map(read);
         let max_unavailable =
-            count(&sight.spec()["updateStrategy"]["rollingUpdate"]["maxUnavailable"]);
-        let machinery = Machinery::Pods { nature: Nature::DAEMON_SET, saved };
-        let spoilt = self.spoilt(&sight.object);
-        revisions::body(sight, strategy, max_unavailable, machinery, claimed, spoilt)
+            count(&snapshot.spec()["updateStrategy"]["rollingUpdate"]["maxUnavailable"]);
+        let mechanism = Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved };
+        let spoilt = self.spoilt(&snapshot.object);
+        revisions::body(snapshot, strategy, max_unavailable, mechanism, claimed, spoilt)
     }
 
-    fn read(&self, sight: &Sight<'_>, stable: Option<&str>) -> Counted {
-        revisions::read(sight, stable, 0)
+    fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
+        revisions::read(snapshot, stable, 0)
     }
 
     /// Those that its status speaks of, as nobody asks for a number.
@@ -38,7 +41,7 @@ impl Eye for DaemonSets {
     }
 }
 
-impl Hand for DaemonSets {
+impl Patcher for DaemonSets {
     /// `rollingUpdate` stays beside OnDelete, which has no use for it: the user's `maxUnavailable` is read
     /// there.
     fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
@@ -81,7 +84,7 @@ impl Hand for DaemonSets {
             let revisions = json!({"canary-revision": take.update, "stable-revision": stable});
             draft.annotate(DAEMONSET_REVISION, revisions.to_string());
         }
-        if take.held == Held::Strategy(Strategy::OnDelete) {
+        if take.held == HoldBy::Strategy(Strategy::OnDelete) {
             draft.set(&["spec", "updateStrategy", "type"], json!("OnDelete"));
         }
         draft.patch()
@@ -112,10 +115,10 @@ impl Hand for DaemonSets {
         json!({"updateStrategy": {"type": "RollingUpdate"}})
     }
 
-    fn beside(&self) -> Beside {
+    fn beside(&self) -> ExtraMetadata {
         let annotations =
             &[DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION, DAEMONSET_ADVANCED_CONTROL];
-        Beside { annotations, labels: &[] }
+        ExtraMetadata { annotations, labels: &[] }
     }
 }
 

@@ -8,26 +8,27 @@ use api::batches::names::{
     IN_PROGRESSING, STABLE_REVISION,
 };
 use engine::admit::workload::Strategy as Carried;
-use engine::front::batch_release::{Body, Deployment, Held, Machinery, Original, Rolling};
+use engine::front::batch_release::{Body, Deployment, HoldBy, Mechanism, Original, Rolling};
 use engine::world::Strategy;
 use serde_json::{Value, json};
 
 use super::replica_sets::{self, NAMES, revision};
 use super::{
-    Adapter, Before, Beside, Claimed, Counted, Draft, Eye, Hand, Hold, KeepHeld, Sight, Take,
+    Adapter, Draft, ExtraMetadata, Hold, KeepHeld, OwnedReplicaSets, Ownership, Patcher, Reader,
+    Snapshot, Take, WorkloadCounts,
 };
 use super::{annotated, annotation, count, engine, label, mark, marked, number};
 use crate::seen::replica_set::fingerprint;
 use crate::seen::{PodSeen, ReplicaSetSeen};
 
 /// Deployments.
-pub(super) const ADAPTER: Adapter = Adapter { eye: &Deployments, hand: &Deployments };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &Deployments, patcher: &Deployments };
 
 struct Deployments;
 
-impl Eye for Deployments {
-    fn body(&self, sight: &Sight<'_>, claimed: Claimed) -> Body {
-        let Sight { object: live, sets, pods, .. } = sight;
+impl Reader for Deployments {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+        let Snapshot { object: live, sets, pods, .. } = snapshot;
         let spec = &live["spec"];
         let template = fingerprint(&spec["template"]);
         let replicas = number(&spec["replicas"], 1);
@@ -40,14 +41,14 @@ impl Eye for Deployments {
         let facts = |set: &ReplicaSetSeen| replica_sets::facts(set, replicas);
         let stable_set = stable.as_ref().and_then(|hash| old.iter().find(|set| set.hash() == hash));
         Body {
-            workload: engine(sight, replicas, Strategy::RollingUpdate { partition: 0 }, &update),
+            workload: engine(snapshot, replicas, Strategy::RollingUpdate { partition: 0 }, &update),
             also_called: also_called(&template, &update, pods),
             control: claimed.control,
             in_progressing: claimed.in_progressing,
             max_unavailable: saved.or(rolling).map(|rolling| rolling.max_unavailable),
             stopped: false,
             spoilt: self.spoilt(live),
-            machinery: Machinery::Deployment(Deployment {
+            mechanism: Mechanism::Deployment(Deployment {
                 paused: spec["paused"] == true,
                 recreate: recreates(live),
                 rolling,
@@ -62,16 +63,16 @@ impl Eye for Deployments {
 
     /// The update revision is our own hash of the template, which is there as soon as the template is; the
     /// stable one is the label `pod-template-hash` of its Pods.
-    fn read(&self, sight: &Sight<'_>, _: Option<&str>) -> Counted {
-        let update = fingerprint(&sight.spec()["template"]);
+    fn read(&self, snapshot: &Snapshot<'_>, _: Option<&str>) -> WorkloadCounts {
+        let update = fingerprint(&snapshot.spec()["template"]);
         let (new, others): (Vec<&ReplicaSetSeen>, Vec<&ReplicaSetSeen>) =
-            sight.sets.iter().partition(|set| set.template == update);
+            snapshot.sets.iter().partition(|set| set.template == update);
         let new = new.first();
         let hash = new.map(|set| set.hash().to_owned()).unwrap_or_default();
-        let labelled = label(&sight.object, STABLE_REVISION).filter(|hash| !hash.is_empty());
+        let labelled = label(&snapshot.object, STABLE_REVISION).filter(|hash| !hash.is_empty());
         let stable = labelled.map(str::to_owned).or_else(|| running(&others));
-        Counted {
-            replicas: number(&sight.spec()["replicas"], 1),
+        WorkloadCounts {
+            replicas: number(&snapshot.spec()["replicas"], 1),
             updated: new.map_or(0, |set| set.pods),
             // One that is to have Pods is no less in the way than one that has.
             old: others.iter().map(|set| set.size.max(set.pods)).sum(),
@@ -86,15 +87,15 @@ impl Eye for Deployments {
         if recreates(object) { Carried::Recreate } else { Carried::Rolling }
     }
 
-    fn before(&self, sets: &[&ReplicaSetSeen], new: &Value) -> Before {
+    fn before(&self, sets: &[&ReplicaSetSeen], new: &Value) -> OwnedReplicaSets {
         let template = fingerprint(&new["spec"]["template"]);
         let others: Vec<_> = sets.iter().copied().filter(|set| set.template != template).collect();
         let active = sets.iter().any(|set| has_pods(set));
-        Before { running: Some(active), stable: running(&others) }
+        OwnedReplicaSets { running: Some(active), stable: running(&others) }
     }
 }
 
-impl Hand for Deployments {
+impl Patcher for Deployments {
     fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
@@ -158,7 +159,7 @@ impl Hand for Deployments {
                 draft.annotate(DEPLOYMENT_STRATEGY, kept.to_string());
             }
         }
-        if take.held == Held::Paused {
+        if take.held == HoldBy::Paused {
             draft.set(&["spec", "paused"], json!(true));
             draft.set(&["spec", "strategy"], json!({"type": "Recreate", "rollingUpdate": null}));
         }
@@ -197,8 +198,8 @@ impl Hand for Deployments {
         json!({"paused": false, "strategy": {"type": "RollingUpdate"}})
     }
 
-    fn beside(&self) -> Beside {
-        Beside {
+    fn beside(&self) -> ExtraMetadata {
+        ExtraMetadata {
             annotations: &[DEPLOYMENT_STRATEGY, DEPLOYMENT_EXTRA_STATUS],
             labels: &[STABLE_REVISION, CONTROLLED_BY_ADVANCED],
         }

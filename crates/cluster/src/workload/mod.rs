@@ -1,7 +1,7 @@
 //! Workloads in release, one file per kind: its adapter, which says what is read of one and what is written
 //! on it, as plain functions from JSON to JSON merge patches (RFC 7386).
 //!
-//! An adapter is an [`Eye`] and a [`Hand`], each with the same functions in every file. What several kinds
+//! An adapter is an [`Reader`] and a [`Patcher`], each with the same functions in every file. What several kinds
 //! have in common is shared: [`partition`] writes on all that are held by a partition, [`status`] reads those
 //! whose status names their revisions, and [`revisions`] those that are told by their ControllerRevisions.
 //! Nobody else matches on a kind: the webhook applies the patches to the object on its way in, the controller
@@ -21,7 +21,7 @@ mod draft;
 mod partition;
 pub(crate) mod replica_sets;
 mod revisions;
-mod sight;
+mod snapshot;
 mod statefulset;
 mod status;
 mod units;
@@ -29,14 +29,14 @@ mod units;
 pub(crate) use around::leader;
 pub use around::{Surroundings, claims, surroundings};
 use draft::Draft;
-pub(crate) use sight::Sight;
+pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;
 
 use std::collections::BTreeSet;
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use engine::admit::workload::Strategy as Carried;
-use engine::front::batch_release::{Body, Control, Held, Original};
+use engine::front::batch_release::{Body, Control, HoldBy, Original};
 use engine::quantity::IntOrPercent;
 use engine::world::{Claim, PodManagement, Strategy, Uid, Workload};
 use jiff::SignedDuration;
@@ -86,7 +86,7 @@ pub(crate) struct Take<'a> {
     /// The user's own, to be kept beside it.
     pub(crate) keep: Option<Original>,
     /// What holds the Pods.
-    pub(crate) held: Held,
+    pub(crate) held: HoldBy,
     /// What the workload ran before, where that is known.
     pub(crate) stable: Option<&'a str>,
     /// The revision of its template.
@@ -95,14 +95,14 @@ pub(crate) struct Take<'a> {
 
 /// Whose a workload is, and whether a Rollout goes on with it.
 #[derive(Clone, Debug)]
-pub(crate) struct Claimed {
+pub(crate) struct Ownership {
     pub(crate) control: Control,
     pub(crate) in_progressing: bool,
 }
 
 /// What a Rollout reads of its workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Counted {
+pub(crate) struct WorkloadCounts {
     /// Pods that it ought to have.
     pub(crate) replicas: u32,
     /// Pods of the template.
@@ -121,7 +121,7 @@ pub(crate) struct Counted {
 
 /// What the webhook has to know of what the workload owns: Deployments.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Before {
+pub(crate) struct OwnedReplicaSets {
     /// Whether a ReplicaSet of it has Pods.
     pub(crate) running: Option<bool>,
     /// pod-template-hash of the ReplicaSet to go back to.
@@ -130,7 +130,7 @@ pub(crate) struct Before {
 
 /// What a release leaves on a workload besides the marks that all kinds have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Beside {
+pub struct ExtraMetadata {
     /// Annotations.
     pub annotations: &'static [&'static str],
     /// Labels.
@@ -138,12 +138,12 @@ pub struct Beside {
 }
 
 /// What is read of a kind.
-pub(crate) trait Eye: Sync {
+pub(crate) trait Reader: Sync {
     /// What a decision about its release looks at.
-    fn body(&self, sight: &Sight<'_>, claimed: Claimed) -> Body;
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body;
 
     /// What a Rollout reads of it. `stable` is what the release that is under way began with.
-    fn read(&self, sight: &Sight<'_>, stable: Option<&str>) -> Counted;
+    fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts;
 
     /// Pods that are asked for, by an object on its way in.
     fn replicas(&self, _old: &Value, new: &Value) -> u32 {
@@ -159,13 +159,13 @@ pub(crate) trait Eye: Sync {
     }
 
     /// What it owns before it becomes `new`.
-    fn before(&self, _sets: &[&ReplicaSetSeen], _new: &Value) -> Before {
-        Before::default()
+    fn before(&self, _sets: &[&ReplicaSetSeen], _new: &Value) -> OwnedReplicaSets {
+        OwnedReplicaSets::default()
     }
 }
 
 /// What is written on a kind.
-pub(crate) trait Hand: Sync {
+pub(crate) trait Patcher: Sync {
     /// The patch that holds a change: the mark is set, and nothing moves.
     fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value;
 
@@ -201,7 +201,7 @@ pub(crate) trait Hand: Sync {
     fn let_go(&self) -> Value;
 
     /// What else it leaves there.
-    fn beside(&self) -> Beside;
+    fn beside(&self) -> ExtraMetadata;
 
     /// What lets go of one that is held, as CEL on `object` and `oldObject`.
     fn lets_go(&self) -> String {
@@ -215,8 +215,8 @@ pub(crate) trait Hand: Sync {
 /// How a kind is read, and how it is written on.
 #[derive(Clone, Copy)]
 pub(crate) struct Adapter {
-    pub(crate) eye: &'static dyn Eye,
-    pub(crate) hand: &'static dyn Hand,
+    pub(crate) reader: &'static dyn Reader,
+    pub(crate) patcher: &'static dyn Patcher,
 }
 
 impl Kind {
@@ -233,49 +233,49 @@ impl Kind {
 
     /// The patch that holds a change of one.
     pub fn hold(self, object: &Value, by: &Hold<'_>) -> Value {
-        self.adapter().hand.hold(object, by)
+        self.adapter().patcher.hold(object, by)
     }
 
     /// The patch that takes back what lets go of one that is held: `new` as somebody would have it instead
     /// of `old`.
     pub fn keep_held(self, old: &Value, new: &Value, keep: KeepHeld) -> Value {
-        self.adapter().hand.keep_held(old, new, keep)
+        self.adapter().patcher.keep_held(old, new, keep)
     }
 
     /// Pods that are asked for, by an object on its way in.
     pub fn replicas(self, old: &Value, new: &Value) -> u32 {
-        self.adapter().eye.replicas(old, new)
+        self.adapter().reader.replicas(old, new)
     }
 
     /// How its own controller carries a change out.
     pub fn carried(self, object: &Value) -> Carried {
-        self.adapter().eye.carried(object)
+        self.adapter().reader.carried(object)
     }
 
     /// What a release leaves on one besides the marks that all kinds have.
-    pub fn beside(self) -> Beside {
-        self.adapter().hand.beside()
+    pub fn beside(self) -> ExtraMetadata {
+        self.adapter().patcher.beside()
     }
 
     /// The spec that lets the Pods of one go that nobody gives back, as a merge patch.
     pub fn let_go(self) -> Value {
-        self.adapter().hand.let_go()
+        self.adapter().patcher.let_go()
     }
 
     /// What lets go of one that is held, as CEL on `object` and `oldObject`.
     pub fn lets_go(self) -> String {
-        self.adapter().hand.lets_go()
+        self.adapter().patcher.lets_go()
     }
 }
 
 /// The engine's notion of a workload, as far as all kinds have the same.
-fn engine(sight: &Sight<'_>, replicas: u32, strategy: Strategy, update: &str) -> Workload {
-    let meta = &sight.seen.meta;
-    let min_ready = number(&sight.spec()["minReadySeconds"], 0);
+fn engine(snapshot: &Snapshot<'_>, replicas: u32, strategy: Strategy, update: &str) -> Workload {
+    let meta = &snapshot.seen.meta;
+    let min_ready = number(&snapshot.spec()["minReadySeconds"], 0);
     Workload {
         uid: Uid(meta.uid.clone()),
         generation: meta.generation,
-        observed_generation: sight.seen.status.observed_generation,
+        observed_generation: snapshot.seen.status.observed_generation,
         replicas,
         first_ordinal: 0,
         reserved: BTreeSet::new(),
@@ -298,7 +298,7 @@ pub(crate) fn marked(object: &Value) -> bool {
 
 /// Whether anything holds the workload still, or stands beside what holds it.
 pub(crate) fn held(kind: Kind, object: &Value) -> bool {
-    annotation(object, CONTROL_INFO).is_some() || kind.adapter().hand.holds(object)
+    annotation(object, CONTROL_INFO).is_some() || kind.adapter().patcher.holds(object)
 }
 
 fn annotated(object: &Value, names: &[&str]) -> bool {

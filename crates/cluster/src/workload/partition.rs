@@ -5,13 +5,13 @@
 //! beside it: by that a write of ours is told from somebody else's.
 
 use api::batches::names::{CONTROL_INFO, HELD_PARTITION, IN_PROGRESSING, ORIGINAL_STRATEGY};
-use engine::front::batch_release::{Held, Original};
+use engine::front::batch_release::{HoldBy, Original};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy;
 use serde_json::{Map, Value, json};
 
 use super::units::Units;
-use super::{ABOVE_ALL, Beside, Draft, Hand, Hold, KeepHeld, Take};
+use super::{ABOVE_ALL, Draft, ExtraMetadata, Hold, KeepHeld, Patcher, Take};
 use super::{annotated, annotation, count, mark, marked};
 
 /// A kind that is held by a partition.
@@ -29,7 +29,7 @@ pub(crate) struct ByPartition {
     pub(crate) replicas: fn(&Value) -> u32,
 }
 
-impl Hand for ByPartition {
+impl Patcher for ByPartition {
     fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
@@ -82,7 +82,7 @@ impl Hand for ByPartition {
             draft.annotate(ORIGINAL_STRATEGY, self.kept(live, own).to_string());
         }
         match take.held {
-            Held::Strategy(Strategy::RollingUpdate { partition }) => {
+            HoldBy::Strategy(Strategy::RollingUpdate { partition }) => {
                 self.close(&mut draft, self.written(live, partition, None));
             }
             _ if self.rolls(live) => self.close(&mut draft, self.standing(live)),
@@ -167,8 +167,8 @@ impl Hand for ByPartition {
         json!({"updateStrategy": strategy})
     }
 
-    fn beside(&self) -> Beside {
-        Beside { annotations: &[ORIGINAL_STRATEGY, HELD_PARTITION], labels: &[] }
+    fn beside(&self) -> ExtraMetadata {
+        ExtraMetadata { annotations: &[ORIGINAL_STRATEGY, HELD_PARTITION], labels: &[] }
     }
 }
 

@@ -2,29 +2,29 @@
 //! status does not say what they ran before; that of a native DaemonSet not even what its template is called.
 
 use api::batches::names::{CONTROL_INFO, DAEMONSET_REVISION, IN_PROGRESSING};
-use engine::front::batch_release::{Body, Machinery};
+use engine::front::batch_release::{Body, Mechanism};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy;
 use serde_json::Value;
 
-use super::{Claimed, Counted, Sight, annotated, annotation, engine};
+use super::{Ownership, Snapshot, WorkloadCounts, annotated, annotation, engine};
 use crate::seen::RevisionSeen;
 use crate::seen::replica_set::fingerprint;
 
 /// What a decision about its release looks at.
 pub(super) fn body(
-    sight: &Sight<'_>,
+    snapshot: &Snapshot<'_>,
     strategy: Strategy,
     max_unavailable: Option<IntOrPercent>,
-    machinery: Machinery,
-    claimed: Claimed,
+    mechanism: Mechanism,
+    claimed: Ownership,
     spoilt: Option<String>,
 ) -> Body {
-    let update = update(sight);
+    let update = update(snapshot);
     let hash = update.as_deref().unwrap_or_default();
-    let named = sight.revisions.iter().filter(|it| !hash.is_empty() && it.hash() == hash);
-    let replicas = sight.seen.status.desired_number_scheduled;
-    let mut workload = engine(sight, replicas, strategy, hash);
+    let named = snapshot.revisions.iter().filter(|it| !hash.is_empty() && it.hash() == hash);
+    let replicas = snapshot.seen.status.desired_number_scheduled;
+    let mut workload = engine(snapshot, replicas, strategy, hash);
     if update.is_none() {
         // Its status speaks of a revision that the watch has not brought yet.
         workload.observed_generation = -1;
@@ -32,27 +32,31 @@ pub(super) fn body(
     Body {
         workload,
         also_called: named.map(|revision| revision.meta.name.clone()).collect(),
-        stable_revision: stable(sight, hash),
+        stable_revision: stable(snapshot, hash),
         control: claimed.control,
         in_progressing: claimed.in_progressing,
         max_unavailable,
         stopped: false,
         spoilt,
-        machinery,
+        mechanism,
     }
 }
 
 /// What a Rollout reads of it.
-pub(super) fn read(sight: &Sight<'_>, before: Option<&str>, partition: u32) -> Counted {
-    let status = &sight.seen.status;
+pub(super) fn read(
+    snapshot: &Snapshot<'_>,
+    before: Option<&str>,
+    partition: u32,
+) -> WorkloadCounts {
+    let status = &snapshot.seen.status;
     // Empty until the watch has brought it: nothing is decided until then.
-    let update = update(sight).unwrap_or_default();
-    let stable = before.map(str::to_owned).or_else(|| noted(&sight.object)).or_else(|| {
-        let mut revisions = sight.revisions.clone();
+    let update = update(snapshot).unwrap_or_default();
+    let stable = before.map(str::to_owned).or_else(|| noted(&snapshot.object)).or_else(|| {
+        let mut revisions = snapshot.revisions.clone();
         revisions.sort_by_key(|it| (it.revision, &it.meta.name));
-        revisions.iter().find(|it| runs(sight, it)).map(|it| it.hash().to_owned())
+        revisions.iter().find(|it| runs(snapshot, it)).map(|it| it.hash().to_owned())
     });
-    Counted {
+    WorkloadCounts {
         replicas: status.desired_number_scheduled,
         updated: status.updated_number_scheduled,
         old: status.current_number_scheduled.saturating_sub(status.updated_number_scheduled),
@@ -65,26 +69,26 @@ pub(super) fn read(sight: &Sight<'_>, before: Option<&str>, partition: u32) -> C
 
 /// The revision of the template, as the Pods are labelled with it: as the status says, else told by what is
 /// in it and not by its number alone, since a workload and its revisions come by different watches.
-pub(super) fn update(sight: &Sight<'_>) -> Option<String> {
-    let said = &sight.seen.status.daemon_set_hash;
+pub(super) fn update(snapshot: &Snapshot<'_>) -> Option<String> {
+    let said = &snapshot.seen.status.daemon_set_hash;
     if !said.is_empty() {
         return Some(said.clone());
     }
-    let template = fingerprint(&sight.spec()["template"]);
-    let of_it = sight.revisions.iter().filter(|revision| revision.template == template);
+    let template = fingerprint(&snapshot.spec()["template"]);
+    let of_it = snapshot.revisions.iter().filter(|revision| revision.template == template);
     let newest = of_it.max_by_key(|revision| (revision.revision, &revision.meta.name));
     newest.map(|revision| revision.hash().to_owned())
 }
 
 /// What it ran before: as a mark says, else the newest other revision that has Pods.
-fn stable(sight: &Sight<'_>, update: &str) -> Option<String> {
-    let marked = annotation(&sight.object, DAEMONSET_REVISION);
+fn stable(snapshot: &Snapshot<'_>, update: &str) -> Option<String> {
+    let marked = annotation(&snapshot.object, DAEMONSET_REVISION);
     let marked: Option<Value> = marked.and_then(|marked| serde_json::from_str(marked).ok());
     if let Some(marked) = marked.as_ref().and_then(|marked| marked["stable-revision"].as_str()) {
-        let named = sight.revisions.iter().find(|revision| revision.meta.name == marked);
+        let named = snapshot.revisions.iter().find(|revision| revision.meta.name == marked);
         return Some(named.map_or(marked, |revision| revision.hash()).to_owned());
     }
-    let others = sight.revisions.iter().filter(|it| it.hash() != update && runs(sight, it));
+    let others = snapshot.revisions.iter().filter(|it| it.hash() != update && runs(snapshot, it));
     others.max_by_key(|revision| revision.revision).map(|revision| revision.hash().to_owned())
 }
 
@@ -97,6 +101,6 @@ fn noted(object: &Value) -> Option<String> {
     noted["stable-revision"].as_str().filter(|it| !it.is_empty()).map(str::to_owned)
 }
 
-fn runs(sight: &Sight<'_>, revision: &RevisionSeen) -> bool {
-    sight.ran().any(|it| it == revision.hash())
+fn runs(snapshot: &Snapshot<'_>, revision: &RevisionSeen) -> bool {
+    snapshot.ran().any(|it| it == revision.hash())
 }

@@ -1,17 +1,17 @@
 //! StatefulSets: held and moved by their partition; under OnDelete by eviction.
 
-use engine::front::batch_release::{Body, Machinery};
-use engine::nature::Nature;
+use engine::front::batch_release::{Body, Mechanism};
+use engine::traits::KindTraits;
 use engine::world::{Claim, PodManagement, Workload};
 use serde_json::Value;
 
 use super::partition::ByPartition;
 use super::status::{self, Named};
 use super::units::Units;
-use super::{Adapter, Claimed, Counted, Eye, Sight, engine, number};
+use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number};
 
 /// StatefulSets.
-pub(super) const ADAPTER: Adapter = Adapter { eye: &StatefulSets, hand: &HAND };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &StatefulSets, patcher: &HAND };
 
 static HAND: ByPartition = ByPartition {
     within: Some("rollingUpdate"),
@@ -23,18 +23,18 @@ static HAND: ByPartition = ByPartition {
 
 struct StatefulSets;
 
-impl Eye for StatefulSets {
-    fn body(&self, sight: &Sight<'_>, claimed: Claimed) -> Body {
-        let saved = HAND.own(&sight.object);
-        let machinery = Machinery::Pods { nature: Nature::STATEFUL_SET, saved };
-        status::body(&HAND, sight, workload(sight), &Named::of(sight), machinery, claimed)
+impl Reader for StatefulSets {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+        let saved = HAND.own(&snapshot.object);
+        let mechanism = Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved };
+        status::body(&HAND, snapshot, workload(snapshot), &Named::of(snapshot), mechanism, claimed)
     }
 
-    fn read(&self, sight: &Sight<'_>, stable: Option<&str>) -> Counted {
-        let named = Named::of(sight);
-        let first = first_ordinal(sight.spec());
-        let keeps = status::above_unmoved(sight, &named.update, first, |ordinal| ordinal + 1);
-        status::read(&HAND, sight, named, stable, keeps)
+    fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
+        let named = Named::of(snapshot);
+        let first = first_ordinal(snapshot.spec());
+        let keeps = status::above_unmoved(snapshot, &named.update, first, |ordinal| ordinal + 1);
+        status::read(&HAND, snapshot, named, stable, keeps)
     }
 }
 
@@ -45,24 +45,24 @@ pub(super) fn own(live: &Value) -> Option<engine::world::Strategy> {
 }
 
 /// The engine's notion of one that a `StatefulsetRollout` rolls out, given what only others know.
-pub(crate) fn rolled_out(sight: &Sight<'_>, drift: &[String], claim: Claim) -> Workload {
+pub(crate) fn rolled_out(snapshot: &Snapshot<'_>, drift: &[String], claim: Claim) -> Workload {
     Workload {
         matches: drift.is_empty(),
         template_matches: !drift.iter().any(|path| path.starts_with("spec.template")),
         claim,
-        ..workload(sight)
+        ..workload(snapshot)
     }
 }
 
-fn workload(sight: &Sight<'_>) -> Workload {
-    let spec = sight.spec();
-    let strategy = HAND.strategy(&sight.object);
-    let status = &sight.seen.status;
+fn workload(snapshot: &Snapshot<'_>) -> Workload {
+    let spec = snapshot.spec();
+    let strategy = HAND.strategy(&snapshot.object);
+    let status = &snapshot.seen.status;
     Workload {
         first_ordinal: first_ordinal(spec),
         management: management(spec),
         current_revision: status.current_revision.clone(),
-        ..engine(sight, number(&spec["replicas"], 1), strategy, &status.update_revision)
+        ..engine(snapshot, number(&spec["replicas"], 1), strategy, &status.update_revision)
     }
 }
 

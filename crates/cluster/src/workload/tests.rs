@@ -218,13 +218,13 @@ fn a_held_statefulset_stays_held_and_what_is_asked_for_is_kept() {
 fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is_applied() {
     fn check(kind: Kind, name: &str, object: &Value, asked: Value) {
         let spoilt = with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
-        let hand = kind.adapter().hand;
-        assert_eq!(hand.spoilt(&spoilt).as_deref(), Some(name), "{kind:?}");
+        let patcher = kind.adapter().patcher;
+        assert_eq!(patcher.spoilt(&spoilt).as_deref(), Some(name), "{kind:?}");
         let new = with(&spoilt, json!({ "spec": asked }));
         let found = with(&new, kind.keep_held(&spoilt, &new, KeepHeld::default()));
-        assert_eq!(hand.spoilt(&found), None, "{kind:?}: {found}");
+        assert_eq!(patcher.spoilt(&found), None, "{kind:?}: {found}");
         let gone = with(&spoilt, json!({"metadata": {"annotations": {name: null}}}));
-        assert_eq!(hand.spoilt(&gone), None, "{kind:?}: nothing is there that could be");
+        assert_eq!(patcher.spoilt(&gone), None, "{kind:?}: nothing is there that could be");
     }
     let rolling = json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 2}});
     let held = object(json!({"paused": true, "strategy": {"type": "Recreate"}}));
@@ -265,7 +265,7 @@ fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own()
         assert_eq!(own_of(&held), Some(own));
         let back = with(
             &held,
-            Kind::StatefulSet.adapter().hand.release(&held, Some(Original::Strategy(own))),
+            Kind::StatefulSet.adapter().patcher.release(&held, Some(Original::Strategy(own))),
         );
         assert_eq!(back["spec"]["updateStrategy"]["rollingUpdate"]["partition"], 0);
         // Nor by a change on top of it.

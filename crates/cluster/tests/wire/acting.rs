@@ -51,7 +51,7 @@ async fn acted(action: &Action, replies: Vec<Reply>, stop_at: usize) -> (Vec<Ask
         *asked += 1;
         if *asked > stop_at { GoOn::Changed } else { GoOn::Yes }
     };
-    let report = act(&played.hands, &seen, action, &go_on).await;
+    let report = act(&played.api_client, &seen, action, &go_on).await;
     (played.far.take(), report)
 }
 
@@ -178,7 +178,7 @@ async fn a_strategy_alone_leaves_standing_what_was_applied_but_covers_no_foreign
             |generation| Applied { uid: "uid-of-set".into(), hash: "h".into(), generation };
         seen.world.status.applied = applied_at.map(applied);
         let action = Action::SetStrategy { strategy: Strategy::OnDelete };
-        let report = act(&played.hands, &seen, &action, &|| GoOn::Yes).await;
+        let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
         assert_eq!(
             played.far.take()[0].body["spec"],
             json!({"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}})
@@ -234,7 +234,7 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
         Played::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
     let seen = played.look("web").unwrap();
     let action = Action::Apply { strategy: Strategy::OnDelete };
-    let report = act(&played.hands, &seen, &action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
     let message = report.apply_refused.unwrap().message;
     assert!(message.contains("spec.statefulset.spec.serviceName differs"), "{message}");
 }
@@ -259,7 +259,7 @@ async fn replicas_that_are_no_longer_asked_for_are_handed_over_before_the_apply(
         .await;
         let seen = played.look("web").unwrap();
         let action = Action::Apply { strategy: Strategy::OnDelete };
-        let report = act(&played.hands, &seen, &action, &|| GoOn::Yes).await;
+        let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
         assert_eq!(report.applied.unwrap().generation, 9);
         let asked = played.far.take();
         let path = "/apis/apps/v1/namespaces/exch/statefulsets/web";

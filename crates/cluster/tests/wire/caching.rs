@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use cluster::observe::statefulset_rollout::observe;
-use cluster::{Caches, Front, Key, Subject, Why};
+use cluster::{Caches, Front, Key, Subject, Trigger};
 use engine::world::{
     Claim, Discovery, Outcome, PodManagement, PodPhase, Settings, Strategy, Trouble, Uid,
 };
@@ -53,7 +53,7 @@ async fn a_world_is_read_from_the_caches_alone() {
 async fn every_rollout_is_woken_once_when_all_kinds_have_been_listed() {
     let played = Played::start(usual(), nothing).await;
     assert!(played.caches.ready());
-    assert_eq!(played.woken(), [("web".to_owned(), Why::Changed)]);
+    assert_eq!(played.woken(), [("web".to_owned(), Trigger::Changed)]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -92,7 +92,7 @@ async fn each_change_wakes_the_rollouts_that_it_concerns_and_no_other() {
     objects.push(("statefulsetrollouts", other));
     let played = Played::start(objects, nothing).await;
     played.woken();
-    let event = || vec![("web".to_owned(), Why::Event)];
+    let event = || vec![("web".to_owned(), Trigger::Event)];
 
     let mut unready = pod(1, 101);
     unready["status"]["conditions"][0]["status"] = json!("False");
@@ -126,7 +126,7 @@ async fn each_change_wakes_the_rollouts_that_it_concerns_and_no_other() {
     paused["metadata"]["generation"] = json!(2);
     paused["metadata"]["resourceVersion"] = json!("105");
     played.push("statefulsetrollouts", "MODIFIED", paused).await;
-    assert_eq!(played.woken(), [("web".to_owned(), Why::Changed)]);
+    assert_eq!(played.woken(), [("web".to_owned(), Trigger::Changed)]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -137,7 +137,7 @@ async fn a_rollout_that_goes_wakes_those_that_wait_for_its_statefulset() {
     played.woken();
     played.push("statefulsetrollouts", "DELETED", rollout("web", 101)).await;
     let woken = played.woken();
-    assert!(woken.contains(&("younger".to_owned(), Why::Event)), "{woken:?}");
+    assert!(woken.contains(&("younger".to_owned(), Trigger::Event)), "{woken:?}");
     let world = played.look("younger").unwrap().world;
     assert_eq!(world.workload.unwrap().claim, Claim::Free, "its owner is no more");
     assert_eq!(world.rival, None);

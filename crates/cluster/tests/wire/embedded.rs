@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::act::statefulset_rollout::act;
-use cluster::disrupt::{Disruption, Way, disrupt};
+use cluster::disrupt::{Disruption, Removal, disrupt};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::status;
-use cluster::{Caches, Clock, Durations, Elector, Events, Front, GoOn, Hands, Key, Subject, Told};
+use cluster::{
+    ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, GoOn, Key, Subject,
+};
 use engine::decision::{Action, Victim};
 use engine::status::{Phase, Status};
 use engine::world::{Outcome, Refusal, Settings, Strategy};
@@ -18,7 +20,7 @@ use simcluster::cluster::{Options, SimCluster};
 
 struct Embedded {
     client: Client,
-    hands: Hands,
+    api_client: ApiClient,
     caches: Arc<Caches>,
 }
 
@@ -30,9 +32,9 @@ impl Embedded {
         let sim = SimCluster::new(Options::new(1, Arc::new(move || time.now())));
         tokio::spawn(sim.drive());
         let client = Client::new(sim.router(), "default");
-        let hands = Hands { client: client.clone(), clock };
+        let api_client = ApiClient { client: client.clone(), clock };
         let caches = Caches::new(Box::new(|_, _| {}));
-        let embedded = Self { client, hands, caches };
+        let embedded = Self { client, api_client, caches };
         for crd in api::crds() {
             let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
             embedded.ask(Method::POST, path, &serde_json::to_value(crd).unwrap()).await;
@@ -65,7 +67,7 @@ impl Embedded {
     }
 
     async fn act(&self, action: &Action) -> cluster::ActReport {
-        let report = act(&self.hands, &self.look(), action, &|| GoOn::Yes).await;
+        let report = act(&self.api_client, &self.look(), action, &|| GoOn::Yes).await;
         assert_eq!((&report.failed, &report.apply_refused), (&None, &None));
         report
     }
@@ -162,7 +164,7 @@ async fn one_pod_goes_and_the_next_is_refused_by_the_budget() {
     assert_eq!((now[0].name.as_str(), now.len()), ("web-0", 4));
     assert_ne!(now[0].uid, pods[0].uid);
     // The successor bears the name, but it is not meant.
-    let again = disrupt(&embedded.client, "default", &pods[0], Way::Evict).await;
+    let again = disrupt(&embedded.client, "default", &pods[0], Removal::Evict).await;
     assert!(matches!(again, Disruption::Refused { refusal: Refusal::Gone, .. }), "{again:?}");
 }
 
@@ -206,14 +208,14 @@ async fn a_status_comes_back_as_it_was_written_and_an_older_look_meets_a_conflic
         last_updated: Some("2026-01-01T00:00:02.5Z".parse().unwrap()),
         ..Status::default()
     };
-    let Embedded { hands, caches, .. } = &embedded;
-    let version = status::statefulset_rollout(hands, caches, &seen, &wanted).await.unwrap();
+    let Embedded { api_client, caches, .. } = &embedded;
+    let version = status::statefulset_rollout(api_client, caches, &seen, &wanted).await.unwrap();
     assert_eq!(embedded.look().world.status, wanted, "before the watch shows it");
     pass(1).await;
     let shown = embedded.look();
     assert_eq!((shown.resource_version.as_str(), &shown.world.status), (version.as_str(), &wanted));
     assert_eq!(shown.world.rollout.generation, 1);
-    let error = status::statefulset_rollout(hands, caches, &seen, &wanted).await.unwrap_err();
+    let error = status::statefulset_rollout(api_client, caches, &seen, &wanted).await.unwrap_err();
     assert!(error.is_conflict(), "{error}");
 }
 
@@ -231,15 +233,15 @@ async fn a_pause_reaches_the_caches_as_a_new_generation() {
 #[tokio::test(start_paused = true)]
 async fn events_and_the_lease_are_taken() {
     let embedded = Embedded::start().await;
-    let Embedded { client, hands, .. } = &embedded;
+    let Embedded { client, api_client, .. } = &embedded;
     let seen = embedded.look();
-    let told = Told {
+    let told = Event {
         warning: false,
         reason: "Evicting".into(),
         action: "Evict".into(),
         note: "evicting 1 Pod".into(),
     };
-    let events = Events::new(hands.clone(), "sluice-0");
+    let events = Events::new(api_client.clone(), "sluice-0");
     for _ in 0..2 {
         events.tell(&subject(&seen), &seen.uid, &told).await;
         pass(1).await;
@@ -255,12 +257,12 @@ async fn events_and_the_lease_are_taken() {
     assert_eq!(ours.len(), 1);
     assert_eq!(ours[0]["series"]["count"], 2);
 
-    let (clock, times) = (hands.clock.clone(), Durations::default());
+    let (clock, times) = (api_client.clock.clone(), Durations::default());
     let (elector, hear) = Elector::new(client.clone(), clock, "me", "default", times, 1);
     let stop = pass(20);
     let watched = async {
         pass(10).await;
-        assert!(hear.borrow().holds(hands.clock.now()));
+        assert!(hear.borrow().holds(api_client.clock.now()));
     };
     tokio::join!(elector.run(stop), watched);
     let path = "/apis/coordination.k8s.io/v1/namespaces/default/leases/sluice";

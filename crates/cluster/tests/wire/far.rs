@@ -7,7 +7,7 @@ use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::Request;
 use axum::response::Response;
-use cluster::{Clock, Hands};
+use cluster::{ApiClient, Clock};
 use kube::Client;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -87,8 +87,8 @@ pub(crate) fn script(replies: impl IntoIterator<Item = Reply>) -> (Client, Far) 
 }
 
 /// Hands with a clock that starts with the year 2026.
-pub(crate) fn hands(client: Client) -> Hands {
-    Hands { client, clock: Clock::starting_at("2026-01-01T00:00:00Z".parse().unwrap()) }
+pub(crate) fn api_client(client: Client) -> ApiClient {
+    ApiClient { client, clock: Clock::starting_at("2026-01-01T00:00:00Z".parse().unwrap()) }
 }
 
 async fn read(request: Request) -> Asked {

@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{Caches, Hands, Key, Subject, Why};
+use cluster::{ApiClient, Caches, Key, Subject, Trigger};
 use engine::world::{Outcome, Settings};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
-use super::far::{Asked, Far, Reply, far, hands};
+use super::far::{Asked, Far, Reply, api_client, far};
 
 pub(crate) const KINDS: [&str; 13] = [
     "statefulsetrollouts",
@@ -39,9 +39,9 @@ type Senders = Arc<Mutex<BTreeMap<&'static str, UnboundedSender<Value>>>>;
 
 pub(crate) struct Played {
     pub(crate) caches: Arc<Caches>,
-    pub(crate) hands: Hands,
+    pub(crate) api_client: ApiClient,
     pub(crate) far: Far,
-    woken: Arc<Mutex<Vec<(Subject, Why)>>>,
+    woken: Arc<Mutex<Vec<(Subject, Trigger)>>>,
     watches: Senders,
 }
 
@@ -80,7 +80,7 @@ impl Played {
         for (_, watch) in caches.watches(&client, None, 1) {
             tokio::spawn(watch);
         }
-        let played = Self { caches, hands: hands(client), far, woken, watches };
+        let played = Self { caches, api_client: api_client(client), far, woken, watches };
         played.settle().await;
         played.far.take();
         played
@@ -99,7 +99,7 @@ impl Played {
     }
 
     /// Who was woken since the last time.
-    pub(crate) fn woken(&self) -> Vec<(String, Why)> {
+    pub(crate) fn woken(&self) -> Vec<(String, Trigger)> {
         let woken = std::mem::take(&mut *self.woken.lock().unwrap());
         woken.into_iter().map(|(subject, why)| (subject.key.name, why)).collect()
     }

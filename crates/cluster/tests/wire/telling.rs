@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use cluster::{Events, Front, Key, Subject, Told};
+use cluster::{Event, Events, Front, Key, Subject};
 use engine::world::Uid;
 use serde_json::json;
 
-use super::far::{Far, Reply, far, hands};
+use super::far::{Far, Reply, api_client, far};
 
-fn told(note: &str) -> Told {
-    Told {
+fn told(note: &str) -> Event {
+    Event {
         warning: false,
         reason: "Evicting".into(),
         action: "Evict".into(),
@@ -19,7 +19,7 @@ fn told(note: &str) -> Told {
 
 fn events(answer: impl FnMut(&super::far::Asked) -> Reply + Send + 'static) -> (Events, Far) {
     let (client, far) = far(answer);
-    (Events::new(hands(client), "sluice-0"), far)
+    (Events::new(api_client(client), "sluice-0"), far)
 }
 
 async fn tell(events: &Events, note: &str) {

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::seen::BudgetSeen;
-use cluster::watch::{Seen, watch};
+use cluster::watch::{WatchUpdate, watch};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -59,17 +59,17 @@ async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, Far) {
     let (client, asked) = far(move |_| replies.next().unwrap_or(Reply::Silence));
     let (log, start) = (Log::default(), Instant::now());
     let heard = log.clone();
-    let tell = move |seen: Seen<BudgetSeen>| {
+    let tell = move |seen: WatchUpdate<BudgetSeen>| {
         let words = match seen {
-            Seen::Served(_) => return,
-            Seen::All(all, _) => {
+            WatchUpdate::Served(_) => return,
+            WatchUpdate::All(all, _) => {
                 let names: Vec<&str> = all.iter().map(|one| one.meta.name.as_str()).collect();
                 format!("all {}", names.join(","))
             }
-            Seen::Applied(one) => format!("applied {}", one.meta.name),
-            Seen::Deleted(one) => format!("deleted {}", one.meta.name),
-            Seen::Broken(why) => format!("broken {why}"),
-            Seen::Open => "open".to_owned(),
+            WatchUpdate::Applied(one) => format!("applied {}", one.meta.name),
+            WatchUpdate::Deleted(one) => format!("deleted {}", one.meta.name),
+            WatchUpdate::Broken(why) => format!("broken {why}"),
+            WatchUpdate::Open => "open".to_owned(),
         };
         heard.0.lock().unwrap().push((start.elapsed(), words));
     };

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 pub(super) fn admission() -> Admission {
     let noon: Timestamp = "2026-01-01T12:00:00Z".parse().unwrap();
     Admission {
-        attention: Attention::new(),
+        triggers: Triggers::new(),
         clock: Clock::starting_at(noon),
         settings: Settings::default(),
         rules: Rules::default(),

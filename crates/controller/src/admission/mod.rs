@@ -28,7 +28,7 @@ use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
 use serde_json::Value;
 
-use crate::context::Attention;
+use crate::context::Triggers;
 use crate::gates::Gates;
 use crate::metrics::Metrics;
 
@@ -48,7 +48,7 @@ const LARGEST_LIST: usize = 256 << 20;
 #[derive(Clone)]
 pub struct Admission {
     /// What is known of the cluster.
-    pub attention: Attention,
+    pub triggers: Triggers,
     /// Says what time it is.
     pub clock: Clock,
     /// What decisions are made by.
@@ -64,7 +64,7 @@ pub struct Admission {
 impl Admission {
     /// Whether the original's manager runs: what is its is left to it.
     fn stands_aside(&self) -> bool {
-        self.attention.original_runs(self.clock.now())
+        self.triggers.original_runs(self.clock.now())
     }
 
     /// Answers a review that was posted to a path: an `AdmissionReview` (v1), or a `ConversionReview`

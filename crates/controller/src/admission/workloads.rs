@@ -26,7 +26,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     }
     let key = Key::new(text(&request["namespace"]), text(&request["name"]));
     let workload = Workload::new(kind, key);
-    let around = surroundings(&admission.attention.caches, &workload, old, new);
+    let around = surroundings(&admission.triggers.caches, &workload, old, new);
     let asked = asked(&workload, old, new, around.running);
     let sized = kind.facts().owns == Owns::ReplicaSets;
     let served = !sized || admission.gates.advanced_deployment;

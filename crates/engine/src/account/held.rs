@@ -2,21 +2,21 @@
 //! comes back that goes.
 
 use super::Slot;
-use crate::ground::Facts;
-use crate::nature::{First, Holds};
+use crate::inputs::Facts;
 use crate::status::PodState;
+use crate::traits::{First, Holds};
 use crate::world::Strategy;
 
 /// Marks the slots; their states are known by now.
 pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {
     let workload = facts.workload;
     let one_revision = workload.current_revision == workload.update_revision;
-    let partition = match (facts.nature.holds, workload.strategy) {
+    let partition = match (facts.traits.holds, workload.strategy) {
         (_, Strategy::OnDelete) => return all(slots, false),
         (Holds::Nothing, Strategy::RollingUpdate { .. }) => return all(slots, true),
         (_, Strategy::RollingUpdate { partition }) => partition,
     };
-    match facts.nature.holds {
+    match facts.traits.holds {
         Holds::Lowest => {
             for slot in slots {
                 slot.open = slot.index >= partition;
@@ -27,7 +27,7 @@ pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {
             let old = count(slots, Slot::movable);
             let coming = count(slots, comes);
             // What comes fills up what is to be held, and then what is not.
-            let back = match facts.nature.holds {
+            let back = match facts.traits.holds {
                 Holds::Any if !one_revision => partition.saturating_sub(old).min(coming),
                 _ => 0,
             };
@@ -35,11 +35,11 @@ pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {
             let open = workload.replicas.saturating_sub(partition);
             let open = open.saturating_sub(updated).saturating_sub(coming - back);
             // One that goes leaves one fewer to be held, and comes back for it.
-            let back_too = facts.nature.holds == Holds::Any && !one_revision && old <= partition;
+            let back_too = facts.traits.holds == Holds::Any && !one_revision && old <= partition;
             for slot in slots.iter_mut() {
                 slot.returns_updated = comes(slot) || !(back_too && slot.movable());
             }
-            any(slots, back, open, facts.nature.first);
+            any(slots, back, open, facts.traits.first);
         }
     }
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::ground::{Facts, Ground};
+use crate::inputs::{Facts, Inputs};
 use crate::status::{PodRow, PodState};
 use crate::world::{
     Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
@@ -97,30 +97,35 @@ impl Slot<'_> {
 
 impl<'a> Account<'a> {
     /// Takes the account of a workload.
-    pub fn take(ground: &Ground<'a>, now: Timestamp) -> Self {
-        let outcome = ground.facts.outcome;
-        let rows: BTreeMap<&str, &PodRow> =
-            ground.memory.rows.into_iter().flatten().map(|row| (row.name.as_str(), row)).collect();
-        let evicting: BTreeSet<&Uid> = ground
-            .memory
+    pub fn take(inputs: &Inputs<'a>, now: Timestamp) -> Self {
+        let outcome = inputs.facts.outcome;
+        let rows: BTreeMap<&str, &PodRow> = inputs
+            .recorded
+            .rows
+            .into_iter()
+            .flatten()
+            .map(|row| (row.name.as_str(), row))
+            .collect();
+        let evicting: BTreeSet<&Uid> = inputs
+            .recorded
             .announced
             .iter()
             .filter(|uid| !outcome.refused.contains_key(*uid))
             .chain(&outcome.accepted)
             .collect();
-        let look = Look { ground, evicting, now };
-        let places = (0..).zip(place::places(&ground.facts));
+        let context = SlotContext { inputs, evicting, now };
+        let places = (0..).zip(place::places(&inputs.facts));
         let slots = places.map(|(index, place)| {
             let row = rows.get(place.name.as_str()).copied();
-            (slot(&look, index, place, row), row)
+            (slot(&context, index, place, row), row)
         });
         let (mut slots, rows): (Vec<_>, Vec<_>) = slots.unzip();
-        held::mark(&ground.facts, &mut slots);
+        held::mark(&inputs.facts, &mut slots);
         for (slot, row) in slots.iter_mut().zip(rows) {
-            slot.leaked = !ground.terms.all && leaked(ground, slot, row);
+            slot.leaked = !inputs.limits.all && leaked(inputs, slot, row);
         }
-        let ordered = ground.facts.workload.management == PodManagement::OrderedReady;
-        Self { slots, target: ground.terms.target, ordered }
+        let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
+        Self { slots, target: inputs.limits.target, ordered }
     }
 
     fn count(&self, which: impl Fn(&Slot<'a>) -> bool) -> u32 {
@@ -229,28 +234,33 @@ pub(crate) fn may_take_effect(
 }
 
 /// What every slot is looked at with.
-struct Look<'a> {
-    ground: &'a Ground<'a>,
+struct SlotContext<'a> {
+    inputs: &'a Inputs<'a>,
     /// The UIDs whose eviction was announced in the status and not refused, or accepted since.
     evicting: BTreeSet<&'a Uid>,
     now: Timestamp,
 }
 
 /// Where one place stands, but for what a partition says of it.
-fn slot<'a>(look: &Look<'_>, index: u32, place: Place<'a>, row: Option<&PodRow>) -> Slot<'a> {
-    let Look { ground, now, .. } = *look;
-    let Facts { workload, outcome, .. } = ground.facts;
+fn slot<'a>(
+    context: &SlotContext<'_>,
+    index: u32,
+    place: Place<'a>,
+    row: Option<&PodRow>,
+) -> Slot<'a> {
+    let SlotContext { inputs, now, .. } = *context;
+    let Facts { workload, outcome, .. } = inputs.facts;
     let Place { number: ordinal, name, pod } = place;
     let available = pod.is_some_and(|pod| is_available(pod, workload, now));
-    let discovered = pod.and_then(|pod| discovered(ground.facts.discovery, pod));
+    let discovered = pod.and_then(|pod| discovered(inputs.facts.discovery, pod));
     let good = available && discovered != Some(false);
-    let state = state(look, pod, row, available, good);
+    let state = state(context, pod, row, available, good);
     let announced = pod.is_some_and(|pod| {
         pod.deletion.is_none()
-            && look.evicting.contains(&pod.uid)
+            && context.evicting.contains(&pod.uid)
             && !outcome.accepted.contains(&pod.uid)
             && pod.revision != workload.update_revision
-            && may_take_effect(ground.memory.last_eviction, outcome, ground.facts.settings, now)
+            && may_take_effect(inputs.recorded.last_eviction, outcome, inputs.facts.settings, now)
     });
     Slot {
         index,
@@ -270,7 +280,7 @@ fn slot<'a>(look: &Look<'_>, index: u32, place: Place<'a>, row: Option<&PodRow>)
 }
 
 fn state(
-    look: &Look<'_>,
+    context: &SlotContext<'_>,
     pod: Option<&Pod>,
     row: Option<&PodRow>,
     available: bool,
@@ -279,18 +289,18 @@ fn state(
     let Some(pod) = pod else {
         let ours = row.is_some_and(|row| {
             matches!(row.state, PodState::Evicting | PodState::Recreating)
-                || look.evicting.contains(&row.uid)
+                || context.evicting.contains(&row.uid)
         });
         return if ours { PodState::Recreating } else { PodState::Missing };
     };
-    let ours = look.evicting.contains(&pod.uid);
+    let ours = context.evicting.contains(&pod.uid);
     if pod.deletion.is_some() {
         return if ours { PodState::Evicting } else { PodState::Terminating };
     }
-    if look.ground.facts.outcome.accepted.contains(&pod.uid) {
+    if context.inputs.facts.outcome.accepted.contains(&pod.uid) {
         return PodState::Evicting;
     }
-    match (pod.revision == look.ground.facts.workload.update_revision, pod.trouble.is_some()) {
+    match (pod.revision == context.inputs.facts.workload.update_revision, pod.trouble.is_some()) {
         (false, _) if available => PodState::Old,
         (false, _) => PodState::OldUnready,
         (true, _) if good => PodState::Updated,
@@ -301,22 +311,22 @@ fn state(
 
 /// A Pod has leaked when it runs the update revision, its predecessor did not, and neither we nor an
 /// opened partition let that one go. What was leaked stays leaked until its Pod goes.
-fn leaked(ground: &Ground<'_>, slot: &Slot<'_>, row: Option<&PodRow>) -> bool {
-    let (workload, memory) = (ground.facts.workload, &ground.memory);
+fn leaked(inputs: &Inputs<'_>, slot: &Slot<'_>, row: Option<&PodRow>) -> bool {
+    let (workload, recorded) = (inputs.facts.workload, &inputs.recorded);
     let Some(pod) = slot.pod else { return false };
-    if pod.revision != workload.update_revision || memory.rows.is_none() {
+    if pod.revision != workload.update_revision || recorded.rows.is_none() {
         return false;
     }
     let Some(row) = row.filter(|row| !row.revision.is_empty()) else {
         // A new ordinal: scaled up in the middle of a rollout, it comes at the update revision.
-        return !memory.stable_revision.is_empty()
-            && memory.stable_revision != workload.update_revision;
+        return !recorded.stable_revision.is_empty()
+            && recorded.stable_revision != workload.update_revision;
     };
     if row.uid == pod.uid {
         return row.leaked;
     }
     let ours = matches!(row.state, PodState::Evicting | PodState::Recreating)
-        || memory.announced.contains(&row.uid);
+        || recorded.announced.contains(&row.uid);
     let by_partition = slot.open && matches!(workload.strategy, Strategy::RollingUpdate { .. });
     if row.revision == workload.update_revision {
         return row.leaked;

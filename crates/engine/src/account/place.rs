@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::ground::Facts;
-use crate::nature::Places;
+use crate::inputs::Facts;
+use crate::traits::Places;
 use crate::world::Pod;
 
 /// A place.
@@ -17,7 +17,7 @@ pub(super) struct Place<'a> {
 
 /// All of them, in order.
 pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
-    match facts.nature.places {
+    match facts.traits.places {
         Places::Ordinals => ordinals(facts),
         Places::Names => names(facts),
     }
@@ -46,7 +46,7 @@ fn names<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     let missing = wanted.saturating_sub(pods.len());
     pods.sort_by_key(|pod| &pod.name);
     let there = pods.into_iter().map(|pod| (pod.name.clone(), Some(pod)));
-    let to_come = || (format!("of {} {}", facts.nature.name, facts.name), None);
+    let to_come = || (format!("of {} {}", facts.traits.name, facts.name), None);
     let none = std::iter::repeat_with(to_come).take(missing);
     let place = |(number, (name, pod))| Place { number, name, pod };
     (0..).zip(there.chain(none)).map(place).collect()

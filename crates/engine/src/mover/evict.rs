@@ -7,25 +7,25 @@
 
 use std::cmp::Reverse;
 
-use super::{Move, Scene, Unready, batch, is_unready, unready, victim};
+use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::Slot;
 use crate::decision::Victim;
-use crate::nature::Places;
+use crate::traits::Places;
 use crate::world::{PodManagement, PodPhase};
 
 /// The Pods that may still be moved, in the order in which they would go.
-pub fn order<'a, 'b>(scene: &Scene<'b>) -> Vec<&'a Slot<'b>>
+pub fn order<'a, 'b>(context: &MoveContext<'b>) -> Vec<&'a Slot<'b>>
 where
     'b: 'a,
 {
-    let ordered = scene.ground.facts.workload.management == PodManagement::OrderedReady;
+    let ordered = context.inputs.facts.workload.management == PodManagement::OrderedReady;
     let mut slots: Vec<&Slot<'_>> =
-        scene.account.slots.iter().filter(|slot| slot.movable()).collect();
-    let (nature, costs) = (scene.ground.facts.nature, scene.ground.facts.costs);
+        context.account.slots.iter().filter(|slot| slot.movable()).collect();
+    let (traits, costs) = (context.inputs.facts.traits, context.inputs.facts.costs);
     slots.sort_by_key(|slot| {
         let unready = is_unready(slot);
         // A name that is never used again says nothing: what costs least goes first, of equals the newest.
-        let own = slot.pod.filter(|_| nature.places == Places::Names).map(|pod| {
+        let own = slot.pod.filter(|_| traits.places == Places::Names).map(|pod| {
             let started = pod.phase != PodPhase::Pending;
             let cost = costs.get(&pod.uid).copied().unwrap_or(0);
             (unready && started, cost, Reverse(pod.created))
@@ -39,16 +39,16 @@ where
     slots
 }
 
-pub(super) fn advance(scene: &Scene<'_>) -> Move {
-    let left = scene.account.left();
+pub(super) fn advance(context: &MoveContext<'_>) -> Move {
+    let left = context.account.left();
     if left == 0 {
-        return batch(Vec::new(), Vec::new(), None, None, scene.account);
+        return batch(Vec::new(), Vec::new(), None, None, context.account);
     }
-    if let Some(hold) = scene.refusal() {
+    if let Some(hold) = context.refusal() {
         return Move::Wait(hold);
     }
-    let chosen = choose(scene, &order(scene), left);
-    batch(chosen.evict, chosen.delete, None, chosen.hold, scene.account)
+    let chosen = choose(context, &order(context), left);
+    batch(chosen.evict, chosen.delete, None, chosen.hold, context.account)
 }
 
 /// Which of the candidates may go now.
@@ -59,11 +59,11 @@ pub(super) struct Chosen {
 }
 
 /// Takes candidates in their order: unready ones cost no room, ready ones one each.
-fn choose(scene: &Scene<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
+fn choose(context: &MoveContext<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
     let mut chosen = Chosen { evict: Vec::new(), delete: Vec::new(), hold: None };
-    let one_at_a_time = scene.ground.facts.workload.management == PodManagement::OrderedReady;
-    let most = usize::try_from(scene.ground.terms.unbudgeted).unwrap_or(usize::MAX);
-    let unbudgeted = scene.ground.facts.budgets.is_empty().then_some(most);
+    let one_at_a_time = context.inputs.facts.workload.management == PodManagement::OrderedReady;
+    let most = usize::try_from(context.inputs.limits.unbudgeted).unwrap_or(usize::MAX);
+    let unbudgeted = context.inputs.facts.budgets.is_empty().then_some(most);
     let mut announced = reserved(order);
     let (mut left, mut ready_room) = (left, None);
     for slot in order {
@@ -77,7 +77,7 @@ fn choose(scene: &Scene<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
             continue;
         }
         if is_unready(slot) {
-            match unready(scene, pod) {
+            match unready(context, pod) {
                 Unready::Evict => chosen.evict.push(victim(pod)),
                 Unready::Delete => chosen.delete.push(victim(pod)),
                 Unready::Held(hold) => {
@@ -92,7 +92,7 @@ fn choose(scene: &Scene<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
             // Without a budget so many move at a time, and those that are not ready have begun.
             break;
         }
-        let (room, hold) = ready_room.get_or_insert_with(|| scene.ready_room(left));
+        let (room, hold) = ready_room.get_or_insert_with(|| context.ready_room(left));
         if *room == 0 {
             if chosen.hold.is_none() {
                 chosen.hold = hold.take();

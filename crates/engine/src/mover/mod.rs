@@ -12,11 +12,11 @@ pub mod replica_sets;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::account::{Account, Slot};
-use crate::budget::{self, Hold, Room};
+use crate::budget::{self, Allowance, Hold};
 use crate::decision::{Action, Victim};
-use crate::ground::{Facts, Ground};
-use crate::nature::{Holds, Replaced};
+use crate::inputs::{Facts, Inputs};
 use crate::status::{PodState, Reason};
+use crate::traits::{Holds, Replaced};
 use crate::world::{Outcome, Pod, Refusal, Settings, Strategy, UnhealthyPods};
 
 /// What a mover says.
@@ -45,10 +45,10 @@ pub enum Mover {
 impl Mover {
     /// The mover for what the front asks and how the workload stands. A set that cannot be held any
     /// more (it was asked for in the middle of a rollout) is finished by eviction.
-    pub fn of(ground: &Ground<'_>) -> Self {
-        match ground.facts.workload.strategy {
-            Strategy::RollingUpdate { .. } if ground.terms.held => {
-                match ground.facts.nature.replaced {
+    pub fn of(inputs: &Inputs<'_>) -> Self {
+        match inputs.facts.workload.strategy {
+            Strategy::RollingUpdate { .. } if inputs.limits.held => {
+                match inputs.facts.traits.replaced {
                     Replaced::OneByOne => Self::Partition,
                     Replaced::Together => Self::Slices,
                 }
@@ -58,29 +58,29 @@ impl Mover {
     }
 
     /// The next write towards the target.
-    pub fn advance(self, scene: &Scene<'_>) -> Move {
+    pub fn advance(self, context: &MoveContext<'_>) -> Move {
         match self {
-            Self::Evict => evict::advance(scene),
-            Self::Partition => partition::advance(scene),
-            Self::Slices => slices::advance(scene),
+            Self::Evict => evict::advance(context),
+            Self::Partition => partition::advance(context),
+            Self::Slices => slices::advance(context),
         }
     }
 
     /// The write that makes sure that nothing moves while the rollout stands still.
-    pub fn freeze(self, scene: &Scene<'_>) -> Option<Action> {
+    pub fn freeze(self, context: &MoveContext<'_>) -> Option<Action> {
         match self {
             Self::Evict => None,
-            Self::Partition => partition::freeze(scene),
-            Self::Slices => slices::freeze(scene),
+            Self::Partition => partition::freeze(context),
+            Self::Slices => slices::freeze(context),
         }
     }
 }
 
 /// The strategy that stands, drawn back above every Pod that it has opened and that has not moved: a
 /// write that carries it moves nothing.
-pub fn keep(ground: &Ground<'_>, account: &Account<'_>) -> Strategy {
-    let workload = ground.facts.workload;
-    let closed = match ground.facts.nature.holds {
+pub fn keep(inputs: &Inputs<'_>, account: &Account<'_>) -> Strategy {
+    let workload = inputs.facts.workload;
+    let closed = match inputs.facts.traits.holds {
         Holds::Lowest => partition::closed(account),
         Holds::Any | Holds::Living | Holds::Nothing => slices::closed(workload, account),
     };
@@ -92,16 +92,16 @@ pub fn keep(ground: &Ground<'_>, account: &Account<'_>) -> Strategy {
 
 /// What a mover looks at.
 #[derive(Clone, Copy, Debug)]
-pub struct Scene<'a> {
+pub struct MoveContext<'a> {
     /// What is, what may be done, and what was.
-    pub ground: &'a Ground<'a>,
+    pub inputs: &'a Inputs<'a>,
     /// Where the Pods stand.
     pub account: &'a Account<'a>,
     /// The time.
     pub now: Timestamp,
 }
 
-impl Scene<'_> {
+impl MoveContext<'_> {
     /// The eviction of Pods in trouble at another revision, where what comes after them is at the update
     /// revision: they cost nobody anything, and a StatefulSet's own controller would wait for them. A budget
     /// may refuse it for good, which nobody waits for; who refused it otherwise is asked again.
@@ -121,17 +121,17 @@ impl Scene<'_> {
         }
     }
 
-    fn room(&self) -> Room {
-        budget::room(self.ground, self.account, self.now)
+    fn room(&self) -> Allowance {
+        budget::room(self.inputs, self.account, self.now)
     }
 
     /// How long until the next ready Pod may go, by `minPodEvictionIntervalSeconds`.
     fn interval_hold(&self) -> Option<Hold> {
-        let interval = self.ground.terms.interval;
+        let interval = self.inputs.limits.interval;
         if interval <= SignedDuration::ZERO || self.refused_last() {
             return None;
         }
-        let next = self.ground.memory.last_eviction?.checked_add(interval).ok()?;
+        let next = self.inputs.recorded.last_eviction?.checked_add(interval).ok()?;
         (next > self.now).then(|| {
             Hold::new(
                 Reason::WaitingForInterval,
@@ -147,8 +147,9 @@ impl Scene<'_> {
     /// Whether the last eviction that the status speaks of did not come about: then the interval has
     /// passed already, or it would not have been tried.
     fn refused_last(&self) -> bool {
-        let Facts { outcome, pods, settings, .. } = self.ground.facts;
-        let (Some(acted), Some(last)) = (outcome.acted_at, self.ground.memory.last_eviction) else {
+        let Facts { outcome, pods, settings, .. } = self.inputs.facts;
+        let (Some(acted), Some(last)) = (outcome.acted_at, self.inputs.recorded.last_eviction)
+        else {
             return false;
         };
         let refused =
@@ -165,14 +166,14 @@ impl Scene<'_> {
         if let Some(hold) = self.interval_hold() {
             return (0, Some(hold));
         }
-        let spaced = self.ground.terms.interval > SignedDuration::ZERO;
+        let spaced = self.inputs.limits.interval > SignedDuration::ZERO;
         (room.pods.min(left).min(if spaced { 1 } else { u32::MAX }), None)
     }
 
     /// What the last batch met, when it is worth waiting for.
     fn refusal(&self) -> Option<Hold> {
         let refused = |pod: &'_ Pod| {
-            let refusal = self.ground.facts.outcome.refused.get(&pod.uid)?;
+            let refusal = self.inputs.facts.outcome.refused.get(&pod.uid)?;
             let trivial = matches!(refusal, Refusal::Gone | Refusal::NotTried);
             (!trivial && !self.is_deleted_next(pod)).then_some(refusal)
         };
@@ -185,8 +186,8 @@ impl Scene<'_> {
             Refusal::Overloaded => (Reason::ApiServerBusy, "the API server is busy"),
             Refusal::Gone | Refusal::NotTried => return None,
         };
-        let acted = self.ground.facts.outcome.acted_at?;
-        let pause = pause_after_refusal(self.ground.facts.settings);
+        let acted = self.inputs.facts.outcome.acted_at?;
+        let pause = pause_after_refusal(self.inputs.facts.settings);
         let again = acted.checked_add(pause).ok()?;
         (again > self.now)
             .then(|| Hold::new(reason, format!("the eviction of Pod {name} was refused: {words}")))
@@ -194,13 +195,13 @@ impl Scene<'_> {
 
     /// Whether the answer to the refusal is a guarded delete, which needs no waiting.
     fn is_deleted_next(&self, pod: &Pod) -> bool {
-        self.ground.terms.unhealthy_pods == UnhealthyPods::Replace
+        self.inputs.limits.unhealthy_pods == UnhealthyPods::Replace
             && pod.ready_since.is_none()
-            && refused_by_budget(self.ground, pod)
+            && refused_by_budget(self.inputs, pod)
     }
 
     fn pods(&self) -> std::slice::Iter<'_, Pod> {
-        self.ground.facts.pods.iter()
+        self.inputs.facts.pods.iter()
     }
 }
 
@@ -233,24 +234,24 @@ enum Unready {
     Held(Hold),
 }
 
-fn unready(scene: &Scene<'_>, pod: &Pod) -> Unready {
-    let ground = scene.ground;
+fn unready(context: &MoveContext<'_>, pod: &Pod) -> Unready {
+    let inputs = context.inputs;
     // A Pod in no trouble may recover where it is; where others don't come up it would not.
     if pod.trouble.is_none()
-        && let Some(hold) = budget::broken_update(ground, scene.account)
+        && let Some(hold) = budget::broken_update(inputs, context.account)
     {
         return Unready::Held(hold);
     }
-    match (budget::unready_may_go(ground, pod), ground.terms.unhealthy_pods) {
-        (Ok(()), UnhealthyPods::Replace) if refused_by_budget(ground, pod) => Unready::Delete,
+    match (budget::unready_may_go(inputs, pod), inputs.limits.unhealthy_pods) {
+        (Ok(()), UnhealthyPods::Replace) if refused_by_budget(inputs, pod) => Unready::Delete,
         (Ok(()), _) => Unready::Evict,
         (Err(_), UnhealthyPods::Replace) => Unready::Delete,
         (Err(hold), UnhealthyPods::Report) => Unready::Held(hold),
     }
 }
 
-fn refused_by_budget(ground: &Ground<'_>, pod: &Pod) -> bool {
-    let refusal = ground.facts.outcome.refused.get(&pod.uid);
+fn refused_by_budget(inputs: &Inputs<'_>, pod: &Pod) -> bool {
+    let refusal = inputs.facts.outcome.refused.get(&pod.uid);
     matches!(refusal, Some(Refusal::Budget(_) | Refusal::AmbiguousBudget(_)))
 }
 

@@ -6,19 +6,19 @@
 //! that are not ready cost nothing, once it is their turn; where nobody knows whose turn it is, ready ones
 //! are counted first.
 
-use super::{Move, Scene, Unready, batch, is_unready, partition, unready, victim};
+use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready, victim};
 use crate::account::{Account, Slot};
 use crate::budget::{self, Hold};
 use crate::decision::{Action, Victim};
-use crate::ground::Ground;
-use crate::nature::{First, Holds, Nature};
+use crate::inputs::Inputs;
 use crate::quantity::IntOrPercent;
+use crate::traits::{First, Holds, KindTraits};
 use crate::world::{Strategy, Workload};
 
-pub(super) fn advance(scene: &Scene<'_>) -> Move {
-    let account = scene.account;
+pub(super) fn advance(context: &MoveContext<'_>) -> Move {
+    let account = context.account;
     if account.moved() > account.target
-        && let Some(action) = draw_back(scene)
+        && let Some(action) = draw_back(context)
     {
         // Somebody scaled it, made a new revision, or asked for less than what is open.
         return Move::Act(action);
@@ -26,43 +26,43 @@ pub(super) fn advance(scene: &Scene<'_>) -> Move {
     if account.left() == 0 && opened(account).count() == 0 {
         return batch(Vec::new(), Vec::new(), None, None, account);
     }
-    if let Some(hold) = scene.refusal() {
+    if let Some(hold) = context.refusal() {
         return Move::Wait(hold);
     }
-    let (evict, delete, mut held) = match comes_back_updated(scene.ground) {
-        true => sick(scene),
-        false => partition::strays(scene),
+    let (evict, delete, mut held) = match comes_back_updated(context.inputs) {
+        true => sick(context),
+        false => partition::strays(context),
     };
     if !(evict.is_empty() && delete.is_empty()) {
         return batch(evict, delete, None, None, account);
     }
-    let (evict, delete, waited) = waited_for(scene);
+    let (evict, delete, waited) = waited_for(context);
     if !(evict.is_empty() && delete.is_empty()) {
         return batch(evict, delete, None, None, account);
     }
     held = held.or(waited);
-    let (slice, hold) = slice(scene);
+    let (slice, hold) = slice(context);
     if let Some(last) = slice.last() {
-        return Move::Act(open(scene.ground, account, slice.len(), last.index));
+        return Move::Act(open(context.inputs, account, slice.len(), last.index));
     }
     let opened = opened(account).count();
-    let turn = || (opened > 0).then(|| budget::its_turn(scene.ground, account, opened));
+    let turn = || (opened > 0).then(|| budget::its_turn(context.inputs, account, opened));
     held = held.or(hold).or_else(turn);
     batch(evict, delete, None, held, account)
 }
 
 /// Whether a Pod that goes comes back updated though it is not open, and its turn may be late.
-fn comes_back_updated(ground: &Ground<'_>) -> bool {
-    let (nature, workload) = (ground.facts.nature, ground.facts.workload);
+fn comes_back_updated(inputs: &Inputs<'_>) -> bool {
+    let (traits, workload) = (inputs.facts.traits, inputs.facts.workload);
     let one_revision = workload.current_revision == workload.update_revision;
-    nature.holds == Holds::Living || (one_revision && nature.first != First::Unready)
+    traits.holds == Holds::Living || (one_revision && traits.first != First::Unready)
 }
 
 /// Pods that are not ready, where one that goes comes back updated whatever is open: as many as the target
 /// allows. To wait until it is their turn would be to wait for the budget that they use up.
-fn sick(scene: &Scene<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
+fn sick(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
-    let account = scene.account;
+    let account = context.account;
     let mut sick: Vec<&Slot<'_>> =
         account.slots.iter().rev().filter(|slot| is_unready(slot) && !slot.open).collect();
     // What was announced may be gone already, and not seen going.
@@ -73,7 +73,7 @@ fn sick(scene: &Scene<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
             break;
         }
         left -= 1;
-        match unready(scene, pod) {
+        match unready(context, pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => {
@@ -87,20 +87,20 @@ fn sick(scene: &Scene<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
 
 /// Pods in trouble that use up what may be unavailable, so that the workload's own controller never comes to
 /// them where others are before them. What comes after them takes a place that is open.
-fn waited_for(scene: &Scene<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
+fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
-    let nature = scene.ground.facts.nature;
-    let any = match (nature.first, nature.holds) {
+    let traits = context.inputs.facts.traits;
+    let any = match (traits.first, traits.holds) {
         (First::Unready, _) | (_, Holds::Living | Holds::Nothing) => return (evict, delete, held),
         (_, holds) => holds == Holds::Any,
     };
-    let open = opened(scene.account).count();
-    let slots = scene.account.slots.iter().rev().filter(|slot| {
+    let open = opened(context.account).count();
+    let slots = context.account.slots.iter().rev().filter(|slot| {
         let trouble = slot.pod.is_some_and(|pod| pod.trouble.is_some());
         is_unready(slot) && trouble && slot.returns_updated && (any || slot.open)
     });
     for pod in slots.filter_map(|slot| slot.pod).take(open) {
-        match unready(scene, pod) {
+        match unready(context, pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),
@@ -115,19 +115,19 @@ fn opened<'a, 'b>(account: &'b Account<'a>) -> impl Iterator<Item = &'b Slot<'a>
 }
 
 /// The Pods that may be opened now, in the order in which they would be replaced; and why not more.
-fn slice<'a, 'b>(scene: &Scene<'b>) -> (Vec<&'a Slot<'b>>, Option<Hold>)
+fn slice<'a, 'b>(context: &MoveContext<'b>) -> (Vec<&'a Slot<'b>>, Option<Hold>)
 where
     'b: 'a,
 {
-    let Scene { ground, account, .. } = *scene;
-    let broken = budget::broken_update(ground, account);
+    let MoveContext { inputs, account, .. } = *context;
+    let broken = budget::broken_update(inputs, account);
     let mut slice: Vec<&Slot<'_>> = Vec::new();
     let mut room: Option<(u32, Option<Hold>)> = None;
     let doubtful = |slot: &&Slot<'_>| slot.announced && !slot.open && slot.returns_updated;
     let doubtful = account.slots.iter().filter(doubtful).count();
     let mut left = account.left().saturating_sub(u32::try_from(doubtful).unwrap_or(u32::MAX));
-    let have_successors = taken(ground, account) - opened(account).count();
-    for slot in closed_ones(ground.facts.nature, account).into_iter().skip(have_successors) {
+    let have_successors = taken(inputs, account) - opened(account).count();
+    for slot in closed_ones(inputs.facts.traits, account).into_iter().skip(have_successors) {
         if left == 0 {
             break;
         }
@@ -144,11 +144,11 @@ where
                 return (slice, Some(hold.clone()));
             }
             (_, Some(_)) => {}
-            (_, None) if ground.facts.budgets.is_empty() => {}
+            (_, None) if inputs.facts.budgets.is_empty() => {}
             (_, None) => {
                 let (room, hold) = room.get_or_insert_with(|| {
-                    let (room, hold) = scene.ready_room(u32::MAX);
-                    (room.saturating_sub(going(ground, account)), hold)
+                    let (room, hold) = context.ready_room(u32::MAX);
+                    (room.saturating_sub(going(inputs, account)), hold)
                 });
                 if *room == 0 {
                     let hold = hold.take().or_else(|| Some(budget::waiting(account)));
@@ -165,9 +165,9 @@ where
 
 /// How many Pods the workload's own controller may take as it is: those that are open, and those that have
 /// their successor already.
-fn taken(ground: &Ground<'_>, account: &Account<'_>) -> usize {
-    let held = match ground.facts.workload.strategy {
-        Strategy::RollingUpdate { partition } if ground.facts.nature.holds == Holds::Any => {
+fn taken(inputs: &Inputs<'_>, account: &Account<'_>) -> usize {
+    let held = match inputs.facts.workload.strategy {
+        Strategy::RollingUpdate { partition } if inputs.facts.traits.holds == Holds::Any => {
             partition
         }
         _ => u32::MAX,
@@ -177,48 +177,48 @@ fn taken(ground: &Ground<'_>, account: &Account<'_>) -> usize {
 }
 
 /// How many of those are ready.
-fn going(ground: &Ground<'_>, account: &Account<'_>) -> u32 {
-    let closed = closed_ones(ground.facts.nature, account);
+fn going(inputs: &Inputs<'_>, account: &Account<'_>) -> u32 {
+    let closed = closed_ones(inputs.facts.traits, account);
     let slots = opened(account).chain(closed.into_iter().filter(|slot| slot.movable()));
-    let ready = slots.take(taken(ground, account)).filter(|slot| slot.ready()).count();
+    let ready = slots.take(taken(inputs, account)).filter(|slot| slot.ready()).count();
     u32::try_from(ready).unwrap_or(u32::MAX)
 }
 
 /// The Pods that may still be moved, in the order in which they would go.
-pub fn order<'a, 'b>(scene: &Scene<'b>) -> Vec<&'a Slot<'b>>
+pub fn order<'a, 'b>(context: &MoveContext<'b>) -> Vec<&'a Slot<'b>>
 where
     'b: 'a,
 {
-    let mut slots = closed_ones(scene.ground.facts.nature, scene.account);
+    let mut slots = closed_ones(context.inputs.facts.traits, context.account);
     slots.retain(|slot| slot.movable());
-    opened(scene.account).chain(slots).collect()
+    opened(context.account).chain(slots).collect()
 }
 
 /// What has not moved and is not open, in the order in which its own controller would replace it.
-fn closed_ones<'a, 'b>(nature: Nature, account: &'a Account<'b>) -> Vec<&'a Slot<'b>> {
+fn closed_ones<'a, 'b>(traits: KindTraits, account: &'a Account<'b>) -> Vec<&'a Slot<'b>> {
     let closed = account.slots.iter().filter(|slot| !slot.open && !slot.moved());
-    let mut slots: Vec<&Slot<'_>> = match nature.holds {
+    let mut slots: Vec<&Slot<'_>> = match traits.holds {
         Holds::Lowest => return closed.rev().collect(),
         _ => closed.filter(|slot| slot.movable()).collect(),
     };
     // Of those that are not ready, nobody knows which are in trouble.
     let trouble = |slot: &Slot<'_>| slot.pod.is_some_and(|pod| pod.trouble.is_some());
-    slots.sort_by_key(|slot| (nature.first.turn(slot.ready()), trouble(slot)));
+    slots.sort_by_key(|slot| (traits.first.turn(slot.ready()), trouble(slot)));
     slots
 }
 
 /// The write that opens so many more, the last of them at this index.
-fn open(ground: &Ground<'_>, account: &Account<'_>, slice: usize, index: u32) -> Action {
-    let replicas = ground.facts.workload.replicas;
+fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) -> Action {
+    let replicas = inputs.facts.workload.replicas;
     let slice = u32::try_from(slice).unwrap_or(u32::MAX);
     let moved = account.moved().saturating_add(slice);
-    let partition = match ground.facts.nature.holds {
+    let partition = match inputs.facts.traits.holds {
         Holds::Lowest => index,
         _ => replicas.saturating_sub(moved),
     };
-    let whole = ground.facts.nature.percent && moved >= account.target;
+    let whole = inputs.facts.traits.percent && moved >= account.target;
     // What a plan of this share leaves is right for any other number of Pods too.
-    let left = ground.terms.percent.filter(|_| whole).map(|share| 100_u32.saturating_sub(share));
+    let left = inputs.limits.percent.filter(|_| whole).map(|share| 100_u32.saturating_sub(share));
     // As it is read: parts count as a whole one, and of several Pods one is left to move.
     let comes_to = |percent: u32| IntOrPercent::Percent(percent).of_deployment(replicas);
     let percent = left.filter(|percent| comes_to(*percent) == partition);
@@ -226,20 +226,20 @@ fn open(ground: &Ground<'_>, account: &Account<'_>, slice: usize, index: u32) ->
 }
 
 /// Closes what is open and has not moved.
-pub(super) fn freeze(scene: &Scene<'_>) -> Option<Action> {
-    let Scene { ground, account, .. } = *scene;
-    if ground.facts.nature.holds == Holds::Lowest {
-        return partition::freeze(scene);
+pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
+    let MoveContext { inputs, account, .. } = *context;
+    if inputs.facts.traits.holds == Holds::Lowest {
+        return partition::freeze(context);
     }
-    closed(ground.facts.workload, account).map(set)
+    closed(inputs.facts.workload, account).map(set)
 }
 
 /// Closes as much as is open beyond the target.
-fn draw_back(scene: &Scene<'_>) -> Option<Action> {
-    let Scene { ground, account, .. } = *scene;
-    let workload = ground.facts.workload;
-    let stay = match ground.facts.nature.holds {
-        Holds::Lowest => return partition::freeze(scene),
+fn draw_back(context: &MoveContext<'_>) -> Option<Action> {
+    let MoveContext { inputs, account, .. } = *context;
+    let workload = inputs.facts.workload;
+    let stay = match inputs.facts.traits.holds {
+        Holds::Lowest => return partition::freeze(context),
         // What is still to come comes at the old revision, once more of them are held.
         Holds::Any => account.updated(),
         Holds::Living | Holds::Nothing => account.moved() - opens(account),

@@ -3,7 +3,7 @@ use crate::said::{check, names};
 
 fn grown(replicas: u32, new: u32, old: u32) -> Fixture {
     let numbers: Vec<u32> = (0..new).collect();
-    deployment(replicas).updated(&numbers).machinery(|deployment| {
+    deployment(replicas).updated(&numbers).mechanism(|deployment| {
         deployment.new = Some(sized("web-v2", 2, new, replicas));
         deployment.old = vec![sized("web-v1", 1, old, replicas)];
     })
@@ -34,7 +34,7 @@ fn a_count_may_follow_a_percentage() {
 
 #[test]
 fn a_batch_waits_for_its_pods_and_names_what_it_waits_for() {
-    let waits = grown(5, 1, 4).change(0, |pod| pod.ready_since = None).machinery(|deployment| {
+    let waits = grown(5, 1, 4).change(0, |pod| pod.ready_since = None).mechanism(|deployment| {
         deployment.new = deployment
             .new
             .take()
@@ -52,7 +52,7 @@ fn a_pause_stops_the_sizes_and_follows_a_scaling() {
 
 #[test]
 fn scaled_far_at_one_percent_one_pod_stays_the_batch() {
-    let batch = grown(28, 1, 4).batches(&[percent(1), percent(100)]).machinery(|deployment| {
+    let batch = grown(28, 1, 4).batches(&[percent(1), percent(100)]).mechanism(|deployment| {
         deployment.old = vec![sized("web-v1", 1, 4, 5)];
     });
     check(&batch, "1 Upgrading: size web-v1 27");

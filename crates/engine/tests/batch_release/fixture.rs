@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 
 use engine::front::batch_release::{
-    BatchState, Body, Control, Decision, Deployment, Machinery, Marks, Phase, Release, Rolling,
+    BatchState, Body, Control, Decision, Deployment, Marks, Mechanism, Phase, Release, Rolling,
     Status, Target, World, decide,
 };
-use engine::nature::Nature;
 use engine::quantity::IntOrPercent;
+use engine::traits::KindTraits;
 use engine::world::{Outcome, Pod, Settings, Strategy, Trouble, Workload};
 use jiff::SignedDuration;
 
@@ -66,7 +66,7 @@ fn release(kind: &str) -> Release {
     }
 }
 
-fn world(kind: &str, workload: Workload, machinery: Machinery) -> Fixture {
+fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
     let replicas = workload.replicas;
     let body = Body {
         workload,
@@ -77,7 +77,7 @@ fn world(kind: &str, workload: Workload, machinery: Machinery) -> Fixture {
         max_unavailable: None,
         stopped: false,
         spoilt: None,
-        machinery,
+        mechanism,
     };
     let world = World {
         release: release(kind),
@@ -105,52 +105,52 @@ fn world(kind: &str, workload: Workload, machinery: Machinery) -> Fixture {
 
 /// A StatefulSet that is held by its partition.
 pub(crate) fn set(replicas: u32) -> Fixture {
-    let machinery = Machinery::Pods { nature: Nature::STATEFUL_SET, saved: Some(rolling()) };
-    world("StatefulSet", workload(replicas, partition(ABOVE_ALL)), machinery)
+    let mechanism = Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved: Some(rolling()) };
+    world("StatefulSet", workload(replicas, partition(ABOVE_ALL)), mechanism)
 }
 
-fn advanced(nature: Nature, kind: &str, replicas: u32) -> Fixture {
-    let machinery = Machinery::Pods { nature, saved: Some(rolling()) };
-    world(kind, workload(replicas, partition(ABOVE_ALL)), machinery)
+fn advanced(traits: KindTraits, kind: &str, replicas: u32) -> Fixture {
+    let mechanism = Mechanism::Pods { traits, saved: Some(rolling()) };
+    world(kind, workload(replicas, partition(ABOVE_ALL)), mechanism)
 }
 
 /// A CloneSet that is held by its partition; one Pod may be unavailable.
 pub(crate) fn clones(replicas: u32) -> Fixture {
-    advanced(Nature::CLONE_SET, "CloneSet", replicas).max_unavailable(pods(1))
+    advanced(KindTraits::CLONE_SET, "CloneSet", replicas).max_unavailable(pods(1))
 }
 
 /// An Advanced StatefulSet that is held by its partition; one Pod may be unavailable.
 pub(crate) fn advanced_set(replicas: u32) -> Fixture {
-    advanced(Nature::ADVANCED_STATEFUL_SET, "StatefulSet", replicas).max_unavailable(pods(1))
+    advanced(KindTraits::ADVANCED_STATEFUL_SET, "StatefulSet", replicas).max_unavailable(pods(1))
 }
 
 /// The same with `unorderedUpdate`.
 pub(crate) fn unordered(replicas: u32) -> Fixture {
-    advanced(Nature::UNORDERED_STATEFUL_SET, "StatefulSet", replicas).max_unavailable(pods(1))
+    advanced(KindTraits::UNORDERED_STATEFUL_SET, "StatefulSet", replicas).max_unavailable(pods(1))
 }
 
 /// An Advanced DaemonSet on so many Nodes that is held by its partition; one Pod may be unavailable.
 pub(crate) fn advanced_daemons(nodes: u32) -> Fixture {
-    advanced(Nature::ADVANCED_DAEMON_SET, "DaemonSet", nodes).max_unavailable(pods(1))
+    advanced(KindTraits::ADVANCED_DAEMON_SET, "DaemonSet", nodes).max_unavailable(pods(1))
 }
 
 /// A StatefulSet whose user has it `OnDelete`.
 pub(crate) fn on_delete(replicas: u32) -> Fixture {
-    let machinery =
-        Machinery::Pods { nature: Nature::STATEFUL_SET, saved: Some(Strategy::OnDelete) };
-    world("StatefulSet", workload(replicas, Strategy::OnDelete), machinery)
+    let mechanism =
+        Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved: Some(Strategy::OnDelete) };
+    world("StatefulSet", workload(replicas, Strategy::OnDelete), mechanism)
 }
 
 /// A DaemonSet on so many Nodes that is held by `OnDelete`; one Pod may be unavailable.
 pub(crate) fn daemons(nodes: u32) -> Fixture {
-    let machinery = Machinery::Pods { nature: Nature::DAEMON_SET, saved: Some(rolling()) };
-    let fixture = world("DaemonSet", workload(nodes, Strategy::OnDelete), machinery);
+    let mechanism = Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved: Some(rolling()) };
+    let fixture = world("DaemonSet", workload(nodes, Strategy::OnDelete), mechanism);
     fixture.max_unavailable(pods(1))
 }
 
 /// A Deployment that is paused and of type Recreate, with its old ReplicaSet and surge and unavailable 1.
 pub(crate) fn deployment(replicas: u32) -> Fixture {
-    let machinery = Machinery::Deployment(Deployment {
+    let mechanism = Mechanism::Deployment(Deployment {
         paused: true,
         recreate: true,
         rolling: None,
@@ -159,7 +159,7 @@ pub(crate) fn deployment(replicas: u32) -> Fixture {
         old: vec![sized("web-v1", 1, replicas, replicas)],
         stable: Some("web-v1".into()),
     });
-    world("Deployment", workload(replicas, Strategy::OnDelete), machinery)
+    world("Deployment", workload(replicas, Strategy::OnDelete), mechanism)
 }
 
 impl Fixture {
@@ -188,26 +188,26 @@ impl Fixture {
         self.body(|body| change(&mut body.workload))
     }
 
-    pub(crate) fn machinery(self, change: impl FnOnce(&mut Deployment)) -> Self {
+    pub(crate) fn mechanism(self, change: impl FnOnce(&mut Deployment)) -> Self {
         self.body(|body| {
-            let Machinery::Deployment(deployment) = &mut body.machinery else {
+            let Mechanism::Deployment(deployment) = &mut body.mechanism else {
                 panic!("no Deployment")
             };
             change(deployment);
         })
     }
 
-    pub(crate) fn nature(self, change: impl FnOnce(&mut Nature)) -> Self {
+    pub(crate) fn traits(self, change: impl FnOnce(&mut KindTraits)) -> Self {
         self.body(|body| {
-            let Machinery::Pods { nature, .. } = &mut body.machinery else { panic!("no Pods") };
-            change(nature);
+            let Mechanism::Pods { traits, .. } = &mut body.mechanism else { panic!("no Pods") };
+            change(traits);
         })
     }
 
     /// The user's own strategy that is kept beside it.
     pub(crate) fn saved(self, own: Option<Strategy>) -> Self {
         self.body(|body| {
-            let Machinery::Pods { saved, .. } = &mut body.machinery else { panic!("no Pods") };
+            let Mechanism::Pods { saved, .. } = &mut body.mechanism else { panic!("no Pods") };
             *saved = own;
         })
     }

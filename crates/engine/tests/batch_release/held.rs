@@ -1,26 +1,26 @@
 //! What a partition leaves to a workload's own controller, and how far that brings it: by counting, at
 //! worst, and in another way than the engine does.
 
-use engine::decision::Action as Motion;
-use engine::front::batch_release::{Action, Body, Machinery, World};
-use engine::nature::{First, Holds, Nature, Places};
+use engine::decision::Action as PodAction;
+use engine::front::batch_release::{Action, Body, Mechanism, World};
+use engine::traits::{First, Holds, KindTraits, Places};
 use engine::world::{Pod, Strategy, Uid};
 
 /// The update strategy that stands after a write.
 pub(crate) fn strategy_after(body: &Body, action: &Action) -> Strategy {
     match action {
-        Action::Move(Motion::Open { partition, .. }) => {
+        Action::Move(PodAction::Open { partition, .. }) => {
             Strategy::RollingUpdate { partition: *partition }
         }
-        Action::Move(Motion::SetStrategy { strategy }) => *strategy,
+        Action::Move(PodAction::SetStrategy { strategy }) => *strategy,
         _ => body.workload.strategy,
     }
 }
 
-fn nature(body: &Body) -> Option<Nature> {
-    match body.machinery {
-        Machinery::Pods { nature, .. } => Some(nature),
-        Machinery::Deployment(_) => None,
+fn traits(body: &Body) -> Option<KindTraits> {
+    match body.mechanism {
+        Mechanism::Pods { traits, .. } => Some(traits),
+        Mechanism::Deployment(_) => None,
     }
 }
 
@@ -35,12 +35,12 @@ struct Staying<'a> {
     old: Vec<&'a Pod>,
 }
 
-fn staying<'a>(world: &'a World, body: &Body, nature: Nature, taken: &[Uid]) -> Staying<'a> {
+fn staying<'a>(world: &'a World, body: &Body, traits: KindTraits, taken: &[Uid]) -> Staying<'a> {
     let stays = |pod: &&Pod| {
         let goes = pod.deletion.is_some()
             || world.outcome.accepted.contains(&pod.uid)
             || taken.contains(&pod.uid);
-        !goes && (nature.places == Places::Names || index(body, pod).is_some())
+        !goes && (traits.places == Places::Names || index(body, pod).is_some())
     };
     let (updated, old): (Vec<&Pod>, Vec<&Pod>) = world
         .pods
@@ -53,24 +53,24 @@ fn staying<'a>(world: &'a World, body: &Body, nature: Nature, taken: &[Uid]) -> 
 /// The old Pods that the workload's own controller may replace under a strategy; where it is not known which,
 /// ready ones.
 pub(crate) fn open(world: &World, body: &Body, strategy: Strategy) -> Vec<Uid> {
-    let (Strategy::RollingUpdate { partition }, Some(nature)) = (strategy, nature(body)) else {
+    let (Strategy::RollingUpdate { partition }, Some(traits)) = (strategy, traits(body)) else {
         return Vec::new();
     };
-    let Staying { mut old, .. } = staying(world, body, nature, &[]);
-    if nature.holds == Holds::Lowest {
+    let Staying { mut old, .. } = staying(world, body, traits, &[]);
+    if traits.holds == Holds::Lowest {
         old.retain(|pod| index(body, pod).is_some_and(|index| index >= partition as usize));
     } else {
         let kept = old.len();
-        let (updated, coming) = come(world, body, &[], partition, nature);
+        let (updated, coming) = come(world, body, &[], partition, traits);
         let open = (body.workload.replicas.saturating_sub(partition) as usize)
             .saturating_sub(updated + coming)
             .min(kept);
         // Those that have a successor already are no longer wanted.
-        let open = match nature.holds {
+        let open = match traits.holds {
             Holds::Any => open.max(kept.saturating_sub(partition as usize)),
             _ => open,
         };
-        let unready_first = nature.first == First::Unready;
+        let unready_first = traits.first == First::Unready;
         old.sort_by_key(|pod| (pod.ready_since.is_some() == unready_first, pod.name.clone()));
         old.truncate(open);
     }
@@ -83,13 +83,13 @@ fn come(
     body: &Body,
     taken: &[Uid],
     partition: u32,
-    nature: Nature,
+    traits: KindTraits,
 ) -> (usize, usize) {
-    let Staying { updated, old } = staying(world, body, nature, taken);
+    let Staying { updated, old } = staying(world, body, traits, taken);
     let replicas = body.workload.replicas as usize;
     let coming = replicas.saturating_sub(updated + old.len());
     let two = body.workload.current_revision != body.workload.update_revision;
-    let back = match nature.holds {
+    let back = match traits.holds {
         Holds::Any if two => (partition as usize).saturating_sub(old.len()).min(coming),
         _ => 0,
     };
@@ -98,16 +98,16 @@ fn come(
 
 /// How many end up at the update revision if these are taken and nobody does anything more.
 pub(crate) fn moved(world: &World, body: &Body, taken: &[Uid], strategy: Strategy) -> u32 {
-    let Some(nature) = nature(body) else { return 0 };
+    let Some(traits) = traits(body) else { return 0 };
     let (partition, two) = match strategy {
         Strategy::OnDelete => (0, false),
         Strategy::RollingUpdate { partition } => {
             (partition, body.workload.current_revision != body.workload.update_revision)
         }
     };
-    let Staying { updated, old } = staying(world, body, nature, taken);
+    let Staying { updated, old } = staying(world, body, traits, taken);
     let rolling = strategy != Strategy::OnDelete;
-    let moved = if nature.holds == Holds::Lowest || !rolling {
+    let moved = if traits.holds == Holds::Lowest || !rolling {
         let replicas = body.workload.replicas as usize;
         let there = |pod: &&&Pod| index(body, pod).is_some_and(|index| index >= partition as usize);
         let open = old.iter().filter(there).count();
@@ -120,13 +120,13 @@ pub(crate) fn moved(world: &World, body: &Body, taken: &[Uid], strategy: Strateg
             };
             (!two || *place >= partition as usize) && !world.pods.iter().any(stays)
         });
-        let gone = match nature.places {
+        let gone = match traits.places {
             Places::Ordinals => gone.count(),
             Places::Names => replicas.saturating_sub(updated + old.len()),
         };
         updated + gone + if rolling { open } else { 0 }
     } else {
-        let (updated, coming) = come(world, body, taken, partition, nature);
+        let (updated, coming) = come(world, body, taken, partition, traits);
         let open = (body.workload.replicas.saturating_sub(partition) as usize)
             .saturating_sub(updated + coming);
         updated + coming + open.min(old.len())

@@ -1,11 +1,11 @@
 //! The promises, asked of every single decision.
 
-use engine::decision::Action as Motion;
+use engine::decision::Action as PodAction;
 use engine::front::batch_release::{
-    Action, Body, Decision, Machinery, Phase, Target, World, decide,
+    Action, Body, Decision, Mechanism, Phase, Target, World, decide,
 };
-use engine::mover::replica_sets::Write;
-use engine::nature::Replaced;
+use engine::mover::replica_sets::ReplicaSetWrite;
+use engine::traits::Replaced;
 use engine::world::{Pod, Uid};
 use jiff::{SignedDuration, Timestamp};
 
@@ -22,8 +22,8 @@ pub(crate) fn judge(world: &World, decision: &Decision, now: Timestamp) {
     }
     let (Target::Found(body), Some(action)) = (&world.target, &decision.action) else { return };
     let told = line(decision);
-    if let Action::Move(motion) = action {
-        for victim in motion.victims() {
+    if let Action::Move(action) = action {
+        for victim in action.victims() {
             assert!(decision.status.evicting.contains(&victim.uid), "{told}: unannounced");
         }
     }
@@ -69,7 +69,7 @@ fn stillness(world: &World, decision: &Decision, now: Timestamp) {
 /// The old Pods that an action takes away, or leaves to the workload's own controller.
 fn disturbed(world: &World, body: &Body, action: &Action) -> Vec<Uid> {
     match action {
-        Action::Move(Motion::Evict { pods } | Motion::Delete { pods }) => {
+        Action::Move(PodAction::Evict { pods } | PodAction::Delete { pods }) => {
             pods.iter().map(|victim| victim.uid.clone()).collect()
         }
         action => {
@@ -87,8 +87,8 @@ fn allowed(world: &World, decision: &Decision, body: &Body) -> u32 {
     let replicas = body.workload.replicas - done;
     let batch = world.release.batch_partition.map_or(0, |batch| batch as usize);
     let step = world.release.batches[batch.min(world.release.batches.len() - 1)];
-    match body.machinery {
-        Machinery::Deployment(_) => done + step.of_deployment(replicas),
+    match body.mechanism {
+        Mechanism::Deployment(_) => done + step.of_deployment(replicas),
         _ => done + step.of(replicas),
     }
 }
@@ -100,9 +100,9 @@ fn target(world: &World, body: &Body, decision: &Decision, action: &Action, dist
     }
     let most = allowed(world, decision, body);
     if let Action::Size(write) = action {
-        let new = match (&body.machinery, write) {
-            (_, Write::Create { size }) => *size,
-            (Machinery::Deployment(it), Write::Size { name, size }) => {
+        let new = match (&body.mechanism, write) {
+            (_, ReplicaSetWrite::Create { size }) => *size,
+            (Mechanism::Deployment(it), ReplicaSetWrite::Size { name, size }) => {
                 let grows =
                     it.new.as_ref().is_some_and(|new| new.name == *name && new.size < *size);
                 if grows { *size } else { 0 }
@@ -110,7 +110,7 @@ fn target(world: &World, body: &Body, decision: &Decision, action: &Action, dist
             _ => 0,
         };
         // With no other ReplicaSet there is nothing that could hold the rest.
-        let alone = matches!(&body.machinery, Machinery::Deployment(it) if it.old.is_empty());
+        let alone = matches!(&body.mechanism, Mechanism::Deployment(it) if it.old.is_empty());
         assert!(new <= most || alone, "{told} sizes the new ReplicaSet to {new} of {most}");
         return;
     }
@@ -119,7 +119,7 @@ fn target(world: &World, body: &Body, decision: &Decision, action: &Action, dist
     if !disturbed.is_empty() {
         // Broken Pods that come back as they were bring it no further.
         let before = self::moved(world, body, &[], stands);
-        let no_further = moved == before && matches!(action, Action::Move(Motion::Evict { .. }));
+        let no_further = moved == before && matches!(action, Action::Move(PodAction::Evict { .. }));
         assert!(no_further || moved <= most, "{told} brings it to {moved} of {most}");
     } else if matches!(action, Action::Move(_)) {
         let before = self::moved(world, body, &[], body.workload.strategy);
@@ -134,8 +134,8 @@ fn budget(world: &World, body: &Body, action: &Action, disturbed: &[Uid], told: 
             .iter()
             .any(|it| it.uid == *uid && it.ready_since.is_some() && it.deletion.is_none())
     };
-    let opens = matches!(action, Action::Move(Motion::Open { .. }));
-    let together = matches!(body.machinery, Machinery::Pods { nature, .. } if nature.replaced == Replaced::Together);
+    let opens = matches!(action, Action::Move(PodAction::Open { .. }));
+    let together = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.replaced == Replaced::Together);
     // Whoever asks no budget may take all that is open at once, if only what was open before.
     let (before, all) = (
         open(world, body, body.workload.strategy),
@@ -153,8 +153,8 @@ fn budget(world: &World, body: &Body, action: &Action, disturbed: &[Uid], told: 
         let own = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
         assert!(taken <= own.max(1), "{told}: {taken} taken, {own} may be unavailable");
     }
-    let evicts = matches!(action, Action::Move(Motion::Evict { .. } | Motion::Delete { .. }));
-    if evicts && matches!(body.machinery, Machinery::Pods { nature, .. } if nature.loses()) {
+    let evicts = matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }));
+    if evicts && matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.loses()) {
         let own = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
         let goes = |pod: &&Pod| pod.deletion.is_some() || world.outcome.accepted.contains(&pod.uid);
         let count = |pods: usize| u32::try_from(pods).unwrap_or(0);

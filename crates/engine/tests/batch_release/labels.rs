@@ -51,7 +51,7 @@ fn surplus_pods_stay_without_a_label() {
 
 #[test]
 fn the_pods_of_a_deployment_are_labelled_too() {
-    let batch = named(deployment(5)).updated(&[0]).machinery(|deployment| {
+    let batch = named(deployment(5)).updated(&[0]).mechanism(|deployment| {
         deployment.new = Some(sized("web-v2", 2, 1, 5));
         deployment.old = vec![sized("web-v1", 1, 4, 5)];
     });

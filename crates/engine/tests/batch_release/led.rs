@@ -1,6 +1,6 @@
 //! Both fronts together: a Rollout leads, its BatchRelease follows, and the workload is of each kind.
 
-use engine::front::batch_release::{Machinery, Rolling};
+use engine::front::batch_release::{Mechanism, Rolling};
 use engine::front::rollout::StepState;
 use engine::world::PodManagement;
 use proptest::prelude::*;
@@ -150,7 +150,7 @@ fn a_release_of_a_hundred_pods_costs_few_requests_beside_the_labels() {
         led.cluster.kubernetes.budget_of = Some(25);
         led.cluster.kubernetes.max_unavailable = 25;
         led.cluster.body.max_unavailable = Some(pods(25));
-        if let Machinery::Deployment(deployment) = &mut led.cluster.body.machinery {
+        if let Mechanism::Deployment(deployment) = &mut led.cluster.body.mechanism {
             deployment.rolling = Some(Rolling::default());
         }
         led.cluster.template("b");

@@ -1,6 +1,6 @@
 //! Whatever stands in spec, status and workload, there is an answer.
 
-use engine::front::batch_release::{BatchState, Machinery, Marks, Phase, decide};
+use engine::front::batch_release::{BatchState, Marks, Mechanism, Phase, decide};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy as Update;
 use proptest::prelude::*;
@@ -72,7 +72,7 @@ proptest! {
             if back {
                 body.stable_revision = Some("v2".into());
             }
-            if let Machinery::Deployment(deployment) = &mut body.machinery {
+            if let Mechanism::Deployment(deployment) = &mut body.mechanism {
                 deployment.new = Some(sized("web-v2", 2, size.min(9), 3));
             }
         });

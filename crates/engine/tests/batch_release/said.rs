@@ -1,8 +1,8 @@
 //! Decisions in a line, and the helper of all tables.
 
-use engine::decision::Action as Motion;
-use engine::front::batch_release::{Action, Decision, Held, Label, Mark, Original, Phase};
-use engine::mover::replica_sets::Write;
+use engine::decision::Action as PodAction;
+use engine::front::batch_release::{Action, Decision, HoldBy, Label, Mark, Original, Phase};
+use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::world::Strategy;
 
 use crate::fixture::Fixture;
@@ -37,30 +37,30 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         Some(Action::Take { keep, held }) => {
             let keep = keep.map(|it| format!(", keep {}", original(it))).unwrap_or_default();
             let held = match held {
-                Held::AsItIs => "as it is".to_owned(),
-                Held::Strategy(it) => strategy(*it),
-                Held::Paused => "paused".to_owned(),
+                HoldBy::AsItIs => "as it is".to_owned(),
+                HoldBy::Strategy(it) => strategy(*it),
+                HoldBy::Paused => "paused".to_owned(),
             };
             format!("take {held}{keep}")
         }
         Some(Action::Release { restore }) => {
             format!("release to {}", restore.map_or("what it is".into(), original))
         }
-        Some(Action::Size(Write::Create { size })) => format!("create {size}"),
-        Some(Action::Size(Write::Size { name, size })) => format!("size {name} {size}"),
+        Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
+        Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
         Some(Action::Label { pods }) => {
             format!("label{}", pods.iter().map(label).collect::<String>())
         }
-        Some(Action::Move(Motion::Open { partition, percent })) => {
+        Some(Action::Move(PodAction::Open { partition, percent })) => {
             let percent = percent.map(|percent| format!(" as {percent}%")).unwrap_or_default();
             format!("open {partition}{percent}")
         }
-        Some(Action::Move(Motion::SetStrategy { strategy: it })) => {
+        Some(Action::Move(PodAction::SetStrategy { strategy: it })) => {
             format!("strategy {}", strategy(*it))
         }
-        Some(Action::Move(motion)) => {
-            let pods = motion.victims().iter().map(|pod| format!(" {}", number(&pod.name)));
-            format!("{}{}", motion.name(), pods.collect::<String>())
+        Some(Action::Move(action)) => {
+            let pods = action.victims().iter().map(|pod| format!(" {}", number(&pod.name)));
+            format!("{}{}", action.name(), pods.collect::<String>())
         }
     }
 }

@@ -1,5 +1,5 @@
 use engine::front::batch_release::{Phase, Target, news};
-use engine::nature::Nature;
+use engine::traits::KindTraits;
 
 use crate::fixture::{Fixture, ago, partition, set};
 
@@ -18,8 +18,8 @@ fn a_batch_is_told_once() {
     assert_eq!(told(&set(5)), "");
     let over = ready.release(|it| it.batch_partition = None).body(|body| {
         body.control = engine::front::batch_release::Control::Free;
-        body.machinery = engine::front::batch_release::Machinery::Pods {
-            nature: Nature::STATEFUL_SET,
+        body.mechanism = engine::front::batch_release::Mechanism::Pods {
+            traits: KindTraits::STATEFUL_SET,
             saved: None,
         };
     });

@@ -1,6 +1,6 @@
 //! Walks: whatever happens, in whatever order, every promise holds at every look, and each release ends.
 
-use engine::front::batch_release::{BatchState, Machinery, Phase};
+use engine::front::batch_release::{BatchState, Mechanism, Phase};
 use engine::quantity::IntOrPercent;
 use engine::world::PodManagement;
 use proptest::prelude::*;
@@ -139,12 +139,12 @@ fn comes_to_its_end(cluster: &mut Cluster) {
 
 /// The user's own fields stand, and nothing of ours beside them.
 pub(crate) fn given_back(cluster: &Cluster) {
-    match &cluster.body.machinery {
-        Machinery::Pods { saved, .. } => {
+    match &cluster.body.mechanism {
+        Mechanism::Pods { saved, .. } => {
             assert_eq!(*saved, None);
             assert_eq!(cluster.body.workload.strategy, own(cluster.make.kind));
         }
-        Machinery::Deployment(deployment) => {
+        Mechanism::Deployment(deployment) => {
             assert!(!deployment.paused && !deployment.recreate && deployment.saved.is_none());
             assert!(deployment.rolling.is_some());
         }

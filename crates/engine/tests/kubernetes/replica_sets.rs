@@ -1,6 +1,6 @@
 //! The controllers of Deployments and of their ReplicaSets, each named `web-REVISION`.
 
-use engine::mover::replica_sets::{ReplicaSet, Write};
+use engine::mover::replica_sets::{ReplicaSet, ReplicaSetWrite};
 use engine::world::{Pod, Workload};
 
 use super::{Kubernetes, count, sized};
@@ -31,7 +31,7 @@ impl Kubernetes {
 
     fn roll(&mut self, workload: &Workload) {
         let (replicas, revision) = (workload.replicas, workload.update_revision.as_str());
-        self.size(&Write::Create { size: 0 }, revision, replicas);
+        self.size(&ReplicaSetWrite::Create { size: 0 }, revision, replicas);
         let total: u32 = self.sets.iter().map(|set| set.size).sum();
         let good = count(self.pods.iter().filter(|pod| self.good(pod, workload)));
         let mut spare = good.saturating_sub(replicas.saturating_sub(1));
@@ -72,9 +72,9 @@ impl Kubernetes {
     }
 
     /// Creates the ReplicaSet of a revision, or sizes one.
-    pub(crate) fn size(&mut self, write: &Write, revision: &str, replicas: u32) {
+    pub(crate) fn size(&mut self, write: &ReplicaSetWrite, revision: &str, replicas: u32) {
         match write {
-            Write::Create { size } => {
+            ReplicaSetWrite::Create { size } => {
                 let name = format!("web-{revision}");
                 if self.sets.iter().all(|set| set.name != name) {
                     let newest = self.sets.iter().map(|set| set.revision).max().unwrap_or(0);
@@ -82,7 +82,7 @@ impl Kubernetes {
                     self.sets.push(ReplicaSet { available: 0, seen: false, ..set });
                 }
             }
-            Write::Size { name, size } => {
+            ReplicaSetWrite::Size { name, size } => {
                 let mut sets = self.sets.iter_mut();
                 let set = sets.find(|set| set.name == *name).expect("a ReplicaSet that was seen");
                 (set.size, set.sized_for, set.seen) = (*size, replicas, false);

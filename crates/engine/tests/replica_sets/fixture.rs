@@ -1,6 +1,8 @@
 //! A Deployment in a line, and the next write in a word.
 
-use engine::mover::replica_sets::{Bounds, Deployment, Next, ReplicaSet, Wait, Write, next};
+use engine::mover::replica_sets::{
+    Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+};
 
 /// Ten replicas with surge 2 and 2 unavailable, the target 5, nothing moved yet.
 pub(crate) fn deployment() -> Deployment {
@@ -27,13 +29,13 @@ pub(crate) fn set(revision: u64, size: u32) -> ReplicaSet {
     }
 }
 
-pub(crate) trait Told {
+pub(crate) trait Described {
     fn available(self, available: u32) -> Self;
     fn sized_for(self, replicas: u32) -> Self;
     fn unseen(self) -> Self;
 }
 
-impl Told for ReplicaSet {
+impl Described for ReplicaSet {
     fn available(self, available: u32) -> Self {
         Self { available, ..self }
     }
@@ -48,8 +50,8 @@ impl Told for ReplicaSet {
 /// `create 2`, `v1 8`, `wait …`, `rest`.
 pub(crate) fn say(next: &Next) -> String {
     match next {
-        Next::Write(Write::Create { size }) => format!("create {size}"),
-        Next::Write(Write::Size { name, size }) => format!("{name} {size}"),
+        Next::Write(ReplicaSetWrite::Create { size }) => format!("create {size}"),
+        Next::Write(ReplicaSetWrite::Size { name, size }) => format!("{name} {size}"),
         Next::Wait(Wait::Paused) => "wait paused".to_owned(),
         Next::Wait(Wait::Unseen(name)) => format!("wait unseen {name}"),
         Next::Wait(Wait::Available { available, least }) => format!("wait {available}<={least}"),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::mover::replica_sets::{Bounds, Deployment, Next, ReplicaSet, Write, next};
+use engine::mover::replica_sets::{Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, next};
 use engine::world::{Strategy, Workload};
 
 use crate::kubernetes::{Controller, Kubernetes, pod, sized, workload};
@@ -110,12 +110,12 @@ impl Model {
         panic!("writes without an end: {:#?}", self.deployment());
     }
 
-    fn write(&mut self, write: &Write) {
+    fn write(&mut self, write: &ReplicaSetWrite) {
         let revision = self.revision();
         self.kubernetes.size(write, &revision, self.replicas);
         let name = match write {
-            Write::Create { .. } => format!("web-{revision}"),
-            Write::Size { name, .. } => name.clone(),
+            ReplicaSetWrite::Create { .. } => format!("web-{revision}"),
+            ReplicaSetWrite::Size { name, .. } => name.clone(),
         };
         self.blind.insert(name, self.lag);
     }

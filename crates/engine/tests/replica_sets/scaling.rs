@@ -1,9 +1,9 @@
 //! A Deployment that is scaled in the middle of a batch.
 
-use engine::mover::replica_sets::{Deployment, Next, Write, next};
+use engine::mover::replica_sets::{Deployment, Next, ReplicaSetWrite, next};
 use engine::quantity::IntOrPercent::{self, Int, Percent};
 
-use crate::fixture::{Told, check, deployment, set};
+use crate::fixture::{Described, check, deployment, set};
 
 /// Carries out write after write at once, each Pod available at once, until nothing is left to do.
 fn settle(deployment: &mut Deployment) -> Vec<(String, u32)> {
@@ -11,11 +11,11 @@ fn settle(deployment: &mut Deployment) -> Vec<(String, u32)> {
         let Next::Write(write) = next(deployment) else { break };
         let replicas = deployment.replicas;
         let (name, size) = match write {
-            Write::Create { size } => {
+            ReplicaSetWrite::Create { size } => {
                 deployment.new = Some(set(9, 0));
                 ("v9".to_owned(), size)
             }
-            Write::Size { name, size } => (name, size),
+            ReplicaSetWrite::Size { name, size } => (name, size),
         };
         let mut sets = deployment.new.iter_mut().chain(&mut deployment.old);
         let set = sets.find(|set| set.name == name).expect("a known one");

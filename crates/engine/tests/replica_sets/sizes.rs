@@ -3,7 +3,7 @@
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent::{self, Int, Percent};
 
-use crate::fixture::{Told, check, set};
+use crate::fixture::{Described, check, set};
 
 #[test]
 fn the_new_one_grows_first_inside_the_surge() {

@@ -1,6 +1,8 @@
 //! Walks with random events; each write is judged, and each walk has to come to its end.
 
-use engine::mover::replica_sets::{Bounds, Deployment, Next, ReplicaSet, Wait, Write, next};
+use engine::mover::replica_sets::{
+    Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+};
 use proptest::prelude::*;
 
 use crate::model::Model;
@@ -25,20 +27,20 @@ fn sum(sets: &[ReplicaSet], of: impl Fn(&ReplicaSet) -> u32) -> u32 {
 }
 
 /// The promises, on one write.
-pub(crate) fn judge(deployment: &Deployment, write: &Write) {
+pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
     let Deployment { replicas, target, bounds, .. } = deployment;
     let (least, most) = (replicas.saturating_sub(bounds.unavailable), replicas + bounds.surge);
     let sets: Vec<ReplicaSet> = deployment.new.iter().chain(&deployment.old).cloned().collect();
     let (pods, available) = (sum(&sets, |set| set.size), sum(&sets, sound));
     let goal = if deployment.old.is_empty() { *replicas } else { *target };
     let (name, to) = match write {
-        Write::Create { size } => {
+        ReplicaSetWrite::Create { size } => {
             assert!(*size <= goal, "{size} created, above the target: {deployment:#?}");
             assert!(pods + size <= most.max(pods + 1), "{size} created, above the surge");
             assert!(!deployment.paused, "created while paused");
             return;
         }
-        Write::Size { name, size } => (name, *size),
+        ReplicaSetWrite::Size { name, size } => (name, *size),
     };
     let set = sets.iter().find(|set| set.name == *name).expect("a known one");
     let is_new = deployment.new.as_ref().is_some_and(|new| new.name == *name);

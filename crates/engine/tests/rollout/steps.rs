@@ -196,10 +196,10 @@ fn only_where_a_release_stands_has_to_be_written_at_once() {
     world.status = second.clone();
     on_release(&mut world, |release| release.batch_state = Some(BatchState::Ready));
     let third = check(&world, "Progressing InRolling 2>3 StepPaused: -").status;
-    assert_eq!(third.change(&second), Change::Standing);
+    assert_eq!(third.change(&second), Change::State);
     let mut world = upgrading(2);
     world.rollout.paused = true;
     on_release(&mut world, |release| release.plan.paused = true);
     let paused = check(&world, "Progressing Paused 2>3 StepUpgrade: -").status;
-    assert_eq!(paused.change(&first), Change::Standing);
+    assert_eq!(paused.change(&first), Change::State);
 }

@@ -29,7 +29,7 @@ fn a_step_without_progress_is_stuck_after_the_deadline_and_told_once() {
     let said = decision.status.condition(ConditionKind::Stuck).unwrap();
     assert_eq!((said.holds, said.reason), (true, Reason::ProgressDeadlineExceeded));
     assert_eq!(told(&decision), ["Stuck"]);
-    assert_eq!(decision.status.change(&waits), Change::Standing);
+    assert_eq!(decision.status.change(&waits), Change::State);
     assert!(decision.told[0].warning);
     let text = "no progress for 10 minutes: step 1/3: 1 Pod updated, 0 of them ready; \
                 BatchRelease shop/web says: Pod web-1 is not ready";

@@ -2,11 +2,11 @@
 
 mod authority;
 mod serving;
-mod shelf;
+mod store;
 
 pub(crate) use authority::Authority;
 pub(crate) use serving::{Serving, Shown};
-pub(crate) use shelf::{SECRET, Shelf};
+pub(crate) use store::{AuthorityStore, SECRET};
 
 use crate::Error;
 use jiff::{SignedDuration, Timestamp};

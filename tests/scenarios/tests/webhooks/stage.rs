@@ -47,7 +47,7 @@ impl Stage {
             .await
             .expect("the API server takes it");
         let stage = Self { harness, operator, client };
-        let caches = Arc::clone(&stage.operator.admission.attention.caches);
+        let caches = Arc::clone(&stage.operator.admission.triggers.caches);
         wait_for(Duration::from_secs(60), || async { caches.ready() }).await.expect("caches");
         stage
     }

@@ -3,13 +3,13 @@ use serde_json::{Value, json};
 use super::*;
 use crate::far_side::embedded::{embedded, path, release, rollout as rollout_of, workload};
 use crate::far_side::web::{deployment, deployment_done, healthy, rollout, rollout_at};
-use crate::far_side::{FarSide, Paper, flags};
+use crate::far_side::{FarSide, OutputBuffer, flags};
 
 async fn aborted(far_side: &FarSide, name: &str) -> String {
-    let paper = Paper::default();
-    let out = &mut Out::to(paper.clone());
+    let buffer = OutputBuffer::default();
+    let out = &mut Out::to(buffer.clone());
     match abort(&far_side.session(), &flags(&[name]), out).await {
-        Ok(_) => paper.text(),
+        Ok(_) => buffer.text(),
         Err(failure) => format!("{:?}: {failure}", failure.exit()),
     }
 }
@@ -69,10 +69,14 @@ async fn a_roll_back_in_batches_is_one_at_once() {
     let rollouts = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts/web";
     let asks = json!({"metadata": {"annotations": {ROLLBACK_IN_BATCH: "true"}}});
     session.merge(rollouts, &asks, "rollout").await.unwrap();
-    let paper = Paper::default();
-    let out = &mut Out::to(paper.clone());
+    let buffer = OutputBuffer::default();
+    let out = &mut Out::to(buffer.clone());
     abort(&session, &flags(&["statefulset/web"]), out).await.unwrap();
-    assert!(paper.text().contains("at once; 0 of 3 Pods move; its annotation"), "{}", paper.text());
+    assert!(
+        buffer.text().contains("at once; 0 of 3 Pods move; its annotation"),
+        "{}",
+        buffer.text()
+    );
     let after = session.get(&sets, "web").await.unwrap();
     assert_eq!(after["spec"]["template"], before["spec"]["template"]);
     let rollout = session.get(rollouts, "rollout").await.unwrap();

@@ -2,13 +2,13 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::far_side::web::{deployment, healthy, release_of_ones_own, rollout_at};
-use crate::far_side::{FarSide, Paper, flags};
+use crate::far_side::{FarSide, OutputBuffer, flags};
 
 async fn approved(far_side: &FarSide, arguments: &[&str]) -> Result<String, String> {
-    let paper = Paper::default();
-    let out = &mut Out::to(paper.clone());
+    let buffer = OutputBuffer::default();
+    let out = &mut Out::to(buffer.clone());
     let outcome = approve(&far_side.session(), &flags(arguments), out).await;
-    outcome.map(|_| paper.text()).map_err(|failure| format!("{:?}: {failure}", failure.exit()))
+    outcome.map(|_| buffer.text()).map_err(|failure| format!("{:?}: {failure}", failure.exit()))
 }
 
 /// What is said of a Rollout like this, and the one write, if there is one.

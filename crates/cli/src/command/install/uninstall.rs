@@ -22,7 +22,7 @@ const GROUP: &str = "rollouts.kruise.io";
 #[serde(rename_all = "camelCase")]
 pub(super) struct Plan {
     /// Workloads that a release holds.
-    held: Vec<Held>,
+    held: Vec<HeldWorkload>,
     /// `NAMESPACE/NAME` of Rollouts that are not disabled.
     rollouts: Vec<String>,
     steps: Vec<Step>,
@@ -31,7 +31,7 @@ pub(super) struct Plan {
 /// A workload that a release holds.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Held {
+struct HeldWorkload {
     #[serde(skip)]
     of: Kind,
     kind: String,
@@ -89,8 +89,11 @@ pub(super) fn print(plan: &Plan, json: bool, out: &mut Out) -> Outcome {
 
 impl Plan {
     pub(super) fn new(found: &Found, install: &Install) -> Self {
-        let held: Vec<Held> =
-            found.workloads.iter().filter_map(|(kind, one)| Held::of(*kind, one, found)).collect();
+        let held: Vec<HeldWorkload> = found
+            .workloads
+            .iter()
+            .filter_map(|(kind, one)| HeldWorkload::of(*kind, one, found))
+            .collect();
         let active = found.rollouts.iter().filter(|it| it["spec"]["disabled"] != true);
         let rollouts = active.map(|it| format!("{}/{}", namespace(it), name(it))).collect();
         let steps = steps(&held, found, install);
@@ -104,7 +107,7 @@ impl Plan {
         } else {
             text.push_str("Held by a release, and not given back yet:\n");
         }
-        for Held { kind, namespace, name, by, .. } in &self.held {
+        for HeldWorkload { kind, namespace, name, by, .. } in &self.held {
             let by = by.as_deref().unwrap_or("nobody any more: give it back by hand");
             text.push_str(&format!("  {kind} {namespace}/{name}, by {by}\n"));
         }
@@ -119,7 +122,7 @@ impl Plan {
     }
 }
 
-impl Held {
+impl HeldWorkload {
     fn of(of: Kind, workload: &Value, found: &Found) -> Option<Self> {
         let annotation = |name: &str| workload["metadata"]["annotations"][name].as_str();
         let (mark, control) = (annotation(IN_PROGRESSING), annotation(CONTROL_INFO));
@@ -146,7 +149,7 @@ impl Held {
     }
 }
 
-fn steps(held: &[Held], found: &Found, install: &Install) -> Vec<Step> {
+fn steps(held: &[HeldWorkload], found: &Found, install: &Install) -> Vec<Step> {
     let mut steps = give_back(held, found, install);
     let everywhere = match &install.only {
         Some(only) => format!("-n {only}"),
@@ -204,7 +207,7 @@ fn steps(held: &[Held], found: &Found, install: &Install) -> Vec<Step> {
 }
 
 /// What the operator has to run for.
-fn give_back(held: &[Held], found: &Found, install: &Install) -> Vec<Step> {
+fn give_back(held: &[HeldWorkload], found: &Found, install: &Install) -> Vec<Step> {
     let mut steps = Vec::new();
     let disable = |it: &Value| {
         let (namespace, name) = (namespace(it), name(it));
@@ -252,8 +255,8 @@ fn step(why: &str, run: Vec<String>) -> Step {
 }
 
 /// What lets go of a workload whose release is gone.
-fn by_hand(held: &Held) -> String {
-    let Held { of, namespace, name, .. } = held;
+fn by_hand(held: &HeldWorkload) -> String {
+    let HeldWorkload { of, namespace, name, .. } = held;
     let marks = format!("{{\"{IN_PROGRESSING}\":null,\"{CONTROL_INFO}\":null}}");
     let spec = of.let_go();
     let patch = format!("{{\"metadata\":{{\"annotations\":{marks}}},\"spec\":{spec}}}");

@@ -65,7 +65,7 @@ async fn of_name(flags: &Flags, name: &Named, out: &mut Out) -> Outcome {
         Front::Steps => {
             let facts = release::Facts::around(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
-            let standing = crate::standing::Standing::of(&facts.rollout, workload);
+            let standing = crate::standing::RolloutState::of(&facts.rollout, workload);
             let source = steps::Source { workload, replicas: flags.replicas };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
             let planned = steps::planned(&found.raw, &source, Some(&standing), budgets)?;

@@ -46,7 +46,7 @@ pub(super) struct Planned {
     guard: String,
     paused: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
-    hold: Option<Held>,
+    hold: Option<Blocker>,
 }
 
 /// A Pod that would go.
@@ -60,7 +60,7 @@ struct Step {
 
 /// Why not more move now.
 #[derive(Debug, Serialize)]
-struct Held {
+struct Blocker {
     reason: String,
     message: String,
     /// Whether it cannot go on by waiting.
@@ -155,13 +155,13 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
         paused: rollout.pause_requested,
         ..Planned::default()
     };
-    let owned = world.other_owner().map(|owner| Held {
+    let owned = world.other_owner().map(|owner| Blocker {
         reason: "OwnedByAnother".to_owned(),
         message: format!("StatefulSet {} belongs to {owner}", rollout.workload_name),
         blocks: true,
     });
     let changes = live.map(|live| immutable_changes(live, desired.document())).unwrap_or_default();
-    let refused = changes.first().map(|change| Held {
+    let refused = changes.first().map(|change| Blocker {
         reason: Reason::InvalidStatefulSet.name().to_owned(),
         message: format!("{} {}", change.path, change.message),
         blocks: true,
@@ -194,7 +194,7 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
         guard,
         // What would hold a Pod back is of no interest when none is to move.
         hold: owned.or(refused).or_else(|| {
-            hold.filter(|_| needed).map(|hold| Held {
+            hold.filter(|_| needed).map(|hold| Blocker {
                 reason: hold.reason.name().to_owned(),
                 message: hold.message,
                 blocks: hold.reason.blocks(),
@@ -303,7 +303,7 @@ mod tests {
             now: 1,
             pace: "PodDisruptionBudget tester (maxUnavailable: 2): 2 at a time".to_owned(),
             guard: "OnDelete: a lost Pod comes back at the new revision".to_owned(),
-            hold: Some(Held {
+            hold: Some(Blocker {
                 reason: "BudgetExhausted".to_owned(),
                 message: "the budget has no room".to_owned(),
                 blocks: true,

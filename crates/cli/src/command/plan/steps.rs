@@ -22,7 +22,7 @@ use crate::session::Session;
 use crate::show::paint::{Paint, Tone};
 use crate::show::steps::{StepView, steps};
 use crate::show::table::{Cell, columns, pairs, toned};
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 
 /// Where the replicas come from.
 pub(super) struct Source<'a> {
@@ -111,7 +111,7 @@ fn reference(rollout: &Value) -> Result<WorkloadRef, Failure> {
 pub(super) fn planned(
     rollout: &Value,
     source: &Source<'_>,
-    standing: Option<&Standing>,
+    standing: Option<&RolloutState>,
     budgets: &[BudgetSeen],
 ) -> Result<Planned, Failure> {
     let seen: Rollout = decoded(rollout, "rollout")?;

@@ -3,7 +3,7 @@ mod steps;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::far_side::{FarSide, Paper, flags, rollout};
+use crate::far_side::{FarSide, OutputBuffer, flags, rollout};
 
 const PATH: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
@@ -25,12 +25,12 @@ fn blocked(reason: &str) -> Value {
 
 /// Waits while the rollout goes through these states; answers with code and output.
 async fn waited(arguments: &[&str], states: &[Value]) -> (u8, String) {
-    let paper = Paper::default();
+    let buffer = OutputBuffer::default();
     let session = FarSide::default().with_each(PATH, states).session();
     let arguments = [&["tester"], arguments].concat();
-    let outcome = wait(&session, &flags(&arguments), &mut Out::to(paper.clone())).await;
+    let outcome = wait(&session, &flags(&arguments), &mut Out::to(buffer.clone())).await;
     let exit = outcome.unwrap_or_else(|failure| failure.exit());
-    (exit.code(), paper.text())
+    (exit.code(), buffer.text())
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,13 +1,13 @@
 mod steps;
 
 use super::*;
-use crate::far_side::{FarSide, Paper, flags};
+use crate::far_side::{FarSide, OutputBuffer, flags};
 
 async fn undone(arguments: &[&str]) -> (Result<Exit, String>, String, FarSide) {
-    let (paper, far_side) = (Paper::default(), FarSide::rolling_out());
+    let (buffer, far_side) = (OutputBuffer::default(), FarSide::rolling_out());
     let flags = flags(arguments);
-    let outcome = undo(&far_side.session(), &flags, &mut Out::to(paper.clone())).await;
-    (outcome.map_err(|failure| format!("{:?} {failure}", failure.exit())), paper.text(), far_side)
+    let outcome = undo(&far_side.session(), &flags, &mut Out::to(buffer.clone())).await;
+    (outcome.map_err(|failure| format!("{:?} {failure}", failure.exit())), buffer.text(), far_side)
 }
 
 #[tokio::test(start_paused = true)]

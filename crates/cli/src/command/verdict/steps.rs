@@ -7,7 +7,7 @@ use super::{Goal, LASTING, Verdict};
 use crate::facts::release::canary;
 use crate::show::batch;
 use crate::show::release::Summary;
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 
 /// Judges. A status of an older generation, or of a workload whose template has changed since, says
 /// nothing.
@@ -20,16 +20,16 @@ pub(crate) fn judge(
     let where_it_is = format!("{}: {}; {}", all.phase, all.progress(), all.counts());
     let remedy = all.remedy.as_ref().map(|remedy| format!("; {remedy}")).unwrap_or_default();
     match &all.standing {
-        Standing::Blocked(reason, message) => {
+        RolloutState::Blocked(reason, message) => {
             return Verdict::Blocked { message: format!("{reason}: {message}"), lasting: true };
         }
-        Standing::NoWorkload => {
+        RolloutState::NoWorkload => {
             return Verdict::Blocked {
                 message: format!("{} does not exist{remedy}", all.workload),
                 lasting: false,
             };
         }
-        Standing::Disabled => {
+        RolloutState::Disabled => {
             return Verdict::Blocked {
                 message: "it is disabled and holds no change: set spec.disabled to false"
                     .to_owned(),
@@ -45,11 +45,11 @@ pub(crate) fn judge(
         return Verdict::Reached(where_it_is);
     }
     match &all.standing {
-        Standing::Healthy if is_done(workload, all) => Verdict::Blocked {
+        RolloutState::Healthy if is_done(workload, all) => Verdict::Blocked {
             message: "nothing is being released, and every Pod runs what is asked for".to_owned(),
             lasting: true,
         },
-        Standing::Healthy => Verdict::Waiting(format!(
+        RolloutState::Healthy => Verdict::Waiting(format!(
             "not every Pod runs what is asked for and is ready: {}",
             all.counts()
         )),
@@ -64,10 +64,10 @@ pub(crate) fn judge(
 }
 
 fn reached(rollout: &Rollout, workload: Option<&Value>, all: &Summary, goal: Goal) -> bool {
-    let done = all.standing == Standing::Healthy && is_done(workload, all);
+    let done = all.standing == RolloutState::Healthy && is_done(workload, all);
     match goal {
         Goal::Done => done,
-        Goal::Paused => matches!(all.standing, Standing::Approval(_) | Standing::Paused(_)),
+        Goal::Paused => matches!(all.standing, RolloutState::Approval(_) | RolloutState::Paused(_)),
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);
             let wanted = percent.of(all.replicas);
@@ -81,7 +81,8 @@ fn reached(rollout: &Rollout, workload: Option<&Value>, all: &Summary, goal: Goa
                     || (it.current_step_index == step
                         && ready.contains(&it.current_step_state.as_str()))
             });
-            done || (all.standing.is_under_way() && is_there) || all.standing == Standing::Ending
+            done || (all.standing.is_under_way() && is_there)
+                || all.standing == RolloutState::Ending
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::command::verdict::Goal;
 use crate::exit::{Exit, Failure, Outcome};
 use crate::facts::release::{Facts, rollouts_path};
 use crate::find::{Found, find};
-use crate::look::Look;
+use crate::look::Observation;
 use crate::name::{Kind, Named};
 use crate::out::Out;
 use crate::session::Session;
@@ -130,7 +130,7 @@ async fn watched(
 ) -> Outcome {
     let look = async || {
         let found = rollout(session).await?;
-        let look = Look::at(session, &found, &[goal]).await?;
+        let look = Observation::at(session, &found, &[goal]).await?;
         Ok((look.verdict, View::of(&Facts::around(session, found.raw).await?)))
     };
     stage.watch(out, clock, look).await

@@ -7,7 +7,7 @@ use crate::show::paint::{Paint, Tone};
 use crate::show::release::View;
 use crate::show::steps::table;
 use crate::show::view::{PodView, RevisionView};
-use crate::standing::Standing;
+use crate::standing::RolloutState;
 
 /// Pods of a Deployment that are shown beside each other.
 const GROUP: usize = 10;
@@ -45,7 +45,7 @@ fn state(view: &View, paint: Paint) -> String {
     if is_behind(view) {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }
-    if all.standing == Standing::Held {
+    if all.standing == RolloutState::Held {
         return paint.text(Tone::Busy, "‖ held");
     }
     let (mark, tone) = all.mark();
@@ -65,7 +65,7 @@ fn waits(view: &View) -> String {
 /// unseen for a moment, and say nothing.
 fn is_behind(view: &View) -> bool {
     let all = &view.summary;
-    !all.current && matches!(all.standing, Standing::Unseen | Standing::Healthy)
+    !all.current && matches!(all.standing, RolloutState::Unseen | RolloutState::Healthy)
 }
 
 /// The Pods of the template first, ten to a group, at most `width` characters a line.

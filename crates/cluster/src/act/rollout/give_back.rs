@@ -4,18 +4,18 @@ use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use serde_json::{Value, json};
 
 use crate::observe::rollout::Live;
-use crate::workload::{Beside, annotation, label};
+use crate::workload::{ExtraMetadata, annotation, label};
 
 /// The patch. `freeze` takes off the marks alone, so that what is held stays held.
 pub(super) fn patch(live: &Live, freeze: bool) -> Value {
-    let (object, hand) = (&live.object, live.workload.kind.adapter().hand);
+    let (object, patcher) = (&live.object, live.workload.kind.adapter().patcher);
     let mut patch = json!({});
     if let Some(restore) = live.restore.filter(|_| !freeze) {
-        patch = hand.release(object, Some(restore));
+        patch = patcher.release(object, Some(restore));
     }
     let beside = match freeze {
-        true => Beside { annotations: &[], labels: &[] },
-        false => hand.beside(),
+        true => ExtraMetadata { annotations: &[], labels: &[] },
+        false => patcher.beside(),
     };
     let marks = [IN_PROGRESSING, CONTROL_INFO].iter().chain(beside.annotations);
     for name in marks.filter(|name| annotation(object, name).is_some()) {

@@ -14,12 +14,12 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::work::{Object, Work, managed};
-use super::{ActReport, GoOn, Hands};
+use super::{ActReport, ApiClient, GoOn};
 use crate::error::Error;
 use crate::observe::rollout::{Live, Observed, marks};
 use crate::subject::{Front, Subject};
 use crate::unseen::Unseen;
-use crate::wire::{self, Ask, Content};
+use crate::wire::{self, ApiRequest, Content};
 use crate::workload::{Hold, held, marked};
 
 /// How far an action got.
@@ -38,13 +38,13 @@ pub struct Report {
 /// Carries out `action` on what was seen. `go_on` is asked before each request; anything but [`GoOn::Yes`] ends
 /// the action there.
 pub async fn act(
-    hands: &Hands,
+    api_client: &ApiClient,
     seen: &Observed,
     action: &Action,
     go_on: &(dyn Fn() -> GoOn + Send + Sync),
 ) -> Report {
     let subject = Subject::new(Front::Rollout, seen.key.clone());
-    let mut writer = Writer { work: Work::new(hands, subject, go_on), seen, waits: None };
+    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen, waits: None };
     let failed = writer.carry_out(action).await.err();
     let ActReport { unseen, stopped, .. } = writer.work.report;
     Report { unseen, stopped, failed, waits: writer.waits }
@@ -159,8 +159,8 @@ impl Writer<'_> {
             return Ok(());
         }
         let (object, content) = (self.release().to_string(), Content::Json);
-        let ask = Ask { verb, object: &object, method, path, content, body: Some(body) };
-        let answer = wire::ask(&self.work.hands.client, &ask).await?;
+        let ask = ApiRequest { verb, object: &object, method, path, content, body: Some(body) };
+        let answer = wire::ask(&self.work.api_client.client, &ask).await?;
         self.work.note(Front::BatchRelease.plural(), &answer);
         Ok(())
     }
@@ -217,8 +217,9 @@ impl Writer<'_> {
         }
         let (verb, method, content) = ("get", Method::GET, Content::Json);
         let object = format!("{what} of Rollout {}", self.seen.key);
-        let ask = Ask { verb, object: &object, method, path: path.into(), content, body: None };
-        match wire::ask(&self.work.hands.client, &ask).await {
+        let ask =
+            ApiRequest { verb, object: &object, method, path: path.into(), content, body: None };
+        match wire::ask(&self.work.api_client.client, &ask).await {
             Ok(object) => Ok(Some(object)),
             Err(Error::Gone { .. }) => Ok(None),
             Err(error) => Err(error),

@@ -4,12 +4,12 @@ use api::batches::Rollout;
 use api::batches::names::CONTROL_INFO;
 use serde_json::Value;
 
-use crate::caches::Held;
+use crate::caches::Stores;
 use crate::seen::Resource;
 use crate::workload::annotation;
 
 /// Whether that was left by a living BatchRelease of somebody else, who gives it back.
-pub(super) fn of_another(held: &Held, rollout: &Resource<Rollout>, object: &Value) -> bool {
+pub(super) fn of_another(held: &Stores, rollout: &Resource<Rollout>, object: &Value) -> bool {
     let Some(uid) = controller(object) else { return false };
     let mut living = held.releases.in_namespace(&rollout.meta.namespace);
     living.any(|release| {

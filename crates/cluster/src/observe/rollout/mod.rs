@@ -14,12 +14,14 @@ use engine::front::rollout as inner;
 use engine::world::Uid;
 use serde_json::Value;
 
-use crate::caches::{Caches, Held};
+use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::seen::meta::Meta;
 use crate::seen::{Resource, WorkloadSeen};
 use crate::subject::Workload;
-use crate::workload::{Claimed, Counted, Sight, annotation, held as is_still_held, leader, marked};
+use crate::workload::{
+    Ownership, Snapshot, WorkloadCounts, annotation, held as is_still_held, leader, marked,
+};
 
 /// A Rollout with everything that a decision looks at, and what it takes to carry one out.
 #[derive(Clone, Debug)]
@@ -102,14 +104,14 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option
 }
 
 /// The Rollout that leads the workload, where that is another.
-fn rival(held: &Held, seen: &Resource<Rollout>, mark: Option<&str>) -> Option<String> {
+fn rival(held: &Stores, seen: &Resource<Rollout>, mark: Option<&str>) -> Option<String> {
     let leader = leader(held, seen.workload.as_ref()?, mark)?;
     (leader.meta.uid != seen.meta.uid).then(|| leader.meta.key().to_string())
 }
 
 /// One that cannot be read is there all the same, and nobody's.
 fn read_release(
-    held: &Held,
+    held: &Stores,
     seen: &Resource<BatchRelease>,
     rollout: &Rollout,
 ) -> inner::BatchRelease {
@@ -128,7 +130,7 @@ fn read_release(
 }
 
 fn workload(
-    held: &Held,
+    held: &Stores,
     seen: &Resource<Rollout>,
     rollout: &Rollout,
     status: &inner::Status,
@@ -142,7 +144,7 @@ fn workload(
         );
         return (Some(nothing(text)), None);
     };
-    let Some(sight) = Sight::of(held, workload) else {
+    let Some(snapshot) = Snapshot::of(held, workload) else {
         let facts = workload.kind.facts();
         let served = held.workloads.of(workload.kind).served().is_some();
         let text = format!(
@@ -151,10 +153,10 @@ fn workload(
         );
         return ((!served && facts.source.definition.is_some()).then(|| nothing(text)), None);
     };
-    let eye = workload.kind.adapter().eye;
-    let body = eye.body(&sight, unclaimed(&sight.object));
-    let counted = eye.read(&sight, remembered(status));
-    let Sight { seen: stands, object, .. } = sight;
+    let reader = workload.kind.adapter().reader;
+    let body = reader.body(&snapshot, unclaimed(&snapshot.object));
+    let counted = reader.read(&snapshot, remembered(status));
+    let Snapshot { seen: stands, object, .. } = snapshot;
     let live = Live {
         workload: workload.clone(),
         path: held.path(workload),
@@ -168,15 +170,15 @@ fn workload(
 }
 
 fn made(
-    held: &Held,
+    held: &Stores,
     seen: &Resource<Rollout>,
     status: &inner::Status,
     stands: &WorkloadSeen,
     live: &Live,
-    counted: Counted,
+    counted: WorkloadCounts,
 ) -> inner::Workload {
     let meta = &stands.meta;
-    let Counted { replicas, updated, old, .. } = counted;
+    let WorkloadCounts { replicas, updated, old, .. } = counted;
     let kind = live.workload.kind;
     let marked = meta.annotations.contains_key(IN_PROGRESSING);
     let is_at = |revision: &str| {
@@ -234,8 +236,8 @@ fn nothing(unsupported: String) -> inner::Workload {
 }
 
 /// Whose release it is says nothing about how it is given back.
-fn unclaimed(object: &Value) -> Claimed {
-    Claimed { control: Control::Free, in_progressing: marked(object) }
+fn unclaimed(object: &Value) -> Ownership {
+    Ownership { control: Control::Free, in_progressing: marked(object) }
 }
 
 /// The stable revision of the release that is under way: of some kinds nothing else remembers it.
@@ -248,7 +250,7 @@ fn remembered(status: &inner::Status) -> Option<&str> {
 }
 
 /// Why this set is no Rollout's: a StatefulsetRollout has claimed it.
-fn claimed(held: &Held, seen: &Resource<Rollout>, meta: &Meta) -> Option<String> {
+fn claimed(held: &Stores, seen: &Resource<Rollout>, meta: &Meta) -> Option<String> {
     let owner = meta.annotations.get(OWNER_ANNOTATION)?;
     let mut living = held.named_by::<StatefulsetRollout>(seen.workload.as_ref()?);
     let claimer = living.find(|it| it.meta.uid == *owner)?;

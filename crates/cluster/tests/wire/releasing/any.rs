@@ -46,7 +46,7 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
     let played = Played::start(of_deployment(deployment()), |_| done(190)).await;
     let observed = look(&played);
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
-    let mut report = act(&played.hands, &observed, &action, &|| GoOn::Yes).await;
+    let mut report = act(&played.api_client, &observed, &action, &|| GoOn::Yes).await;
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
     let sees = |unseen: &mut Unseen| {

@@ -37,7 +37,7 @@ async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
     assert_eq!((body.workload.replicas, body.max_unavailable), (3, Some(IntOrPercent::Int(2))));
     assert_eq!(body.also_called, ["web-new"]);
     let keep = Some(Original::Strategy(partition(0)));
-    let action = take(keep, Held::Strategy(Strategy::OnDelete));
+    let action = take(keep, HoldBy::Strategy(Strategy::OnDelete));
     let patch = patched(objects.clone(), &action, DAEMONSET).await;
     let annotations = &patch["metadata"]["annotations"];
     assert_eq!(annotations[DAEMONS], "RollingUpdate");
@@ -47,8 +47,8 @@ async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
     objects[1].1 = taken.clone();
     let (_, held) = seen(objects.clone()).await;
     assert_eq!(
-        held.machinery,
-        Machinery::Pods { nature: Nature::DAEMON_SET, saved: Some(partition(0)) }
+        held.mechanism,
+        Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved: Some(partition(0)) }
     );
     assert_eq!((held.control, held.max_unavailable), (Control::Ours, Some(IntOrPercent::Int(2))));
     assert_eq!(held.stable_revision.as_deref(), Some("old"), "it is written down");

@@ -14,7 +14,7 @@ async fn a_deployment_is_seen_with_its_replica_sets_and_their_pods() {
     assert_eq!(body.stable_revision.as_deref(), Some("old"));
     assert!(body.also_called.contains(&"kruise".to_owned()), "as the original labelled its Pods");
     assert_eq!((body.control, body.max_unavailable), (Control::Free, Some(IntOrPercent::Int(0))));
-    let Machinery::Deployment(deployment) = body.machinery else { panic!("a Deployment") };
+    let Mechanism::Deployment(deployment) = body.mechanism else { panic!("a Deployment") };
     let facts = deployment.new.unwrap();
     assert_eq!((facts.size, facts.revision, facts.sized_for, facts.seen), (1, 6, 3, true));
     assert_eq!(deployment.stable.as_deref(), Some("web-old"));
@@ -40,7 +40,7 @@ async fn a_template_that_only_writes_an_amount_otherwise_has_its_replica_set_alr
 #[tokio::test(start_paused = true)]
 async fn a_deployment_is_taken_over_and_given_back_in_one_write_each() {
     let objects = of_deployment(deployment());
-    let action = take(Some(Original::Rolling(rolling())), Held::Paused);
+    let action = take(Some(Original::Rolling(rolling())), HoldBy::Paused);
     let body = patched(objects, &action, DEPLOYMENT).await;
     assert_eq!(
         (&body["metadata"]["uid"], &body["metadata"]["resourceVersion"]),
@@ -65,10 +65,10 @@ async fn a_deployment_is_taken_over_and_given_back_in_one_write_each() {
     taken["metadata"]["resourceVersion"] = json!("51");
     let (_, held) = seen(of_deployment(taken.clone())).await;
     assert_eq!(held.control, Control::Ours);
-    let Machinery::Deployment(machinery) = held.machinery else { panic!("a Deployment") };
-    assert!(machinery.paused && machinery.recreate);
+    let Mechanism::Deployment(mechanism) = held.mechanism else { panic!("a Deployment") };
+    assert!(mechanism.paused && mechanism.recreate);
     assert_eq!(
-        (machinery.saved, held.max_unavailable),
+        (mechanism.saved, held.max_unavailable),
         (Some(rolling()), Some(IntOrPercent::Int(0)))
     );
     let back = Action::Release { restore: Some(Original::Rolling(rolling())) };
@@ -83,7 +83,7 @@ async fn whose_own_strategy_is_recreate_gets_that_back() {
     let mut live = deployment();
     live["spec"]["strategy"] = json!({"type": "Recreate"});
     let keep = Some(Original::Rolling(Rolling::default()));
-    let body = patched(of_deployment(live.clone()), &take(keep, Held::Paused), DEPLOYMENT).await;
+    let body = patched(of_deployment(live.clone()), &take(keep, HoldBy::Paused), DEPLOYMENT).await;
     let taken = with(&live, &body);
     let back = Action::Release { restore: keep };
     let back = patched(of_deployment(taken.clone()), &back, DEPLOYMENT).await;
@@ -167,7 +167,7 @@ async fn a_replica_set_that_the_caches_have_not_shown_is_not_made_twice() {
 #[tokio::test(start_paused = true)]
 async fn somebody_who_was_faster_is_looked_at_first() {
     let replies = vec![Reply::failure(409, "has been modified")];
-    let action = take(None, Held::Paused);
+    let action = take(None, HoldBy::Paused);
     let (_, report) = acted(of_deployment(deployment()), &action, replies).await;
     assert_eq!(
         (report.error, report.apply_refused, report.apply_failed),
@@ -179,7 +179,7 @@ async fn somebody_who_was_faster_is_looked_at_first() {
 #[tokio::test(start_paused = true)]
 async fn a_write_that_is_refused_is_told_in_the_servers_words() {
     let forbidden = vec![Reply::failure(403, "admission webhook denied the request")];
-    let action = take(None, Held::Paused);
+    let action = take(None, HoldBy::Paused);
     let (_, report) = acted(of_deployment(deployment()), &action, forbidden).await;
     assert!(report.apply_refused.unwrap().message.contains("denied the request"));
 }

@@ -49,7 +49,7 @@ fn of_kruise(plural: &'static str, strategy: &Value) -> Objects {
 /// What a workload goes through.
 struct Course {
     plural: &'static str,
-    nature: Nature,
+    traits: KindTraits,
     /// The user's own strategy, and the partition that it has in Pods.
     own: Value,
     pods: u32,
@@ -59,28 +59,30 @@ struct Course {
 }
 
 async fn check(course: Course) {
-    let Course { plural, nature, own, pods, held, half } = course;
+    let Course { plural, traits, own, pods, held, half } = course;
     let path = format!("{PATH}/{plural}/web");
     let mut objects = of_kruise(plural, &own);
     let (observed, body) = seen(objects.clone()).await;
     assert_eq!(observed.world.pods.len(), 1, "its Pods are told by group and kind");
-    let update = if nature == Nature::ADVANCED_DAEMON_SET { "2" } else { "web-2" };
+    let update = if traits == KindTraits::ADVANCED_DAEMON_SET { "2" } else { "web-2" };
     assert_eq!(body.workload.update_revision, update);
     assert_eq!(body.stable_revision.unwrap(), update.replace('2', "1"));
     assert_eq!((body.workload.replicas, body.workload.strategy), (4, partition(pods)));
-    assert_eq!(body.machinery, Machinery::Pods { nature, saved: None });
+    assert_eq!(body.mechanism, Mechanism::Pods { traits, saved: None });
 
     let keep = Some(Original::Strategy(partition(pods)));
-    let action = take(keep, Held::Strategy(partition(32767)));
+    let action = take(keep, HoldBy::Strategy(partition(32767)));
     let patch = patched(objects.clone(), &action, &path).await;
     objects[1].1 = with(&objects[1].1, &patch);
     assert_eq!(objects[1].1["spec"]["updateStrategy"], held, "{plural} is held");
     let (_, body) = seen(objects.clone()).await;
-    assert_eq!(body.machinery, Machinery::Pods { nature, saved: Some(partition(pods)) });
+    assert_eq!(body.mechanism, Mechanism::Pods { traits, saved: Some(partition(pods)) });
     assert_eq!(body.workload.strategy, partition(32767));
 
-    let open =
-        Action::Move(Motion::Open { partition: 2, percent: Some(50).filter(|_| nature.percent) });
+    let open = Action::Move(PodAction::Open {
+        partition: 2,
+        percent: Some(50).filter(|_| traits.percent),
+    });
     let patch = patched(objects.clone(), &open, &path).await;
     objects[1].1 = with(&objects[1].1, &patch);
     assert_eq!(objects[1].1["spec"]["updateStrategy"], half, "{plural} is half open");
@@ -103,7 +105,7 @@ async fn a_cloneset_is_held_by_all_of_it_and_given_back_whole() {
     };
     check(Course {
         plural: "clonesets",
-        nature: Nature::CLONE_SET,
+        traits: KindTraits::CLONE_SET,
         // A quarter and a little, of four: rounded up.
         own: strategy(json!("26%"), json!(true)),
         pods: 2,
@@ -123,7 +125,7 @@ async fn an_advanced_statefulset_is_held_above_all_and_given_back_whole() {
     };
     check(Course {
         plural: "statefulsets",
-        nature: Nature::ADVANCED_STATEFUL_SET,
+        traits: KindTraits::ADVANCED_STATEFUL_SET,
         own: strategy(1, true),
         pods: 1,
         held: strategy(32767, false),
@@ -142,7 +144,7 @@ async fn an_advanced_daemonset_is_held_above_all_and_given_back_whole() {
     };
     check(Course {
         plural: "daemonsets",
-        nature: Nature::ADVANCED_DAEMON_SET,
+        traits: KindTraits::ADVANCED_DAEMON_SET,
         // Three quarters less a little, of four: rounded down.
         own: strategy(json!("74%"), true),
         pods: 2,
@@ -159,8 +161,8 @@ async fn in_any_order_an_advanced_statefulset_is_of_another_nature() {
     let mut objects = of_kruise("statefulsets", &strategy);
     objects[1].1["spec"]["reserveOrdinals"] = json!([1, "3-4"]);
     let (_, body) = seen(objects).await;
-    let nature = Nature::UNORDERED_STATEFUL_SET;
-    assert_eq!(body.machinery, Machinery::Pods { nature, saved: None });
+    let traits = KindTraits::UNORDERED_STATEFUL_SET;
+    assert_eq!(body.mechanism, Mechanism::Pods { traits, saved: None });
     assert_eq!(body.workload.ordinals().collect::<Vec<_>>(), [0, 2, 5, 6]);
     assert_eq!(body.workload.min_ready.as_secs(), 7);
 }
@@ -172,7 +174,7 @@ async fn under_on_delete_those_that_have_it_are_let_alone() {
         let path = format!("{PATH}/{plural}/web");
         let mut objects = of_kruise(plural, &own);
         let keep = Some(Original::Strategy(Strategy::OnDelete));
-        let patch = patched(objects.clone(), &take(keep, Held::AsItIs), &path).await;
+        let patch = patched(objects.clone(), &take(keep, HoldBy::AsItIs), &path).await;
         assert_eq!(patch.get("spec"), None, "{plural}");
         objects[1].1 = with(&objects[1].1, &patch);
         let back = patched(objects.clone(), &Action::Release { restore: keep }, &path).await;

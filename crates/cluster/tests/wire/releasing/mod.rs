@@ -14,13 +14,13 @@ use std::collections::VecDeque;
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{Observed, Terms, observe};
 use cluster::{ActReport, Front, GoOn, Key, Subject, Unseen};
-use engine::decision::Action as Motion;
+use engine::decision::Action as PodAction;
 use engine::front::batch_release::{
-    Action, Body, Control, Held, Label, Machinery, Mark, Original, Rolling, Target,
+    Action, Body, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target,
 };
-use engine::mover::replica_sets::Write as Size;
-use engine::nature::Nature;
+use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::quantity::IntOrPercent;
+use engine::traits::KindTraits;
 use engine::world::{Outcome, Settings, Strategy, Uid};
 use serde_json::{Value, json};
 
@@ -147,7 +147,7 @@ async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<A
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
-    let report = act(&played.hands, &observed, action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &observed, action, &|| GoOn::Yes).await;
     (played.far.take(), report)
 }
 
@@ -184,7 +184,7 @@ fn partition(partition: u32) -> Strategy {
     Strategy::RollingUpdate { partition }
 }
 
-fn take(keep: Option<Original>, held: Held) -> Action {
+fn take(keep: Option<Original>, held: HoldBy) -> Action {
     Action::Take { keep, held }
 }
 

@@ -25,7 +25,7 @@ async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
     );
     assert_eq!(body.max_unavailable, Some(IntOrPercent::Percent(50)));
     let keep = Some(Original::Strategy(partition(1)));
-    let action = take(keep, Held::Strategy(partition(32767)));
+    let action = take(keep, HoldBy::Strategy(partition(32767)));
     let patch = patched(objects.clone(), &action, STATEFULSET).await;
     let annotations = &patch["metadata"]["annotations"];
     assert_eq!(annotations[HELD], "32767");
@@ -36,10 +36,10 @@ async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
     let objects = vec![objects[0].clone(), ("statefulsets", taken.clone())];
     let (_, held) = seen(objects.clone()).await;
     assert_eq!(
-        held.machinery,
-        Machinery::Pods { nature: Nature::STATEFUL_SET, saved: Some(partition(1)) }
+        held.mechanism,
+        Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved: Some(partition(1)) }
     );
-    let open = Action::Move(Motion::Open { partition: 3, percent: None });
+    let open = Action::Move(PodAction::Open { partition: 3, percent: None });
     let opened = patched(objects.clone(), &open, STATEFULSET).await;
     assert_eq!(opened["metadata"]["annotations"], json!({HELD: "3"}));
     assert_eq!(
@@ -56,7 +56,7 @@ async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
 async fn a_partition_that_a_release_left_above_all_is_not_the_users_own() {
     let left = json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 32767}});
     let keep = Some(Original::Strategy(partition(0)));
-    let action = take(keep, Held::AsItIs);
+    let action = take(keep, HoldBy::AsItIs);
     let patch = patched(of_statefulset(left, json!({})), &action, STATEFULSET).await;
     let annotations = &patch["metadata"]["annotations"];
     let kept: Value = serde_json::from_str(annotations[ORIGINAL].as_str().unwrap()).unwrap();
@@ -69,7 +69,7 @@ async fn a_statefulset_under_on_delete_is_let_alone() {
     let own = json!({"type": "OnDelete"});
     let objects = of_statefulset(own.clone(), json!({}));
     let keep = Some(Original::Strategy(Strategy::OnDelete));
-    let patch = patched(objects.clone(), &take(keep, Held::AsItIs), STATEFULSET).await;
+    let patch = patched(objects.clone(), &take(keep, HoldBy::AsItIs), STATEFULSET).await;
     assert_eq!(patch.get("spec"), None);
     let taken = with(&objects[1].1, &patch);
     let objects = vec![objects[0].clone(), ("statefulsets", taken.clone())];

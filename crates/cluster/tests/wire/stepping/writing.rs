@@ -24,7 +24,7 @@ async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<A
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
-    let report = act(&played.hands, &observed, action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &observed, action, &|| GoOn::Yes).await;
     (played.far.take(), report)
 }
 
@@ -183,7 +183,7 @@ async fn nothing_is_written_once_the_lead_is_lost() {
     let played = Played::start(of_deployment(deployment()), nothing).await;
     let seen = look(&played);
     for action in [Action::Label, Action::Forget, Action::Adopt, Action::Create(plan())] {
-        let report = act(&played.hands, &seen, &action, &|| GoOn::NotLeading).await;
+        let report = act(&played.api_client, &seen, &action, &|| GoOn::NotLeading).await;
         assert_eq!(report.stopped, Some(GoOn::NotLeading));
     }
     assert_eq!(played.far.lines(), Vec::<String>::new());
@@ -197,9 +197,10 @@ async fn a_status_is_written_under_the_version_that_was_read_and_seen_from_then_
     let played =
         Played::start(objects, |_| Reply::ok(json!({"metadata": {"resourceVersion": "41"}}))).await;
     let observed = look(&played);
-    let decision = decide(&observed.world, played.hands.clock.now());
-    let version =
-        status::rollout(&played.hands, &played.caches, &observed, &decision.status).await.unwrap();
+    let decision = decide(&observed.world, played.api_client.clock.now());
+    let version = status::rollout(&played.api_client, &played.caches, &observed, &decision.status)
+        .await
+        .unwrap();
     assert_eq!(version, "41");
     let asked = played.far.take();
     assert_eq!(asked[0].line, format!("PUT {ROLLOUT}/status?fieldManager=sluice"));
@@ -226,7 +227,8 @@ async fn an_approval_in_between_makes_the_write_a_conflict() {
     .await;
     let observed = look(&played);
     let written =
-        status::rollout(&played.hands, &played.caches, &observed, &observed.world.status).await;
+        status::rollout(&played.api_client, &played.caches, &observed, &observed.world.status)
+            .await;
     assert!(written.is_err_and(|error| error.is_conflict()));
     assert_eq!(look(&played).resource_version, "40");
 }
@@ -250,9 +252,9 @@ async fn a_history_is_made_once_and_completed_with_the_pods_of_each_step() {
     let played =
         Played::start(of_deployment(deployment()), move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
-    history::begin(&played.hands, &observed, "v2").await.unwrap();
+    history::begin(&played.api_client, &observed, "v2").await.unwrap();
     for _ in 0..3 {
-        history::complete(&played.hands, &observed, "v2").await.unwrap();
+        history::complete(&played.api_client, &observed, "v2").await.unwrap();
     }
     let asked = played.far.take();
     let first = &asked[0].body;

@@ -6,11 +6,11 @@ use super::begin::restart;
 use super::count::{Count, unready, worst};
 use super::decision::Action;
 use super::labels::labels;
-use super::motion::{Motion, Next};
-use super::standing::{Course, Remark, Standing};
+use super::limits::{last_batch, target};
+use super::mover::{BatchMover, Next};
+use super::progress::{Course, Progress, Remark};
 use super::status::{BatchState, Status};
 use super::take;
-use super::terms::{last_batch, target};
 use super::world::{Body, World};
 
 /// The next write of the batch, or what it waits for.
@@ -20,28 +20,28 @@ pub(super) fn advance(
     body: &Body,
     count: Count,
     now: Timestamp,
-) -> Standing {
+) -> Progress {
     let seen = status.clone();
     let wanted = target(&world.release, &seen, body, seen.current_batch);
-    let motion = Motion::new(world, &seen, body, wanted, now);
-    if let Some(action) = take::missing(body, motion.account(), false) {
+    let mover = BatchMover::new(world, &seen, body, wanted, now);
+    if let Some(action) = take::missing(body, mover.account(), false) {
         let message = format!(
             "{} {} was let go by somebody else, and is taken over again",
             world.release.kind, world.release.workload_name
         );
         begun(status);
-        return Standing::act(Remark::on("TakingOver", message), action);
+        return Progress::act(Remark::on("TakingOver", message), action);
     }
     if world.release.paused {
-        return paused(status, &motion, count, wanted);
+        return paused(status, &mover, count, wanted);
     }
     if body.stopped {
-        return stopped(world, status, &motion, count, wanted);
+        return stopped(world, status, &mover, count, wanted);
     }
-    let held = match motion.advance() {
+    let held = match mover.advance() {
         Next::Act(remark, action) => {
             begun(status);
-            return Standing::act(remark, action);
+            return Progress::act(remark, action);
         }
         Next::Wait(remark) => Some(remark),
         Next::Rest => None,
@@ -51,19 +51,19 @@ pub(super) fn advance(
         begun(status);
         let message = format!("labelling {} Pods with their batch", labels.missing.len());
         let action = Action::Label { pods: labels.missing };
-        return Standing::act(Remark::on("Labelling", message), action);
+        return Progress::act(Remark::on("Labelling", message), action);
     }
     let batch = format!("batch {} of {}", seen.current_batch + 1, world.release.batches.len());
     if let Some(why) = unready(world, &seen, body, count, labels.carried) {
-        let state = if motion.moved() < wanted || count.updated < wanted {
+        let state = if mover.moved() < wanted || count.updated < wanted {
             BatchState::Upgrading
         } else {
             BatchState::Verifying
         };
         status.batch_state = Some(state);
         status.batch_ready_time = None;
-        let pod = motion.worst().or_else(|| worst(world, body, now));
-        return Standing::new(waiting(&batch, &why, held, pod));
+        let pod = mover.worst().or_else(|| worst(world, body, now));
+        return Progress::new(waiting(&batch, &why, held, pod));
     }
     ready(world, status, &batch, now)
 }
@@ -74,26 +74,26 @@ fn begun(status: &mut Status) {
     status.batch_ready_time = None;
 }
 
-fn paused(status: &mut Status, motion: &Motion<'_>, count: Count, wanted: u32) -> Standing {
+fn paused(status: &mut Status, mover: &BatchMover<'_>, count: Count, wanted: u32) -> Progress {
     let message =
         format!("the Rollout is paused; {} of {wanted} Pods run the new revision", count.updated);
     let remark = Remark::held("Paused", message);
     if count.updated < wanted {
         begun(status);
     }
-    let mut standing = Standing::new(remark);
-    standing.action = motion.freeze().map(|(_, action)| action);
-    standing
+    let mut progress = Progress::new(remark);
+    progress.action = mover.freeze().map(|(_, action)| action);
+    progress
 }
 
 /// Its own controller stands still because somebody told it to, and it is not for a release to know better.
 fn stopped(
     world: &World,
     status: &mut Status,
-    motion: &Motion<'_>,
+    mover: &BatchMover<'_>,
     count: Count,
     wanted: u32,
-) -> Standing {
+) -> Progress {
     let message = format!(
         "{} {} was paused in mid-release (`paused: true` in its updateStrategy), and stands still until that \
          is taken back; {} of {wanted} Pods run the new revision",
@@ -102,9 +102,9 @@ fn stopped(
     if count.updated < wanted {
         begun(status);
     }
-    let mut standing = Standing::new(Remark::held("WorkloadPaused", message));
-    standing.action = motion.freeze().map(|(_, action)| action);
-    standing
+    let mut progress = Progress::new(Remark::held("WorkloadPaused", message));
+    progress.action = mover.freeze().map(|(_, action)| action);
+    progress
 }
 
 fn waiting(batch: &str, why: &str, held: Option<Remark>, pod: Option<String>) -> Remark {
@@ -122,7 +122,7 @@ fn waiting(batch: &str, why: &str, held: Option<Remark>, pod: Option<String>) ->
 }
 
 /// The batch is as wanted: the next one, if it is allowed.
-fn ready(world: &World, status: &mut Status, batch: &str, now: Timestamp) -> Standing {
+fn ready(world: &World, status: &mut Status, batch: &str, now: Timestamp) -> Progress {
     let release = &world.release;
     let allowed = release.batch_partition.unwrap_or(0).min(last_batch(release));
     let was = status.batch_state == Some(BatchState::Ready);
@@ -130,7 +130,7 @@ fn ready(world: &World, status: &mut Status, batch: &str, now: Timestamp) -> Sta
         let next = status.current_batch + 1;
         restart(status, next);
         let message = format!("batch {} of {} begins", next + 1, release.batches.len());
-        return Standing { again: true, ..Standing::new(Remark::on("NextBatch", message)) };
+        return Progress { again: true, ..Progress::new(Remark::on("NextBatch", message)) };
     }
     status.batch_state = Some(BatchState::Ready);
     status.batch_ready_time.get_or_insert(now);
@@ -140,5 +140,5 @@ fn ready(world: &World, status: &mut Status, batch: &str, now: Timestamp) -> Sta
     } else {
         Remark::rest("BatchReady", format!("{batch} is ready, and none after it is allowed yet"))
     };
-    Standing { again, ..Standing::new(remark) }
+    Progress { again, ..Progress::new(remark) }
 }

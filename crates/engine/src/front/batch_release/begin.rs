@@ -1,7 +1,7 @@
 //! What a look starts from: a plan that has changed, a batch to begin again, a release to be ended.
 
+use super::limits::last_batch;
 use super::status::{BatchState, Phase, Status};
-use super::terms::last_batch;
 use super::world::World;
 
 /// The status before anything is done about it.

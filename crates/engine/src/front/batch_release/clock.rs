@@ -3,36 +3,36 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::decision::Action;
-use super::standing::{Course, Remark, Standing};
+use super::progress::{Course, Progress, Remark};
 use super::status::{BatchState, Phase, Status};
 use super::world::{Release, Target, World};
 use crate::budget;
-use crate::decision::Action as Motion;
+use crate::decision::Action as PodAction;
 use crate::mover;
 
 /// Holds an action back that comes too early, and says until when.
-pub(super) fn gate(world: &World, standing: &mut Standing, now: Timestamp) -> Option<Timestamp> {
-    let action = standing.action.as_ref()?;
+pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Option<Timestamp> {
+    let action = progress.action.as_ref()?;
     let until = if let Some((until, hold)) = budget::busy(&world.outcome, now) {
-        standing.remark = Remark::from(hold);
+        progress.remark = Remark::from(hold);
         Some(until)
     } else if let Some(refused) = world.outcome.apply_refused.as_ref().filter(|_| writes(action)) {
         let Release { kind, workload_name, .. } = &world.release;
         let message = format!("{kind} {workload_name} cannot be written: {}", refused.message);
-        standing.remark = Remark::degraded("CannotWriteWorkload", message);
+        progress.remark = Remark::degraded("CannotWriteWorkload", message);
         after(world.outcome.acted_at, world.settings.slow, now)
     } else {
         unseen(world, now)
     };
     if until.is_some() {
-        standing.action = None;
+        progress.action = None;
     }
     until
 }
 
 /// Whether it is a write that may have been refused for what it says; evictions are refused Pod by Pod.
 fn writes(action: &Action) -> bool {
-    !matches!(action, Action::Move(Motion::Evict { .. } | Motion::Delete { .. }))
+    !matches!(action, Action::Move(PodAction::Evict { .. } | BatchMover::Delete { .. }))
 }
 
 /// So long after something, if that is still to come.
@@ -47,16 +47,16 @@ fn unseen(world: &World, now: Timestamp) -> Option<Timestamp> {
 }
 
 /// Whether the release waits for something that it may wait for too long.
-fn awaits(status: &Status, standing: &Standing) -> bool {
+fn awaits(status: &Status, progress: &Progress) -> bool {
     let goes_on = matches!(status.phase, Some(Phase::Progressing | Phase::Finalizing));
     let ready = status.batch_state == Some(BatchState::Ready);
-    let paused = standing.remark.is_paused() || standing.remark.word == "TemplateChanged";
+    let paused = progress.remark.is_paused() || progress.remark.word == "TemplateChanged";
     goes_on && !paused && !(ready && status.phase == Some(Phase::Progressing))
 }
 
 /// The clock runs while a batch is not ready, and starts again with each Pod that gets on.
-pub(super) fn run_clock(status: &mut Status, world: &World, standing: &Standing, now: Timestamp) {
-    if !awaits(status, standing) {
+pub(super) fn run_clock(status: &mut Status, world: &World, progress: &Progress, now: Timestamp) {
+    if !awaits(status, progress) {
         status.last_progress = None;
         status.progressed = 0;
         return;
@@ -77,24 +77,24 @@ pub(super) fn stuck_at(world: &World, status: &Status) -> Option<Timestamp> {
 pub(super) fn wake(
     world: &World,
     status: &Status,
-    standing: &Standing,
+    progress: &Progress,
     early: Option<Timestamp>,
     now: Timestamp,
 ) -> Option<Timestamp> {
     let soon = now.checked_add(world.settings.interval).ok();
     let slow = now.checked_add(world.settings.slow).ok();
-    if standing.action.is_some() || standing.again {
+    if progress.action.is_some() || progress.again {
         return soon;
     }
     if early.is_some() {
         return early.min(slow);
     }
-    match standing.remark.course {
+    match progress.remark.course {
         Course::Rest => return None,
         Course::Degraded => return slow,
         Course::On | Course::Held => {}
     }
-    if standing.remark.is_paused() {
+    if progress.remark.is_paused() {
         return None;
     }
     let ripe = world.pods.iter().filter_map(|pod| {

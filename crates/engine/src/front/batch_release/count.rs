@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::limits::{planned, target, tolerated};
 use super::status::Status;
-use super::terms::{planned, target, tolerated};
-use super::world::{Body, Machinery, World};
+use super::world::{Body, Mechanism, World};
 use crate::account::is_available;
-use crate::nature::Places;
+use crate::traits::Places;
 use crate::world::Pod;
 
 /// Pods at the update revision that are not going.
@@ -37,7 +37,7 @@ impl Count {
 /// The Pods at the update revision that are not going, in the order of their names' numbers or of birth.
 pub(super) fn updated<'a>(world: &'a World, body: &Body) -> Vec<&'a Pod> {
     let workload = &body.workload;
-    let by_ordinal = matches!(body.machinery, Machinery::Pods { nature, .. } if nature.places == Places::Ordinals);
+    let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == Places::Ordinals);
     let ordinals: BTreeSet<u32> = workload.ordinals().filter(|_| by_ordinal).collect();
     let mut pods: Vec<&Pod> = world
         .pods

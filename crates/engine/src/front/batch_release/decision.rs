@@ -5,8 +5,8 @@ use jiff::Timestamp;
 
 use super::status::Status;
 use super::world::Rolling;
-use crate::decision::Action as Motion;
-use crate::mover::replica_sets::Write;
+use crate::decision::Action as PodAction;
+use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::world::{Strategy, Uid};
 
 /// What comes out of one look at a [`World`](super::World).
@@ -35,7 +35,7 @@ pub enum Action {
         /// is nothing to keep.
         keep: Option<Original>,
         /// What holds the Pods.
-        held: Held,
+        held: HoldBy,
     },
     /// One write to the workload: the user's own fields back, and all our marks off, control-info with
     /// them. The in-progressing mark stays: it is the Rollout's.
@@ -44,9 +44,9 @@ pub enum Action {
         restore: Option<Original>,
     },
     /// A write of the mover of Pods: `SetStrategy`, `Open`, `Evict` or `Delete`.
-    Move(Motion),
+    Move(PodAction),
     /// A write of the mover of ReplicaSets.
-    Size(Write),
+    Size(ReplicaSetWrite),
     /// Label Pods, one PATCH each.
     Label {
         /// In this order.
@@ -62,7 +62,7 @@ impl Action {
             Self::RemoveFinalizer => "remove-finalizer",
             Self::Take { .. } => "take",
             Self::Release { .. } => "release",
-            Self::Move(motion) => motion.name(),
+            Self::Move(action) => action.name(),
             Self::Size(_) => "size",
             Self::Label { .. } => "label",
         }
@@ -80,7 +80,7 @@ pub enum Original {
 
 /// What holds the Pods of a workload where they are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Held {
+pub enum HoldBy {
     /// Nothing has to be written.
     AsItIs,
     /// The update strategy of a StatefulSet or DaemonSet.

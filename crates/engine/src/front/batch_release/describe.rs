@@ -6,12 +6,12 @@ use jiff::Timestamp;
 
 use super::clock::stuck_at;
 use super::decision::{Action, Original};
-use super::standing::{Course, Standing};
+use super::progress::{Course, Progress};
 use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
 use super::world::{Control, Release, Rolling, Target, World};
 use crate::account::may_take_effect;
-use crate::decision::{Action as Motion, Victim};
+use crate::decision::{Action as PodAction, Victim};
 use crate::world::{Pod, Strategy, Uid};
 
 /// Writes the intent down: the UIDs that are about to go, beside those that have not been seen going.
@@ -51,7 +51,7 @@ pub(super) fn announce(
 
 fn victims(action: Option<&Action>) -> &[Victim] {
     match action {
-        Some(Action::Move(motion)) => Motion::victims(motion),
+        Some(Action::Move(action)) => PodAction::victims(action),
         _ => &[],
     }
 }
@@ -82,10 +82,10 @@ fn lost(world: &World) -> Option<String> {
 pub(super) fn conditions(
     world: &World,
     status: &Status,
-    standing: &Standing,
+    progress: &Progress,
     now: Timestamp,
 ) -> Vec<Condition> {
-    let remark = &standing.remark;
+    let remark = &progress.remark;
     let mut conditions = Vec::new();
     let mut push = |kind, holds: bool, reason: &str, message: &str| {
         let before = world.status.condition(kind);
@@ -119,7 +119,7 @@ pub(super) fn conditions(
     if let Some(message) = lost(world).filter(|_| !over) {
         push(ConditionKind::StrategyLost, true, "AnnotationSpoilt", &message);
     }
-    if let Some(message) = &standing.surplus {
+    if let Some(message) = &progress.surplus {
         push(ConditionKind::Surplus, true, "MoreThanTheBatch", message);
     }
     conditions

@@ -8,15 +8,15 @@
 use jiff::Timestamp;
 
 use super::decision::{Action, Original};
-use super::motion::{Motion, Next};
-use super::standing::{Remark, Standing};
+use super::mover::{BatchMover, Next};
+use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::take::{is_held, original};
 use super::world::{Body, Control, World};
 use crate::world::Strategy;
 
 /// Gives the workload back, or says that it is.
-pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Standing {
+pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
     let release = &world.release;
     let name = format!("{} {}", release.kind, release.workload_name);
     // Taken away by somebody else in mid-release, our name says nothing.
@@ -37,7 +37,7 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
         }
         let message = format!("letting {name} go as it is held");
         let action = Action::Release { restore: None };
-        return Standing::act(Remark::on("LettingGo", message), action);
+        return Progress::act(Remark::on("LettingGo", message), action);
     }
     if !ours && !is_held(body) {
         return completed(status, format!("{name} is given back"));
@@ -49,13 +49,13 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     }
     let restore = original(body);
     if !release.deleted
-        && let Some(standing) = first(world, status, body, restore, now)
+        && let Some(progress) = first(world, status, body, restore, now)
     {
-        return standing;
+        return progress;
     }
     let message = format!("giving {name} back with its own strategy");
     let action = Action::Release { restore: Some(restore) };
-    Standing::act(Remark::on("GivingBack", message), action)
+    Progress::act(Remark::on("GivingBack", message), action)
 }
 
 /// The user's own strategy by which nobody moves a Pod.
@@ -73,33 +73,31 @@ fn first(
     body: &Body,
     restore: Original,
     now: Timestamp,
-) -> Option<Standing> {
+) -> Option<Progress> {
     if body.workload.observed_generation < body.workload.generation {
         let message = format!(
             "waiting for the controller of {} {} to see generation {}",
             world.release.kind, world.release.workload_name, body.workload.generation
         );
-        return Some(Standing::new(Remark::on("WaitingForController", message)));
+        return Some(Progress::new(Remark::on("WaitingForController", message)));
     }
-    let motion = Motion::new(world, status, body, body.workload.replicas, now);
+    let mover = BatchMover::new(world, status, body, body.workload.replicas, now);
     if restore != ON_DELETE {
-        return match motion.broken() {
-            Next::Act(remark, action) => Some(Standing::act(remark, action)),
-            Next::Wait(remark) => Some(Standing::new(remark)),
+        return match mover.broken() {
+            Next::Act(remark, action) => Some(Progress::act(remark, action)),
+            Next::Wait(remark) => Some(Progress::new(remark)),
             Next::Rest => None,
         };
     }
-    match motion.advance() {
-        Next::Act(remark, action) => Some(Standing::act(remark, action)),
-        Next::Wait(remark) if motion.moved() < body.workload.replicas => {
-            Some(Standing::new(remark))
-        }
+    match mover.advance() {
+        Next::Act(remark, action) => Some(Progress::act(remark, action)),
+        Next::Wait(remark) if mover.moved() < body.workload.replicas => Some(Progress::new(remark)),
         Next::Wait(_) | Next::Rest => None,
     }
 }
 
 /// Nothing is left to do.
-pub(super) fn completed(status: &mut Status, message: String) -> Standing {
+pub(super) fn completed(status: &mut Status, message: String) -> Progress {
     status.phase = Some(Phase::Completed);
-    Standing::new(Remark::rest("Completed", message))
+    Progress::new(Remark::rest("Completed", message))
 }

@@ -6,8 +6,8 @@
 
 use super::count::updated;
 use super::decision::{Label, Mark};
+use super::limits::{planned, target};
 use super::status::Status;
-use super::terms::{planned, target};
 use super::world::{Body, Marks, World};
 use crate::world::Pod;
 

@@ -9,11 +9,11 @@ pub mod world;
 pub mod status;
 pub mod decision;
 mod begin;
-mod terms;
+mod limits;
 mod count;
 mod labels;
-mod standing;
-mod motion;
+mod progress;
+mod mover;
 mod take;
 mod prepare;
 mod advance;
@@ -25,11 +25,11 @@ mod tell;
 use jiff::Timestamp;
 
 use crate::front::report::pods;
-pub use decision::{Action, Decision, Held, Label, Mark, Original};
+pub use decision::{Action, Decision, HoldBy, Label, Mark, Original};
 pub use status::{BatchState, Change, Condition, ConditionKind, Phase, Status};
 pub use take::{is_held, original};
 pub use tell::news;
-pub use world::{Body, Control, Deployment, Machinery, Marks, Release, Rolling, Target, World};
+pub use world::{Body, Control, Deployment, Marks, Mechanism, Release, Rolling, Target, World};
 
 use advance::advance;
 use begin::begin;
@@ -37,43 +37,43 @@ use clock::{gate, run_clock, wake};
 use count::Count;
 use describe::{announce, conditions};
 use finish::{completed, finish};
-use motion::Motion;
+use limits::target;
+use mover::BatchMover;
 use prepare::prepare;
-use standing::{Remark, Standing};
-use terms::target;
+use progress::{Progress, Remark};
 
 /// Decides about one release.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut status = begin(world);
-    let mut standing = stand(world, &mut status, now);
-    let early = gate(world, &mut standing, now);
-    announce(&mut status, world, standing.action.as_ref(), now);
-    run_clock(&mut status, world, &standing, now);
-    status.message.clone_from(&standing.remark.message);
-    status.conditions = conditions(world, &status, &standing, now);
-    let wake = wake(world, &status, &standing, early, now);
-    Decision { status, action: standing.action, wake }
+    let mut progress = stand(world, &mut status, now);
+    let early = gate(world, &mut progress, now);
+    announce(&mut status, world, progress.action.as_ref(), now);
+    run_clock(&mut status, world, &progress, now);
+    status.message.clone_from(&progress.remark.message);
+    status.conditions = conditions(world, &status, &progress, now);
+    let wake = wake(world, &status, &progress, early, now);
+    Decision { status, action: progress.action, wake }
 }
 
-fn stand(world: &World, status: &mut Status, now: Timestamp) -> Standing {
+fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
     let release = &world.release;
     let phase = status.phase.unwrap_or(Phase::Preparing);
     if phase == Phase::Completed {
         let message = world.status.message.clone();
         let remark = Remark::rest("Completed", message);
         return match release.deleted && release.finalizer {
-            true => Standing::act(remark, Action::RemoveFinalizer),
-            false => Standing::new(remark),
+            true => Progress::act(remark, Action::RemoveFinalizer),
+            false => Progress::new(remark),
         };
     }
     if !release.finalizer && !release.deleted {
-        return Standing::act(Remark::on("Beginning", "begins"), Action::AddFinalizer);
+        return Progress::act(Remark::on("Beginning", "begins"), Action::AddFinalizer);
     }
     match served(world, phase) {
         Ok(body) => go(world, status, body, phase, now),
         // What cannot be served needs not be given back.
         Err(remark) if phase == Phase::Finalizing => completed(status, remark.message),
-        Err(remark) => Standing::new(remark),
+        Err(remark) => Progress::new(remark),
     }
 }
 
@@ -127,7 +127,7 @@ fn wrong(release: &Release) -> Option<Remark> {
 }
 
 /// The workload is there, and ours to move.
-fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timestamp) -> Standing {
+fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timestamp) -> Progress {
     let seen = body.workload.observed_generation >= body.workload.generation;
     let count = Count::take(world, body, now);
     if seen {
@@ -142,7 +142,7 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
             "waiting for the controller of {} {} to see generation {}",
             world.release.kind, world.release.workload_name, body.workload.generation
         );
-        return Standing::new(Remark::on("WaitingForController", message));
+        return Progress::new(Remark::on("WaitingForController", message));
     }
     let other = phase == Phase::Progressing && !body.is_at(&status.update_revision);
     let turns_back = world.release.rollback_in_batches
@@ -157,17 +157,17 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
     }
     if phase == Phase::Preparing || other {
         status.phase = Some(Phase::Preparing);
-        if let Some(standing) = prepare(world, status, body, now) {
-            return standing;
+        if let Some(progress) = prepare(world, status, body, now) {
+            return progress;
         }
     }
-    let standing = advance(world, status, body, count, now);
-    surplus(world, status, body, standing)
+    let progress = advance(world, status, body, count, now);
+    surplus(world, status, body, progress)
 }
 
 /// The template is no longer the one that this is a release of: nothing of it moves, and whoever changed it
 /// replaces this release.
-fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Standing {
+fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
     let release = &world.release;
     let message = format!(
         "{} {} is at revision {} by now, and this is a release of {}: what has not moved stays, until \
@@ -176,24 +176,24 @@ fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -
         release.kind, release.workload_name, body.workload.update_revision, status.update_revision
     );
     let seen = status.clone();
-    let motion = Motion::new(world, &seen, body, 0, now);
+    let mover = BatchMover::new(world, &seen, body, 0, now);
     status.batch_state = Some(BatchState::Upgrading);
     status.batch_ready_time = None;
-    let mut standing = Standing::new(Remark::held("TemplateChanged", message));
-    standing.action = motion.freeze().map(|(_, action)| action);
-    standing
+    let mut progress = Progress::new(Remark::held("TemplateChanged", message));
+    progress.action = mover.freeze().map(|(_, action)| action);
+    progress
 }
 
 /// More Pods have moved than the batch asks for: they are counted, and none is turned back.
-fn surplus(world: &World, status: &Status, body: &Body, mut standing: Standing) -> Standing {
+fn surplus(world: &World, status: &Status, body: &Body, mut progress: Progress) -> Progress {
     let target = target(&world.release, status, body, status.current_batch);
     let more = status.updated.saturating_sub(target);
-    standing.surplus = (more > 0).then(|| {
+    progress.surplus = (more > 0).then(|| {
         format!(
             "{} more than the {target} of batch {} run the new revision; none is turned back",
             pods(more),
             status.current_batch + 1
         )
     });
-    standing
+    progress
 }

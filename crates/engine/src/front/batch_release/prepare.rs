@@ -6,8 +6,8 @@ use super::begin::restart;
 use super::count::Count;
 use super::decision::Action;
 use super::labels::no_need_update;
-use super::motion::Motion;
-use super::standing::{Remark, Standing};
+use super::mover::BatchMover;
+use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::take;
 use super::world::{Body, World};
@@ -18,12 +18,12 @@ pub(super) fn prepare(
     status: &mut Status,
     body: &Body,
     now: Timestamp,
-) -> Option<Standing> {
+) -> Option<Progress> {
     let name = &world.release.workload_name;
-    let motion = Motion::new(world, status, body, 0, now);
-    if let Some(action) = take::missing(body, motion.account(), true) {
+    let mover = BatchMover::new(world, status, body, 0, now);
+    if let Some(action) = take::missing(body, mover.account(), true) {
         let message = format!("taking over {} {name} and holding its Pods", world.release.kind);
-        return Some(Standing::act(Remark::on("TakingOver", message), action));
+        return Some(Progress::act(Remark::on("TakingOver", message), action));
     }
     let back = world.release.rollback_in_batches
         && status.stable(body) == Some(&body.workload.update_revision);
@@ -31,7 +31,7 @@ pub(super) fn prepare(
         let pods = no_need_update(world, body);
         if !pods.is_empty() {
             let message = format!("marking {} Pods that need no update", pods.len());
-            return Some(Standing::act(Remark::on("Labelling", message), Action::Label { pods }));
+            return Some(Progress::act(Remark::on("Labelling", message), Action::Label { pods }));
         }
     }
     status.no_need_update = back.then(|| Count::take(world, body, now).updated);

@@ -104,7 +104,7 @@ impl Status {
         let said = self.conditions.iter().map(Condition::said);
         let told = said.eq(old.conditions.iter().map(Condition::said));
         if announces || same != *old || ready(self) != ready(old) || !told {
-            return Change::Standing;
+            return Change::State;
         }
         Change::Numbers
     }
@@ -124,7 +124,7 @@ pub enum Change {
     /// in a few seconds, and act before.
     Numbers,
     /// Where the release stands, or which Pods are about to go: it is written before anything is done.
-    Standing,
+    State,
 }
 
 /// One of `status.conditions`.

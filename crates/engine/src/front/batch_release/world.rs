@@ -6,8 +6,8 @@ use jiff::SignedDuration;
 
 use super::status::Status;
 use crate::mover::replica_sets::ReplicaSet;
-use crate::nature::Nature;
 use crate::quantity::IntOrPercent;
+use crate::traits::KindTraits;
 use crate::world::{Budget, Outcome, Pod, Settings, Strategy, Uid, Workload};
 
 /// Everything that one decision looks at.
@@ -118,7 +118,7 @@ pub struct Body {
     /// The annotation that the user's own strategy was put aside in, where it cannot be read any more.
     pub spoilt: Option<String>,
     /// What moves its Pods.
-    pub machinery: Machinery,
+    pub mechanism: Mechanism,
 }
 
 impl Body {
@@ -145,11 +145,11 @@ pub enum Control {
 
 /// What moves the Pods of a workload.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Machinery {
+pub enum Mechanism {
     /// One by one: by a partition, or by eviction where it is `OnDelete`.
     Pods {
         /// What tells its kind from others.
-        nature: Nature,
+        traits: KindTraits,
         /// The user's strategy, from before it was held; where the kind has no partition, that says nothing.
         saved: Option<Strategy>,
     },

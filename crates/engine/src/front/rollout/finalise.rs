@@ -5,11 +5,11 @@
 
 use super::status::Finalising;
 use super::world::Policy;
-use super::{Action, ReleasePhase, Turn, change, progress};
+use super::{Action, Reconcile, ReleasePhase, change, progress};
 
 /// Why it is given back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum FinaliseCause {
     /// All steps are done.
     Succeeded,
     /// It runs the stable revision again.
@@ -22,63 +22,63 @@ pub(super) enum Why {
 
 /// Gives the workload back, one write at a time; whether that is done. It is read off what is there, not
 /// off the status.
-pub(super) fn give_back(turn: &mut Turn<'_>, why: Why) -> bool {
-    let policy = if why == Why::Deleted { Policy::Immediate } else { Policy::WaitResume };
-    let freeze = why == Why::Deleted && turn.world.settings.freeze_on_deletion;
-    if let Some(release) = turn.release() {
-        let done = release.phase == Some(ReleasePhase::Completed) || turn.workload().is_none();
+pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
+    let policy = if why == FinaliseCause::Deleted { Policy::Immediate } else { Policy::WaitResume };
+    let freeze = why == FinaliseCause::Deleted && cx.world.settings.freeze_on_deletion;
+    if let Some(release) = cx.release() {
+        let done = release.phase == Some(ReleasePhase::Completed) || cx.workload().is_none();
         if done || release.deleting {
-            at(turn, Finalising::ReleaseWorkloadControl);
-            progress::delete(turn, release.deleting);
+            at(cx, Finalising::ReleaseWorkloadControl);
+            progress::delete(cx, release.deleting);
             return false;
         }
-        warn(turn, why, freeze);
-        at(turn, Finalising::ResumeWorkload);
+        warn(cx, why, freeze);
+        at(cx, Finalising::ResumeWorkload);
         if release.plan.partition.is_some() {
-            turn.act(Action::Promote(policy));
+            cx.act(Action::Promote(policy));
         } else {
-            turn.wait("the BatchRelease is to let the workload go".to_owned());
+            cx.wait("the BatchRelease is to let the workload go".to_owned());
         }
         return false;
     }
-    let end = matches!(why, Why::Succeeded | Why::RolledBack);
-    if let Some(workload) = turn.led().filter(|it| it.marked || (it.held && !freeze))
+    let end = matches!(why, FinaliseCause::Succeeded | FinaliseCause::RolledBack);
+    if let Some(workload) = cx.led().filter(|it| it.marked || (it.held && !freeze))
         // A mark that another change has set already is not this release's.
-        && !(end && change::changed(turn, workload))
+        && !(end && change::changed(cx, workload))
     {
-        warn(turn, why, freeze);
-        at(turn, Finalising::ReleaseWorkloadControl);
-        turn.act(Action::Release { freeze });
+        warn(cx, why, freeze);
+        at(cx, Finalising::ReleaseWorkloadControl);
+        cx.act(Action::Release { freeze });
         return false;
     }
-    at(turn, Finalising::End);
+    at(cx, Finalising::End);
     true
 }
 
-fn at(turn: &mut Turn<'_>, step: Finalising) {
-    if let Some(canary) = &mut turn.status.canary {
+fn at(cx: &mut Reconcile<'_>, step: Finalising) {
+    if let Some(canary) = &mut cx.status.canary {
         canary.finalising = Some(step);
     }
 }
 
 /// Who ends a release half-way has the workload's own controller go on with it: told with the first step
 /// of the end.
-fn warn(turn: &mut Turn<'_>, why: Why, freeze: bool) {
-    let step = turn.status.canary.as_ref().and_then(|canary| canary.finalising);
+fn warn(cx: &mut Reconcile<'_>, why: FinaliseCause, freeze: bool) {
+    let step = cx.status.canary.as_ref().and_then(|canary| canary.finalising);
     if matches!(step, Some(Finalising::ResumeWorkload | Finalising::ReleaseWorkloadControl)) {
         return;
     }
-    let Some(workload) = turn.workload().filter(|workload| workload.old > 0) else { return };
-    let (old, replicas, name) = (workload.old, workload.replicas, &turn.world.rollout.workload);
+    let Some(workload) = cx.workload().filter(|workload| workload.old > 0) else { return };
+    let (old, replicas, name) = (workload.old, workload.replicas, &cx.world.rollout.workload);
     let text = match why {
-        Why::Succeeded | Why::RolledBack => return,
+        FinaliseCause::Succeeded | FinaliseCause::RolledBack => return,
         _ if freeze && !workload.in_rollback => format!(
             "{old} of {replicas} Pods of {name} run the old revision and stay there: it is left held"
         ),
-        Why::Disabled | Why::Deleted => format!(
+        FinaliseCause::Disabled | FinaliseCause::Deleted => format!(
             "{old} of {replicas} Pods of {name} run the old revision: its own controller updates them from \
              here on, without steps"
         ),
     };
-    turn.tell("WorkloadReleased", true, text);
+    cx.tell("WorkloadReleased", true, text);
 }

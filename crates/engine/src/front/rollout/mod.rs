@@ -31,7 +31,7 @@ use crate::front::Notice;
 
 /// Decides about one Rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
-    let mut turn = Turn {
+    let mut cx = Reconcile {
         world,
         now,
         status: world.status.clone(),
@@ -41,22 +41,22 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         waits: None,
     };
     if let Some(manager) = &world.other_manager {
-        phase::stand_aside(&mut turn, manager);
-        tell::news(&mut turn);
-        return Decision { status: turn.status, action: None, told: turn.told, wake: None };
+        phase::stand_aside(&mut cx, manager);
+        tell::news(&mut cx);
+        return Decision { status: cx.status, action: None, told: cx.told, wake: None };
     }
-    turn.status.observed_generation = world.rollout.generation;
+    cx.status.observed_generation = world.rollout.generation;
     // Each state is entered once or twice at most.
     for _ in 0..40 {
-        if phase::next(&mut turn) == Flow::Rest {
+        if phase::next(&mut cx) == Flow::Rest {
             break;
         }
     }
-    stuck::note(&mut turn);
-    held::note(&mut turn);
-    phase::upkeep(&mut turn);
-    tell::news(&mut turn);
-    Decision { status: turn.status, action: turn.action, told: turn.told, wake: turn.wake }
+    stuck::note(&mut cx);
+    held::note(&mut cx);
+    phase::upkeep(&mut cx);
+    tell::news(&mut cx);
+    Decision { status: cx.status, action: cx.action, told: cx.told, wake: cx.wake }
 }
 
 /// Whether another state follows at once.
@@ -67,7 +67,7 @@ enum Flow {
 }
 
 /// One look, as far as it has got.
-struct Turn<'a> {
+struct Reconcile<'a> {
     world: &'a World,
     now: Timestamp,
     status: Status,
@@ -78,7 +78,7 @@ struct Turn<'a> {
     waits: Option<String>,
 }
 
-impl<'a> Turn<'a> {
+impl<'a> Reconcile<'a> {
     fn act(&mut self, action: Action) -> Flow {
         self.action = Some(action);
         Flow::Rest

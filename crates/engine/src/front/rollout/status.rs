@@ -262,7 +262,7 @@ impl Status {
             canary.message.clone_from(&old.message);
             canary.observed_workload_generation = old.observed_workload_generation;
         }
-        if same != *old || told(self) != told(old) { Change::Standing } else { Change::Numbers }
+        if same != *old || told(self) != told(old) { Change::State } else { Change::Numbers }
     }
 
     /// The condition of this kind.

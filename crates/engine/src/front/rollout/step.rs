@@ -6,113 +6,113 @@ use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, Reason, StepState};
 use super::world::{Pause, Step, Workload};
-use super::{Flow, Turn, change, release};
+use super::{Flow, Reconcile, change, release};
 
 /// Where the step goes from here.
-pub(super) fn next(turn: &mut Turn<'_>, workload: &Workload) -> Flow {
-    if let Some(flow) = jump(turn, workload) {
+pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+    if let Some(flow) = jump(cx, workload) {
         return flow;
     }
-    let Some(canary) = &turn.status.canary else { return Flow::Rest };
+    let Some(canary) = &cx.status.canary else { return Flow::Rest };
     let (index, state) = (canary.current_step, canary.state);
-    let Some(step) = usize::try_from(index - 1).ok().and_then(|at| turn.steps().get(at)) else {
+    let Some(step) = usize::try_from(index - 1).ok().and_then(|at| cx.steps().get(at)) else {
         return Flow::Rest;
     };
     match state {
-        StepState::BeforeStepUpgrade => enter(turn, StepState::StepUpgrade),
+        StepState::BeforeStepUpgrade => enter(cx, StepState::StepUpgrade),
         StepState::StepUpgrade => {
-            stands(turn, index, "upgrade workload to new version");
-            if let Some(flow) = release::reach(turn, workload) {
+            stands(cx, index, "upgrade workload to new version");
+            if let Some(flow) = release::reach(cx, workload) {
                 return flow;
             }
             let text = format!("upgrade step({index}) canary pods with new versions done");
-            turn.tell("Progressing", false, text);
-            enter(turn, StepState::StepTrafficRouting)
+            cx.tell("Progressing", false, text);
+            enter(cx, StepState::StepTrafficRouting)
         }
-        StepState::StepTrafficRouting => enter(turn, StepState::StepMetricsAnalysis),
-        StepState::StepMetricsAnalysis => enter(turn, StepState::StepPaused),
-        StepState::StepPaused => paused(turn, workload, index, *step),
-        StepState::StepReady => ready(turn, workload, index),
+        StepState::StepTrafficRouting => enter(cx, StepState::StepMetricsAnalysis),
+        StepState::StepMetricsAnalysis => enter(cx, StepState::StepPaused),
+        StepState::StepPaused => paused(cx, workload, index, *step),
+        StepState::StepReady => ready(cx, workload, index),
         StepState::Completed => Flow::Again,
     }
 }
 
 /// Another `nextStepIndex` than the one that follows is a jump there; one that cannot be is put right.
-fn jump(turn: &mut Turn<'_>, workload: &Workload) -> Option<Flow> {
-    let count = turn.step_count();
-    let canary = turn.status.canary.as_mut()?;
+fn jump(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+    let count = cx.step_count();
+    let canary = cx.status.canary.as_mut()?;
     canary.current_step = canary.current_step.clamp(1, count.max(1));
     let (current, asked) = (canary.current_step, canary.next_step);
-    let expected = turn.after(current);
+    let expected = cx.after(current);
     if asked == expected {
         return None;
     }
     let to = u32::try_from(asked).ok().filter(|step| (1..=count).contains(step));
     if let Some(step) = to {
-        turn.tell("Jumped", false, format!("from step {current} to step {step}, as asked for"));
-        return Some(change::go_to(turn, workload, step));
+        cx.tell("Jumped", false, format!("from step {current} to step {step}, as asked for"));
+        return Some(change::go_to(cx, workload, step));
     }
-    if let Some(canary) = &mut turn.status.canary {
+    if let Some(canary) = &mut cx.status.canary {
         canary.next_step = expected;
     }
     None
 }
 
-fn enter(turn: &mut Turn<'_>, state: StepState) -> Flow {
-    let now = turn.now;
-    if let Some(canary) = &mut turn.status.canary {
+fn enter(cx: &mut Reconcile<'_>, state: StepState) -> Flow {
+    let now = cx.now;
+    if let Some(canary) = &mut cx.status.canary {
         canary.state = state;
         canary.last_update = Some(now);
     }
     Flow::Again
 }
 
-fn stands(turn: &mut Turn<'_>, index: u32, what: &str) {
-    let count = turn.step_count();
-    turn.stands(Reason::InRolling, format!("Rollout is in step({index}/{count}), and {what}"));
+fn stands(cx: &mut Reconcile<'_>, index: u32, what: &str) {
+    let count = cx.step_count();
+    cx.stands(Reason::InRolling, format!("Rollout is in step({index}/{count}), and {what}"));
 }
 
 /// Waits for approval or for the clock, but for the end of a plan that ends with all Pods.
-fn paused(turn: &mut Turn<'_>, workload: &Workload, index: u32, step: Step) -> Flow {
-    let last = index == turn.step_count();
+fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -> Flow {
+    let last = index == cx.step_count();
     if last && step.replicas == IntOrPercent::ALL {
-        return enter(turn, StepState::StepReady);
+        return enter(cx, StepState::StepReady);
     }
-    let since = turn.status.canary.as_ref().and_then(|canary| canary.last_update);
+    let since = cx.status.canary.as_ref().and_then(|canary| canary.last_update);
     match step.pause {
-        Pause::Seconds(0) => return enter(turn, StepState::StepReady),
+        Pause::Seconds(0) => return enter(cx, StepState::StepReady),
         Pause::Seconds(seconds) => {
             let what = format!("wait duration({seconds} seconds) to enter the next step");
-            stands(turn, index, &what);
+            stands(cx, index, &what);
             let pause = SignedDuration::from_secs(i64::from(seconds));
             let until = since.and_then(|since| since.checked_add(pause).ok());
-            if until.is_none_or(|until| until <= turn.now) {
-                return enter(turn, StepState::StepReady);
+            if until.is_none_or(|until| until <= cx.now) {
+                return enter(cx, StepState::StepReady);
             }
-            turn.wake_at(until);
+            cx.wake_at(until);
         }
         Pause::Approval => {
-            stands(turn, index, "you need manually confirm to enter the next step");
+            stands(cx, index, "you need manually confirm to enter the next step");
         }
     }
     // Its id may change, or somebody delete it.
-    release::keep(turn, workload).unwrap_or(Flow::Rest)
+    release::keep(cx, workload).unwrap_or(Flow::Rest)
 }
 
 /// Approved. What was approved before its Pods were ready goes on when they are: an approval skips the
 /// pause, and nothing else.
-fn ready(turn: &mut Turn<'_>, workload: &Workload, index: u32) -> Flow {
-    if let Some(flow) = release::reach(turn, workload) {
-        stands(turn, index, "goes on when its Pods are ready");
+fn ready(cx: &mut Reconcile<'_>, workload: &Workload, index: u32) -> Flow {
+    if let Some(flow) = release::reach(cx, workload) {
+        stands(cx, index, "goes on when its Pods are ready");
         return flow;
     }
-    if index >= turn.step_count() {
-        return enter(turn, StepState::Completed);
+    if index >= cx.step_count() {
+        return enter(cx, StepState::Completed);
     }
-    let next = turn.after(index + 1);
-    if let Some(canary) = &mut turn.status.canary {
+    let next = cx.after(index + 1);
+    if let Some(canary) = &mut cx.status.canary {
         let Canary { current_step, next_step, .. } = canary;
         (*current_step, *next_step) = (index + 1, next);
     }
-    enter(turn, StepState::BeforeStepUpgrade)
+    enter(cx, StepState::BeforeStepUpgrade)
 }

@@ -5,43 +5,43 @@
 
 use jiff::SignedDuration;
 
-use super::Turn;
+use super::Reconcile;
 use super::status::{ConditionKind, Reason};
 
 /// Keeps the condition.
-pub(super) fn note(turn: &mut Turn<'_>) {
-    let Some(waits) = turn.waits.clone() else {
-        turn.status.unsay(ConditionKind::Stuck);
+pub(super) fn note(cx: &mut Reconcile<'_>) {
+    let Some(waits) = cx.waits.clone() else {
+        cx.status.unsay(ConditionKind::Stuck);
         return;
     };
-    let limit = turn.world.settings.stuck_after;
+    let limit = cx.world.settings.stuck_after;
     let stuck = format!("no progress for {}: {waits}", words(limit));
-    let (kind, now) = (ConditionKind::Stuck, turn.now);
+    let (kind, now) = (ConditionKind::Stuck, cx.now);
     let same = |text: &str| text == waits || text.starts_with(&stuck);
-    match turn.status.condition(kind).filter(|it| same(&it.message)) {
+    match cx.status.condition(kind).filter(|it| same(&it.message)) {
         Some(condition) if condition.holds => (),
         Some(condition) => {
             let until = condition.updated.checked_add(limit).ok();
             if until.is_some_and(|until| until > now) {
-                turn.wake_at(until);
+                cx.wake_at(until);
                 return;
             }
-            let text = format!("{stuck}{}", remedy(turn));
-            turn.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
-            turn.tell("Stuck", true, text);
+            let text = format!("{stuck}{}", remedy(cx));
+            cx.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
+            cx.tell("Stuck", true, text);
         }
         None => {
-            turn.status.say(kind, false, Reason::Waiting, waits, now);
-            turn.wake_at(now.checked_add(limit).ok());
+            cx.status.say(kind, false, Reason::Waiting, waits, now);
+            cx.wake_at(now.checked_add(limit).ok());
         }
     }
 }
 
 /// Where to look: the BatchRelease knows why.
-fn remedy(turn: &Turn<'_>) -> String {
-    let rollout = &turn.world.rollout;
+fn remedy(cx: &Reconcile<'_>) -> String {
+    let rollout = &cx.world.rollout;
     let (namespace, name) = (&rollout.namespace, &rollout.name);
-    match turn.release() {
+    match cx.release() {
         Some(release) if !release.message.is_empty() => {
             format!("; BatchRelease {namespace}/{name} says: {}", release.message)
         }

@@ -1,47 +1,47 @@
 //! The StatefulSet stands as asked: reached, paused, or which move comes next.
 
-use super::Standing;
+use super::Assessment;
 use crate::account::Account;
 use crate::budget::{self, Hold};
 use crate::decision::Action;
 use crate::front::report::{completed, pods, them};
-use crate::mover::{Move, Mover, Scene, partition};
+use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::status::{Phase, Reason, Status};
 use crate::world::{VersionLeak, Workload, World};
 
 /// The StatefulSet stands as asked: reached, paused, or the next move.
 pub(super) fn advance(
     world: &World,
-    scene: &Scene<'_>,
+    context: &MoveContext<'_>,
     status: &Status,
     before: Phase,
-) -> Standing {
-    let Scene { ground, account, .. } = *scene;
-    let (rollout, workload) = (&world.rollout, ground.facts.workload);
-    let mover = Mover::of(ground);
+) -> Assessment {
+    let MoveContext { inputs, account, .. } = *context;
+    let (rollout, workload) = (&world.rollout, inputs.facts.workload);
+    let mover = Mover::of(inputs);
     if let Some(hold) = stopped_by_leak(world, workload, account, status) {
-        return frozen(mover, scene, hold);
+        return frozen(mover, context, hold);
     }
     let reached = account.left() == 0;
     let good = account.awaited() == 0 && !opened(account);
     if before == Phase::Done && reached && !opened(account) {
-        let mut standing = Standing::new(Phase::Done, completed(account, rollout.percent));
-        standing.action = partition::settle(ground, account);
-        return standing;
+        let mut assessment = Assessment::new(Phase::Done, completed(account, rollout.percent));
+        assessment.action = partition::settle(inputs, account);
+        return assessment;
     }
     if reached && good {
-        if let Some(action) = partition::settle(ground, account) {
+        if let Some(action) = partition::settle(inputs, account) {
             let message = format!(
                 "preparing StatefulSet {}/{} to hold revision {} when the next template comes",
                 rollout.namespace, rollout.workload_name, workload.update_revision
             );
-            return Standing::act(Hold::new(Reason::Settling, message), action);
+            return Assessment::act(Hold::new(Reason::Settling, message), action);
         }
         // What cannot be seen is not yet true.
-        if let Some(hold) = budget::unseen(ground).filter(|_| account.moved() > 0) {
-            return Standing::new(Phase::InProgress, hold);
+        if let Some(hold) = budget::unseen(inputs).filter(|_| account.moved() > 0) {
+            return Assessment::new(Phase::InProgress, hold);
         }
-        return Standing::new(Phase::Done, completed(account, rollout.percent));
+        return Assessment::new(Phase::Done, completed(account, rollout.percent));
     }
     if rollout.pause_requested {
         let message = format!(
@@ -50,35 +50,35 @@ pub(super) fn advance(
             account.replicas(),
             account.target
         );
-        return frozen(mover, scene, Hold::new(Reason::PauseRequested, message));
+        return frozen(mover, context, Hold::new(Reason::PauseRequested, message));
     }
     // How Pods are paced is of interest only while some are still to be moved.
-    let remark = budget::room(ground, account, scene.now).remark.filter(|_| account.left() > 0);
+    let remark = budget::room(inputs, account, context.now).remark.filter(|_| account.left() > 0);
     let remarked = |mut hold: Hold| {
         if let Some(remark) = &remark {
             hold.message = format!("{}; {remark}", hold.message);
         }
         hold
     };
-    match mover.advance(scene) {
+    match mover.advance(context) {
         Move::Act(action) => {
             let hold = match action {
-                Action::SetStrategy { .. } => drawing_back(scene),
+                Action::SetStrategy { .. } => drawing_back(context),
                 Action::Open { partition, .. } => {
-                    remarked(Hold::new(Reason::Evicting, opening(scene, partition)))
+                    remarked(Hold::new(Reason::Evicting, opening(context, partition)))
                 }
                 _ => {
                     let pods = action.victims().iter().map(|pod| pod.name.as_str());
                     let pods: Vec<&str> = pods.collect();
-                    remarked(Hold::new(Reason::Evicting, moving(scene, &pods)))
+                    remarked(Hold::new(Reason::Evicting, moving(context, &pods)))
                 }
             };
-            Standing::act(hold, action)
+            Assessment::act(hold, action)
         }
         // Where somebody else's turn it is, that is the news; the pace is not.
-        Move::Wait(hold) if hold.reason.blocks() => Standing::new(Phase::InProgress, hold),
-        Move::Wait(hold) => Standing::new(Phase::InProgress, remarked(hold)),
-        Move::Rest => Standing::new(Phase::InProgress, remarked(budget::waiting(account))),
+        Move::Wait(hold) if hold.reason.blocks() => Assessment::new(Phase::InProgress, hold),
+        Move::Wait(hold) => Assessment::new(Phase::InProgress, remarked(hold)),
+        Move::Rest => Assessment::new(Phase::InProgress, remarked(budget::waiting(account))),
     }
 }
 
@@ -86,38 +86,38 @@ fn opened(account: &Account<'_>) -> bool {
     account.slots.iter().any(|slot| slot.open && slot.movable())
 }
 
-fn frozen(mover: Mover, scene: &Scene<'_>, hold: Hold) -> Standing {
-    Standing { phase: Phase::Paused, hold, action: mover.freeze(scene) }
+fn frozen(mover: Mover, context: &MoveContext<'_>, hold: Hold) -> Assessment {
+    Assessment { phase: Phase::Paused, hold, action: mover.freeze(context) }
 }
 
-fn drawing_back(scene: &Scene<'_>) -> Hold {
-    let Scene { ground, account, .. } = *scene;
+fn drawing_back(context: &MoveContext<'_>) -> Hold {
+    let MoveContext { inputs, account, .. } = *context;
     Hold::new(
         Reason::Applying,
         format!(
             "drawing back the partition of StatefulSet {}/{}: {} Pods have moved or may, {} wanted",
-            ground.facts.namespace,
-            ground.facts.name,
+            inputs.facts.namespace,
+            inputs.facts.name,
             account.moved(),
             account.target
         ),
     )
 }
 
-fn opening(scene: &Scene<'_>, partition: u32) -> String {
-    let from = scene.ground.facts.workload.first_ordinal.saturating_add(partition);
-    let slots = scene.account.slots.iter().rev();
+fn opening(context: &MoveContext<'_>, partition: u32) -> String {
+    let from = context.inputs.facts.workload.first_ordinal.saturating_add(partition);
+    let slots = context.account.slots.iter().rev();
     let opened = slots.filter(|slot| slot.movable() && slot.ordinal >= from);
     let names: Vec<&str> = opened.map(|slot| slot.name.as_str()).collect();
-    format!("opening the partition down to {partition}: {}", moving(scene, &names))
+    format!("opening the partition down to {partition}: {}", moving(context, &names))
 }
 
-fn moving(scene: &Scene<'_>, pods: &[&str]) -> String {
+fn moving(context: &MoveContext<'_>, pods: &[&str]) -> String {
     let names: Vec<&str> = pods.iter().copied().take(5).collect();
     let more = pods.len().saturating_sub(names.len());
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    let account = scene.account;
-    let budget = match scene.ground.facts.budgets {
+    let account = context.account;
+    let budget = match context.inputs.facts.budgets {
         [budget] => {
             format!(
                 "; PodDisruptionBudget {} ({}) allows {}",
@@ -137,16 +137,16 @@ fn moving(scene: &Scene<'_>, pods: &[&str]) -> String {
 
 /// That the hold was lost is known from the status alone: no look in between may write another word
 /// over it, or the scale-up that shows the loss would end the pause.
-pub(super) fn still_lost(world: &World, standing: Standing) -> Standing {
+pub(super) fn still_lost(world: &World, assessment: Assessment) -> Assessment {
     let rollout = &world.rollout;
     if rollout.version_leak != VersionLeak::Prevent
         || rollout.percent.is_all()
         || !lost_before(world)
     {
-        return standing;
+        return assessment;
     }
     let hold = Hold::new(Reason::HoldLost, world.status.reason.clone());
-    Standing { phase: Phase::Paused, hold, ..standing }
+    Assessment { phase: Phase::Paused, hold, ..assessment }
 }
 
 fn lost_before(world: &World) -> bool {

@@ -2,12 +2,12 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::Standing;
+use super::Assessment;
 use super::spec::apply_refused;
 use crate::account::Account;
 use crate::budget::Hold;
 use crate::front::describe;
-use crate::mover::{self, Scene};
+use crate::mover::{self, MoveContext};
 use crate::status::{Phase, Reason, Status};
 use crate::world::World;
 
@@ -15,11 +15,11 @@ use crate::world::World;
 pub(super) fn run_clock(
     status: &mut Status,
     account: Option<&Account<'_>>,
-    standing: &Standing,
+    assessment: &Assessment,
     now: Timestamp,
 ) {
     let Some(account) = account else { return };
-    let goes_on = status.phase.is_some_and(Phase::is_final) && !standing.phase.is_final();
+    let goes_on = status.phase.is_some_and(Phase::is_final) && !assessment.phase.is_final();
     if goes_on || status.last_progress.is_none() {
         // As when a scaled set is to move more Pods: its clock starts here.
         status.last_progress = Some(now);
@@ -33,16 +33,16 @@ pub(super) fn run_clock(
         status.paused_seconds = 0;
         status.stopped_since = None;
     }
-    let waits = account.awaited() > 0 && standing.phase == Phase::InProgress;
+    let waits = account.awaited() > 0 && assessment.phase == Phase::InProgress;
     match (waits, status.stopped_since) {
         (true, Some(since)) => {
             status.paused_seconds += now.duration_since(since).as_secs().max(0);
             status.stopped_since = None;
         }
-        (false, None) if !standing.phase.is_final() => status.stopped_since = Some(now),
+        (false, None) if !assessment.phase.is_final() => status.stopped_since = Some(now),
         _ => {}
     }
-    if standing.phase.is_final() {
+    if assessment.phase.is_final() {
         status.stopped_since = None;
     }
 }
@@ -60,15 +60,15 @@ fn deadline_at(world: &World, status: &Status) -> Option<Timestamp> {
 pub(super) fn deadline(
     world: &World,
     status: &Status,
-    scene: Option<&Scene<'_>>,
-    standing: &Standing,
+    context: Option<&MoveContext<'_>>,
+    assessment: &Assessment,
     now: Timestamp,
-) -> Option<Standing> {
-    let account = scene?.account;
+) -> Option<Assessment> {
+    let account = context?.account;
     if account.awaited() == 0 {
         return None;
     }
-    if standing.phase != Phase::InProgress || standing.action.is_some() {
+    if assessment.phase != Phase::InProgress || assessment.action.is_some() {
         return None;
     }
     deadline_at(world, status).filter(|at| *at <= now)?;
@@ -81,8 +81,8 @@ pub(super) fn deadline(
         account.replicas()
     );
     let hold = Hold::new(Reason::ProgressDeadlineExceeded, message);
-    let action = super::given_up(world, scene);
-    Some(Standing { phase: Phase::Failed, hold, action })
+    let action = super::given_up(world, context);
+    Some(Assessment { phase: Phase::Failed, hold, action })
 }
 
 /// The next action comes no earlier than one interval after the last; a change of the rollout at once.
@@ -102,22 +102,22 @@ pub(super) fn wake(
     world: &World,
     status: &Status,
     account: Option<&Account<'_>>,
-    standing: &Standing,
+    assessment: &Assessment,
     early: Option<Timestamp>,
     now: Timestamp,
 ) -> Option<Timestamp> {
-    if standing.action.is_some() {
+    if assessment.action.is_some() {
         return now.checked_add(world.settings.interval).ok();
     }
     if early.is_some() {
         return early;
     }
     let slow = now.checked_add(world.settings.slow).ok();
-    if standing.phase.is_final() && standing.hold.reason != Reason::OwnedByAnother {
+    if assessment.phase.is_final() && assessment.hold.reason != Reason::OwnedByAnother {
         return None;
     }
     let idle = account.is_none_or(|account| account.awaited() == 0);
-    if standing.phase == Phase::Paused && idle {
+    if assessment.phase == Phase::Paused && idle {
         return None;
     }
     let ripe = account.into_iter().flat_map(|account| &account.slots).filter_map(|slot| {

@@ -4,7 +4,7 @@
 //! stand as asked, has its controller seen it, is what was asked for reached, given up, paused, and
 //! else: which move comes next.
 
-pub mod terms;
+pub mod limits;
 mod begin;
 mod spec;
 mod advance;
@@ -17,7 +17,7 @@ use crate::account::Account;
 use crate::budget::{self, Hold};
 use crate::decision::{Action, Decision};
 use crate::front::report::conditions;
-use crate::mover::{Mover, Scene};
+use crate::mover::{MoveContext, Mover};
 use crate::status::{Phase, Reason, Status};
 use crate::world::{Claim, VersionLeak, World};
 
@@ -25,8 +25,8 @@ use advance::{advance, still_lost};
 use begin::begin;
 use clock::{deadline, run_clock, too_early, wake};
 use describe::{announce, describe_world};
+use limits::inputs;
 use spec::{absent, applied, apply, apply_refused, caught_up, tried_again};
-use terms::ground;
 
 /// Decides about one rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
@@ -37,13 +37,13 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
 }
 
 /// Where a rollout stands after one look.
-struct Standing {
+struct Assessment {
     phase: Phase,
     hold: Hold,
     action: Option<Action>,
 }
 
-impl Standing {
+impl Assessment {
     fn new(phase: Phase, hold: Hold) -> Self {
         Self { phase, hold, action: None }
     }
@@ -54,53 +54,59 @@ impl Standing {
 }
 
 fn step(world: &World, now: Timestamp) -> Decision {
-    let ground = world.workload.as_ref().map(|workload| ground(world, workload));
-    let account = ground.as_ref().map(|ground| Account::take(ground, now));
-    let scene = ground.as_ref().zip(account.as_ref());
-    let scene = scene.map(|(ground, account)| Scene { ground, account, now });
+    let inputs = world.workload.as_ref().map(|workload| inputs(world, workload));
+    let account = inputs.as_ref().map(|inputs| Account::take(inputs, now));
+    let context = inputs.as_ref().zip(account.as_ref());
+    let context = context.map(|(inputs, account)| MoveContext { inputs, account, now });
     let mut status = world.status.clone();
     describe_world(&mut status, world, account.as_ref(), now);
-    let mut standing = stand(world, &status, scene.as_ref(), now);
-    if let Some(hold) = tried_again(world, &standing) {
-        standing.hold = hold;
+    let mut assessment = stand(world, &status, context.as_ref(), now);
+    if let Some(hold) = tried_again(world, &assessment) {
+        assessment.hold = hold;
     }
-    run_clock(&mut status, account.as_ref(), &standing, now);
-    if let Some(given_up) = deadline(world, &status, scene.as_ref(), &standing, now) {
-        standing = given_up;
+    run_clock(&mut status, account.as_ref(), &assessment, now);
+    if let Some(given_up) = deadline(world, &status, context.as_ref(), &assessment, now) {
+        assessment = given_up;
     }
-    let mut early = too_early(world, now).filter(|_| standing.action.is_some());
-    let busy = budget::busy(&world.outcome, now).filter(|_| standing.action.is_some());
+    let mut early = too_early(world, now).filter(|_| assessment.action.is_some());
+    let busy = budget::busy(&world.outcome, now).filter(|_| assessment.action.is_some());
     if let Some((until, hold)) = busy {
         early = Some(until);
-        if !standing.phase.is_final() {
-            standing.hold = hold;
+        if !assessment.phase.is_final() {
+            assessment.hold = hold;
         }
     }
     if early.is_some() {
-        standing.action = None;
+        assessment.action = None;
     }
-    announce(&mut status, world, standing.action.as_ref(), now);
-    status.paused = standing.phase == Phase::Paused;
-    let given_up = standing.phase == Phase::Failed;
-    status.deleted = given_up && standing.hold.reason == Reason::StatefulSetDeleted;
-    status.phase = Some(standing.phase);
-    status.reason.clone_from(&standing.hold.message);
-    status.reason_code = Some(standing.hold.reason);
-    status.conditions = conditions(world, &status, &standing.hold, now);
-    let wake = wake(world, &status, account.as_ref(), &standing, early, now);
+    announce(&mut status, world, assessment.action.as_ref(), now);
+    status.paused = assessment.phase == Phase::Paused;
+    let given_up = assessment.phase == Phase::Failed;
+    status.deleted = given_up && assessment.hold.reason == Reason::StatefulSetDeleted;
+    status.phase = Some(assessment.phase);
+    status.reason.clone_from(&assessment.hold.message);
+    status.reason_code = Some(assessment.hold.reason);
+    status.conditions = conditions(world, &status, &assessment.hold, now);
+    let wake = wake(world, &status, account.as_ref(), &assessment, early, now);
     status.reconcile_after = wake;
     status.last_updated = Some(now);
-    Decision { status, action: standing.action, wake }
+    Decision { status, action: assessment.action, wake }
 }
 
-fn stand(world: &World, status: &Status, scene: Option<&Scene<'_>>, now: Timestamp) -> Standing {
+fn stand(
+    world: &World,
+    status: &Status,
+    context: Option<&MoveContext<'_>>,
+    now: Timestamp,
+) -> Assessment {
     let rollout = &world.rollout;
     let before = world.status.phase.unwrap_or(Phase::Pending);
     if before == Phase::Failed {
         let reason = world.status.reason_code.unwrap_or(Reason::ProgressDeadlineExceeded);
-        let mut standing = Standing::new(before, Hold::new(reason, world.status.reason.clone()));
-        standing.action = given_up(world, scene);
-        return standing;
+        let mut assessment =
+            Assessment::new(before, Hold::new(reason, world.status.reason.clone()));
+        assessment.action = given_up(world, context);
+        return assessment;
     }
     if let Some(owner) = world.other_owner() {
         let message = format!(
@@ -108,33 +114,33 @@ fn stand(world: &World, status: &Status, scene: Option<&Scene<'_>>, now: Timesta
             rollout.namespace, rollout.workload_name
         );
         let phase = if before.is_final() { before } else { Phase::Pending };
-        return Standing::new(phase, Hold::new(Reason::OwnedByAnother, message));
+        return Assessment::new(phase, Hold::new(Reason::OwnedByAnother, message));
     }
     if let Some(message) = world.taken() {
         let phase = if before.is_final() { before } else { Phase::Pending };
-        return Standing::new(phase, Hold::new(Reason::OwnedByAnother, message));
+        return Assessment::new(phase, Hold::new(Reason::OwnedByAnother, message));
     }
     if let Some(refused) = apply_refused(world).filter(|refused| refused.invalid) {
         let message = format!(
             "the API server refuses StatefulSet {}/{}: {}; correct spec.statefulset",
             rollout.namespace, rollout.workload_name, refused.message
         );
-        return Standing::new(Phase::Failed, Hold::new(Reason::InvalidStatefulSet, message));
+        return Assessment::new(Phase::Failed, Hold::new(Reason::InvalidStatefulSet, message));
     }
-    let (Some(workload), Some(scene)) = (&world.workload, scene) else {
+    let (Some(workload), Some(context)) = (&world.workload, context) else {
         return absent(world, now);
     };
     if workload.terminating {
         let message =
             format!("StatefulSet {}/{} is being deleted", rollout.namespace, rollout.workload_name);
-        return Standing::new(Phase::InProgress, Hold::new(Reason::StatefulSetDeleted, message));
+        return Assessment::new(Phase::InProgress, Hold::new(Reason::StatefulSetDeleted, message));
     }
     let ours = applied(world).is_none_or(|applied| workload.generation >= applied.generation);
     let behind = !(ours || caught_up(world, now));
     // The partition that stands goes along with an apply: one that is about to change is not known.
     let known = !behind || rollout.version_leak != VersionLeak::Prevent;
-    if let Some(standing) = apply(world, scene).filter(|_| known) {
-        return still_lost(world, standing);
+    if let Some(assessment) = apply(world, context).filter(|_| known) {
+        return still_lost(world, assessment);
     }
     if behind || workload.observed_generation < workload.generation {
         let message = format!(
@@ -142,15 +148,15 @@ fn stand(world: &World, status: &Status, scene: Option<&Scene<'_>>, now: Timesta
             workload.generation, rollout.namespace, rollout.workload_name
         );
         let hold = Hold::new(Reason::WaitingForController, message);
-        return still_lost(world, Standing::new(Phase::InProgress, hold));
+        return still_lost(world, Assessment::new(Phase::InProgress, hold));
     }
-    advance(world, scene, status, before)
+    advance(world, context, status, before)
 }
 
 /// What is given up is not gone on with by the StatefulSet controller either.
-fn given_up(world: &World, scene: Option<&Scene<'_>>) -> Option<Action> {
-    let (workload, scene) = (world.workload.as_ref()?, scene?);
+fn given_up(world: &World, context: Option<&MoveContext<'_>>) -> Option<Action> {
+    let (workload, context) = (world.workload.as_ref()?, context?);
     let ours = workload.claim == Claim::Ours && !workload.terminating;
     let known = workload.observed_generation >= workload.generation;
-    Mover::of(scene.ground).freeze(scene).filter(|_| ours && known)
+    Mover::of(context.inputs).freeze(context).filter(|_| ours && known)
 }

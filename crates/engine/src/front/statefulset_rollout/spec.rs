@@ -2,10 +2,10 @@
 
 use jiff::Timestamp;
 
-use super::Standing;
+use super::Assessment;
 use crate::budget::Hold;
 use crate::decision::Action;
-use crate::mover::{self, Scene, partition};
+use crate::mover::{self, MoveContext, partition};
 use crate::status::{Phase, Reason};
 use crate::world::{Applied, ApplyRefused, Claim, Strategy, VersionLeak, World};
 
@@ -28,9 +28,9 @@ pub(super) fn apply_refused(world: &World) -> Option<&ApplyRefused> {
 
 /// That a write to the StatefulSet is tried again. It is cheap and may help; the pace is that of
 /// `too_early`.
-pub(super) fn tried_again(world: &World, standing: &Standing) -> Option<Hold> {
-    let refused = apply_refused(world).filter(|_| !standing.phase.is_final())?;
-    let writes = match standing.action.as_ref()? {
+pub(super) fn tried_again(world: &World, assessment: &Assessment) -> Option<Hold> {
+    let refused = apply_refused(world).filter(|_| !assessment.phase.is_final())?;
+    let writes = match assessment.action.as_ref()? {
         Action::Apply { .. } | Action::SetStrategy { .. } | Action::Open { .. } => true,
         Action::Evict { .. } | Action::Delete { .. } => false,
     };
@@ -40,7 +40,7 @@ pub(super) fn tried_again(world: &World, standing: &Standing) -> Option<Hold> {
 }
 
 /// No StatefulSet: it is created, unless somebody deleted it.
-pub(super) fn absent(world: &World, now: Timestamp) -> Standing {
+pub(super) fn absent(world: &World, now: Timestamp) -> Assessment {
     let rollout = &world.rollout;
     let place = format!("{}/{}", rollout.namespace, rollout.workload_name);
     let was_there =
@@ -50,27 +50,27 @@ pub(super) fn absent(world: &World, now: Timestamp) -> Standing {
     let seen = world.status.workload_name == rollout.workload_name;
     if made && !seen && !caught_up(world, now) {
         let message = format!("StatefulSet {place} was created and is not seen yet");
-        return Standing::new(Phase::InProgress, Hold::new(Reason::Creating, message));
+        return Assessment::new(Phase::InProgress, Hold::new(Reason::Creating, message));
     }
     if was_there {
         let message = format!(
             "StatefulSet {place} was deleted; it is created again when the rollout's spec or \
              rolloutIdentity changes"
         );
-        return Standing::new(Phase::Failed, Hold::new(Reason::StatefulSetDeleted, message));
+        return Assessment::new(Phase::Failed, Hold::new(Reason::StatefulSetDeleted, message));
     }
     let strategy = match rollout.version_leak {
         VersionLeak::Prevent => Strategy::RollingUpdate { partition: 0 },
         _ => Strategy::OnDelete,
     };
     let hold = Hold::new(Reason::Creating, format!("creating StatefulSet {place}"));
-    Standing::act(hold, Action::Apply { strategy })
+    Assessment::act(hold, Action::Apply { strategy })
 }
 
 /// The apply that is due, if one is.
-pub(super) fn apply(world: &World, scene: &Scene<'_>) -> Option<Standing> {
+pub(super) fn apply(world: &World, context: &MoveContext<'_>) -> Option<Assessment> {
     let rollout = &world.rollout;
-    let (workload, account) = (scene.ground.facts.workload, scene.account);
+    let (workload, account) = (context.inputs.facts.workload, context.account);
     let prevent = rollout.version_leak == VersionLeak::Prevent;
     let known = applied(world);
     let asked = known.is_none_or(|a| a.hash != rollout.desired_hash);
@@ -83,32 +83,34 @@ pub(super) fn apply(world: &World, scene: &Scene<'_>) -> Option<Standing> {
     let place = format!("{}/{}", rollout.namespace, rollout.workload_name);
     let hold = Hold::new(Reason::Applying, format!("applying the spec of StatefulSet {place}"));
     if strategy_drifted {
-        return Some(Standing::act(hold, partition::LET_GO));
+        return Some(Assessment::act(hold, partition::LET_GO));
     }
     if !prevent {
-        return Some(Standing::act(hold, Action::Apply { strategy: Strategy::OnDelete }));
+        return Some(Assessment::act(hold, Action::Apply { strategy: Strategy::OnDelete }));
     }
     if workload.matches {
         // Nothing of it changes.
-        return Some(Standing::act(hold, Action::Apply { strategy: workload.strategy }));
+        return Some(Assessment::act(hold, Action::Apply { strategy: workload.strategy }));
     }
     let grows = rollout.replicas.is_some_and(|replicas| replicas > workload.replicas);
     if workload.template_matches && !grows {
         // There is nothing to hold that is not held: drawn up above Pods that have moved, the partition
         // would bring a lost one of them back at the old revision.
-        let strategy = mover::keep(scene.ground, account);
-        return Some(Standing::act(hold, Action::Apply { strategy }));
+        let strategy = mover::keep(context.inputs, account);
+        return Some(Assessment::act(hold, Action::Apply { strategy }));
     }
-    Some(match partition::hold(scene.ground, rollout.replicas, account) {
-        partition::Hand::Apply(strategy) => Standing::act(hold, Action::Apply { strategy }),
-        partition::Hand::First(action) => {
+    Some(match partition::hold(context.inputs, rollout.replicas, account) {
+        partition::TemplateApply::Apply(strategy) => {
+            Assessment::act(hold, Action::Apply { strategy })
+        }
+        partition::TemplateApply::First(action) => {
             let message = if action == partition::LET_GO {
                 format!("letting go of the partition of StatefulSet {place}, which holds nothing")
             } else {
                 format!("settling StatefulSet {place} before its partition can hold it")
             };
-            Standing::act(Hold::new(Reason::Settling, message), action)
+            Assessment::act(Hold::new(Reason::Settling, message), action)
         }
-        partition::Hand::Wait(hold) => Standing::new(Phase::InProgress, hold),
+        partition::TemplateApply::Wait(hold) => Assessment::new(Phase::InProgress, hold),
     })
 }

@@ -1,10 +1,10 @@
 //! More Pods: of the new revision up to the goal, of the stable one where some are missing.
 
 use super::facts::{Deployment, ReplicaSet};
-use super::{Wait, Write};
+use super::{ReplicaSetWrite, Wait};
 
 /// The new ReplicaSet, inside the surge.
-pub(super) fn new(deployment: &Deployment) -> Option<Write> {
+pub(super) fn new(deployment: &Deployment) -> Option<ReplicaSetWrite> {
     let goal = goal(deployment);
     let size = deployment.new_size();
     let room = deployment.most().saturating_sub(deployment.pods());
@@ -13,13 +13,14 @@ pub(super) fn new(deployment: &Deployment) -> Option<Write> {
     // than replicas, some go first.
     let begins = goal > 0 && (room > 0 || deployment.pods() <= deployment.replicas);
     match &deployment.new {
-        None if begins => Some(Write::Create { size: room.clamp(1, goal) }),
+        None if begins => Some(ReplicaSetWrite::Create { size: room.clamp(1, goal) }),
         Some(set) if size == 0 && begins => {
-            Some(Write::Size { name: set.name.clone(), size: room.clamp(1, goal) })
+            Some(ReplicaSetWrite::Size { name: set.name.clone(), size: room.clamp(1, goal) })
         }
-        Some(set) if size < goal && room > 0 => {
-            Some(Write::Size { name: set.name.clone(), size: goal.min(size.saturating_add(room)) })
-        }
+        Some(set) if size < goal && room > 0 => Some(ReplicaSetWrite::Size {
+            name: set.name.clone(),
+            size: goal.min(size.saturating_add(room)),
+        }),
         _ => None,
     }
 }
@@ -31,12 +32,12 @@ fn goal(deployment: &Deployment) -> u32 {
 }
 
 /// The stable ReplicaSet, where Pods are missing that are none of the new one's.
-pub(super) fn old(deployment: &Deployment) -> Option<Write> {
+pub(super) fn old(deployment: &Deployment) -> Option<ReplicaSetWrite> {
     let missing = deployment.wanted_old().saturating_sub(deployment.old_size());
     let room = deployment.most().saturating_sub(deployment.pods());
     let more = missing.min(room);
     let set = stable(deployment).filter(|_| more > 0)?;
-    Some(Write::Size { name: set.name.clone(), size: set.size + more })
+    Some(ReplicaSetWrite::Size { name: set.name.clone(), size: set.size + more })
 }
 
 /// The one that is known to be stable; else the earliest that has Pods, for what was released after it

@@ -19,7 +19,7 @@ pub use facts::{Bounds, Deployment, ReplicaSet};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
     /// One write.
-    Write(Write),
+    Write(ReplicaSetWrite),
     /// The sizes are not as wanted; what is waited for.
     Wait(Wait),
     /// The sizes are as wanted. That says nothing of Pods that are not ready yet.
@@ -29,7 +29,7 @@ pub enum Next {
 /// A write of one ReplicaSet. With its size goes what it was sized for (`desired-replicas`), and the
 /// most Pods there may be (`max-replicas`), as the Deployment's own controller keeps them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Write {
+pub enum ReplicaSetWrite {
     /// Create the new ReplicaSet at this size.
     Create {
         /// Pods.
@@ -98,10 +98,10 @@ pub fn next(deployment: &Deployment) -> Next {
 /// What a ReplicaSet was sized for is kept current, or the Deployment's own controller, once it has its
 /// work back, takes the difference for scaling and rolls nothing. The new one's tells its share as
 /// long as it is to shrink.
-fn record(deployment: &Deployment, rests: bool) -> Option<Write> {
+fn record(deployment: &Deployment, rests: bool) -> Option<ReplicaSetWrite> {
     let stale = |set: &&ReplicaSet| set.size > 0 && set.sized_for != deployment.replicas;
     let new = deployment.new.as_ref().filter(|_| rests);
     let old = deployment.old.iter().filter(|_| rests || !deployment.paused);
     let set = new.into_iter().chain(old).find(stale)?;
-    Some(Write::Size { name: set.name.clone(), size: set.size })
+    Some(ReplicaSetWrite::Size { name: set.name.clone(), size: set.size })
 }

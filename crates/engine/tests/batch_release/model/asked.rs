@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::front::batch_release::{Control, Machinery, Target, World};
+use engine::front::batch_release::{Control, Mechanism, Target, World};
 use engine::world::{Pod, Settings, Uid};
 
 use super::{Cluster, View};
@@ -42,7 +42,7 @@ impl Cluster {
     pub(crate) fn world(&self) -> World {
         let View { body, sets, template, pods, budget, marks } = self.view.clone();
         let mut body = body;
-        if let Machinery::Deployment(deployment) = &mut body.machinery {
+        if let Mechanism::Deployment(deployment) = &mut body.mechanism {
             let name = format!("web-{template}");
             let (new, old): (Vec<_>, Vec<_>) = sets.into_iter().partition(|set| set.name == name);
             (deployment.new, deployment.old) = (new.into_iter().next(), old);

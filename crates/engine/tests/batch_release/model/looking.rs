@@ -100,7 +100,7 @@ impl Cluster {
                 self.operator.wake = self.operator.wake.into_iter().chain(next).min();
             }
             Change::None => {}
-            Change::Numbers | Change::Standing => {
+            Change::Numbers | Change::State => {
                 self.status = decision.status.clone();
                 self.written = Some(now);
                 self.writes.status += 1;

@@ -8,11 +8,11 @@ mod writes;
 use std::collections::BTreeMap;
 
 use engine::front::batch_release::{
-    Body, Control, Deployment, Machinery, Marks, Phase, Release, Rolling, Status, Target, World,
+    Body, Control, Deployment, Marks, Mechanism, Phase, Release, Rolling, Status, Target, World,
 };
 use engine::mover::replica_sets::ReplicaSet;
-use engine::nature::{First, Nature};
 use engine::quantity::IntOrPercent;
+use engine::traits::{First, KindTraits};
 use engine::world::{Budget, Pod, PodManagement, Strategy, Uid};
 use jiff::Timestamp;
 
@@ -152,14 +152,14 @@ impl Cluster {
         if make.kind == Kind::AdvancedSet(PodManagement::Parallel) {
             body.workload.reserved = [1, 3].into();
         }
-        body.machinery = match body.machinery {
-            Machinery::Pods { mut nature, .. } => {
+        body.mechanism = match body.mechanism {
+            Mechanism::Pods { mut traits, .. } => {
                 if matches!(make.kind, Kind::Clones(Clones { priorities: true, .. })) {
-                    nature.first = First::Unknown;
+                    traits.first = First::Unknown;
                 }
-                Machinery::Pods { nature, saved: None }
+                Mechanism::Pods { traits, saved: None }
             }
-            Machinery::Deployment(deployment) => Machinery::Deployment(Deployment {
+            Mechanism::Deployment(deployment) => Mechanism::Deployment(Deployment {
                 paused: false,
                 recreate: false,
                 rolling: Some(USERS),
@@ -216,7 +216,7 @@ impl Cluster {
     /// A second of everybody else.
     fn others(&mut self) {
         let paused =
-            matches!(&self.body.machinery, Machinery::Deployment(deployment) if deployment.paused);
+            matches!(&self.body.mechanism, Mechanism::Deployment(deployment) if deployment.paused);
         let workload = &mut self.body.workload;
         self.kubernetes.tick(Some(Written { workload, revision: &self.template, paused }));
     }
@@ -234,16 +234,16 @@ impl Cluster {
         self.template = template.into();
         self.write(|body| {
             body.in_progressing = true;
-            match (&mut body.machinery, body.workload.strategy) {
-                (Machinery::Deployment(deployment), _) => deployment.paused = true,
-                (Machinery::Pods { nature: Nature::DAEMON_SET, saved }, strategy) => {
+            match (&mut body.mechanism, body.workload.strategy) {
+                (Mechanism::Deployment(deployment), _) => deployment.paused = true,
+                (Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved }, strategy) => {
                     saved.get_or_insert(strategy);
                     body.workload.strategy = Strategy::OnDelete;
                 }
-                (Machinery::Pods { .. }, Strategy::RollingUpdate { .. }) => {
+                (Mechanism::Pods { .. }, Strategy::RollingUpdate { .. }) => {
                     body.workload.strategy = partition(ABOVE_ALL);
                 }
-                (Machinery::Pods { .. }, Strategy::OnDelete) => {}
+                (Mechanism::Pods { .. }, Strategy::OnDelete) => {}
             }
         });
         match self.status.phase {

@@ -1,7 +1,7 @@
 //! What an action does to the API server.
 
-use engine::decision::Action as Motion;
-use engine::front::batch_release::{Action, Control, Held, Label, Machinery, Mark, Original};
+use engine::decision::Action as PodAction;
+use engine::front::batch_release::{Action, Control, HoldBy, Label, Mark, Mechanism, Original};
 
 use super::{Cluster, share};
 use crate::fixture::partition;
@@ -11,11 +11,12 @@ impl Cluster {
         let part = self.operator.does_part();
         let outcome = &mut self.operator.outcome;
         outcome.refused.clear();
-        self.unseen = !matches!(action, Action::Move(Motion::Evict { .. } | Motion::Delete { .. }));
+        self.unseen =
+            !matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }));
         let count = |pods: usize| u32::try_from(pods).unwrap_or(u32::MAX);
         match action {
             Action::Label { pods } => self.writes.labels += count(pods.len()),
-            Action::Move(Motion::Evict { pods }) => self.writes.evictions += count(pods.len()),
+            Action::Move(PodAction::Evict { pods }) => self.writes.evictions += count(pods.len()),
             _ => self.writes.workload += 1,
         }
         match action {
@@ -23,10 +24,10 @@ impl Cluster {
             Action::RemoveFinalizer => self.release.finalizer = false,
             Action::Take { keep, held } => self.take(*keep, *held),
             Action::Release { restore } => self.give_back(*restore),
-            Action::Move(Motion::SetStrategy { strategy }) => {
+            Action::Move(PodAction::SetStrategy { strategy }) => {
                 self.write(|body| body.workload.strategy = *strategy);
             }
-            Action::Move(Motion::Open { partition: it, percent }) => {
+            Action::Move(PodAction::Open { partition: it, percent }) => {
                 let replicas = self.view.body.workload.replicas;
                 self.write(|body| body.workload.strategy = partition(*it));
                 self.percent = *percent;
@@ -36,9 +37,9 @@ impl Cluster {
                     self.body.workload.strategy = partition(share(percent, replicas));
                 }
             }
-            Action::Move(Motion::Evict { pods }) => self.kubernetes.evict(pods, part, outcome),
-            Action::Move(Motion::Delete { pods }) => self.kubernetes.delete(pods, part, outcome),
-            Action::Move(Motion::Apply { .. }) => panic!("a release applies nothing"),
+            Action::Move(PodAction::Evict { pods }) => self.kubernetes.evict(pods, part, outcome),
+            Action::Move(PodAction::Delete { pods }) => self.kubernetes.delete(pods, part, outcome),
+            Action::Move(PodAction::Apply { .. }) => panic!("a release applies nothing"),
             Action::Size(write) => {
                 let replicas = self.body.workload.replicas;
                 self.kubernetes.size(write, &self.template, replicas);
@@ -47,30 +48,30 @@ impl Cluster {
         }
     }
 
-    fn take(&mut self, keep: Option<Original>, held: Held) {
+    fn take(&mut self, keep: Option<Original>, held: HoldBy) {
         let owner = self.release.uid.0.clone();
         self.write(|body| {
             body.control = Control::Other { owner };
             match held {
-                Held::AsItIs => {}
-                Held::Strategy(strategy) => body.workload.strategy = strategy,
-                Held::Paused => {
-                    let Machinery::Deployment(deployment) = &mut body.machinery else {
+                HoldBy::AsItIs => {}
+                HoldBy::Strategy(strategy) => body.workload.strategy = strategy,
+                HoldBy::Paused => {
+                    let Mechanism::Deployment(deployment) = &mut body.mechanism else {
                         panic!("only Deployments are paused")
                     };
                     (deployment.paused, deployment.recreate, deployment.rolling) =
                         (true, true, None);
                 }
             }
-            match (&mut body.machinery, keep) {
-                (Machinery::Pods { saved, .. }, Some(Original::Strategy(own))) => {
+            match (&mut body.mechanism, keep) {
+                (Mechanism::Pods { saved, .. }, Some(Original::Strategy(own))) => {
                     *saved = Some(own);
                 }
-                (Machinery::Deployment(deployment), Some(Original::Rolling(own))) => {
+                (Mechanism::Deployment(deployment), Some(Original::Rolling(own))) => {
                     deployment.saved = Some(own);
                 }
                 (_, None) => {}
-                (machinery, keep) => panic!("{keep:?} is not for {machinery:?}"),
+                (mechanism, keep) => panic!("{keep:?} is not for {mechanism:?}"),
             }
         });
     }
@@ -78,18 +79,18 @@ impl Cluster {
     pub(crate) fn give_back(&mut self, restore: Option<Original>) {
         self.write(|body| {
             body.control = Control::Free;
-            match (&mut body.machinery, restore) {
+            match (&mut body.mechanism, restore) {
                 (_, None) => {}
-                (Machinery::Pods { saved, .. }, Some(Original::Strategy(own))) => {
+                (Mechanism::Pods { saved, .. }, Some(Original::Strategy(own))) => {
                     *saved = None;
                     body.workload.strategy = own;
                 }
-                (Machinery::Deployment(deployment), Some(Original::Rolling(own))) => {
+                (Mechanism::Deployment(deployment), Some(Original::Rolling(own))) => {
                     deployment.saved = None;
                     (deployment.paused, deployment.recreate) = (false, false);
                     deployment.rolling = Some(own);
                 }
-                (machinery, restore) => panic!("{restore:?} is not for {machinery:?}"),
+                (mechanism, restore) => panic!("{restore:?} is not for {mechanism:?}"),
             }
         });
     }

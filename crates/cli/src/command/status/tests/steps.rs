@@ -11,12 +11,12 @@ async fn waited(arguments: &[&str], looks: &[(Value, Value)]) -> (u8, String) {
     let (rollouts, deployments): (Vec<Value>, Vec<Value>) = looks.iter().cloned().unzip();
     // It is found first, and that look counts.
     let far_side = FarSide::in_steps().with_each(PATH, &rollouts).with_each(WORKLOAD, &deployments);
-    let paper = Paper::default();
-    let out = &mut Out::to(paper.clone());
+    let buffer = OutputBuffer::default();
+    let out = &mut Out::to(buffer.clone());
     let arguments = [&["rollout/web"], arguments].concat();
     let outcome = wait(&far_side.session(), &flags(&arguments), out).await;
     let exit = outcome.unwrap_or_else(|failure| failure.exit());
-    (exit.code(), paper.text())
+    (exit.code(), buffer.text())
 }
 
 fn at(state: &str) -> (Value, Value) {
@@ -98,9 +98,9 @@ async fn a_release_that_is_rolled_back_meanwhile_has_failed() {
 
 #[tokio::test(start_paused = true)]
 async fn a_rollout_by_percent_has_no_steps_to_wait_for() {
-    let paper = Paper::default();
+    let buffer = OutputBuffer::default();
     let session = FarSide::rolling_out().session();
-    let out = &mut Out::to(paper.clone());
+    let out = &mut Out::to(buffer.clone());
     let failure = wait(&session, &flags(&["tester", "--for=step=1"]), out).await.unwrap_err();
     assert_eq!(failure.exit().code(), 2, "{failure}");
 }

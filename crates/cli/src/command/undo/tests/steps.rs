@@ -5,14 +5,14 @@ use serde_json::{Value, json};
 use super::super::*;
 use crate::far_side::embedded::{embedded, path, release, rollout, workload};
 use crate::far_side::web::{deployment_done, healthy, rollout_at};
-use crate::far_side::{FarSide, Paper, flags};
+use crate::far_side::{FarSide, OutputBuffer, flags};
 use crate::session::Session;
 
 async fn undone(far_side: &FarSide, arguments: &[&str]) -> String {
-    let paper = Paper::default();
-    let out = &mut Out::to(paper.clone());
+    let buffer = OutputBuffer::default();
+    let out = &mut Out::to(buffer.clone());
     match undo(&far_side.session(), &flags(arguments), out).await {
-        Ok(_) => paper.text(),
+        Ok(_) => buffer.text(),
         Err(failure) => format!("{:?}: {failure}", failure.exit()),
     }
 }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::ground::{Facts, Ground, Memory, Remedies, Terms};
-use crate::nature::Nature;
+use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
+use crate::traits::KindTraits;
 use crate::world::{Uid, VersionLeak, Workload, World};
 
 /// By ordinal alone: a StatefulSet's Pods go by nothing that they ask for themselves.
@@ -16,10 +16,10 @@ const REMEDIES: Remedies = Remedies {
 };
 
 /// The ground of a rollout over its StatefulSet.
-pub fn ground<'a>(world: &'a World, workload: &'a Workload) -> Ground<'a> {
+pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
     let World { rollout, status, .. } = world;
     let facts = Facts {
-        nature: Nature::STATEFUL_SET,
+        traits: KindTraits::STATEFUL_SET,
         namespace: &rollout.namespace,
         name: &rollout.workload_name,
         workload,
@@ -30,7 +30,7 @@ pub fn ground<'a>(world: &'a World, workload: &'a Workload) -> Ground<'a> {
         outcome: &world.outcome,
         settings: &world.settings,
     };
-    let terms = Terms {
+    let limits = Limits {
         target: rollout.percent.of(workload.replicas),
         all: rollout.percent.is_all(),
         held: rollout.version_leak == VersionLeak::Prevent,
@@ -45,12 +45,12 @@ pub fn ground<'a>(world: &'a World, workload: &'a Workload) -> Ground<'a> {
         services: &rollout.services,
         remedies: REMEDIES,
     };
-    let memory = Memory {
+    let recorded = Recorded {
         rows: Some(&status.pods),
         announced: &status.evicting,
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
         services_seen: &status.consul_services,
     };
-    Ground { facts, terms, memory }
+    Inputs { facts, limits, recorded }
 }

@@ -61,7 +61,7 @@ impl From<Hold> for Remark {
 
 /// Where a release stands.
 #[derive(Debug)]
-pub(super) struct Standing {
+pub(super) struct Progress {
     pub(super) remark: Remark,
     pub(super) action: Option<Action>,
     /// Whether the status has to be seen as it is before it goes on.
@@ -70,7 +70,7 @@ pub(super) struct Standing {
     pub(super) surplus: Option<String>,
 }
 
-impl Standing {
+impl Progress {
     pub(super) fn new(remark: Remark) -> Self {
         Self { remark, action: None, again: false, surplus: None }
     }

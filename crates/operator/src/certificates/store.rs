@@ -20,13 +20,13 @@ const UNTIL: &str = "until";
 
 /// The place of the authority in the cluster.
 #[derive(Debug, Clone)]
-pub(crate) struct Shelf {
+pub(crate) struct AuthorityStore {
     secrets: Api<Secret>,
 }
 
 /// Why the authority couldn't be had; tried again by the caller.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ShelfError {
+pub(crate) enum AuthorityStoreError {
     #[error("secret {SECRET}: {0}; the operator's role must allow get, create and update")]
     Request(#[from] Box<kube::Error>),
     #[error(transparent)]
@@ -35,7 +35,7 @@ pub(crate) enum ShelfError {
     Outrun,
 }
 
-impl Shelf {
+impl AuthorityStore {
     pub(crate) fn new(client: kube::Client, namespace: &str) -> Self {
         Self { secrets: Api::namespaced(client, namespace) }
     }
@@ -44,8 +44,8 @@ impl Shelf {
     /// and its successor when its time comes.
     ///
     /// # Errors
-    /// [`ShelfError::Outrun`] when another replica wrote at the same time: look again.
-    pub(crate) async fn authority(&self, now: Timestamp) -> Result<Authority, ShelfError> {
+    /// [`AuthorityStoreError::Outrun`] when another replica wrote at the same time: look again.
+    pub(crate) async fn authority(&self, now: Timestamp) -> Result<Authority, AuthorityStoreError> {
         let Some(found) = self.secrets.get_opt(SECRET).await.map_err(Box::new)? else {
             let authority = Authority::create(now)?;
             info!("secret {SECRET}: created, with a new authority for the webhook");
@@ -67,7 +67,7 @@ impl Shelf {
         &self,
         authority: &Authority,
         over: Option<String>,
-    ) -> Result<Authority, ShelfError> {
+    ) -> Result<Authority, AuthorityStoreError> {
         let secret = written(authority, over.clone());
         let parameters = PostParams::default();
         let answer = match over {
@@ -77,7 +77,7 @@ impl Shelf {
         match answer {
             Ok(_) => Ok(authority.clone()),
             Err(kube::Error::Api(status)) if status.is_already_exists() || status.is_conflict() => {
-                Err(ShelfError::Outrun)
+                Err(AuthorityStoreError::Outrun)
             }
             Err(error) => Err(Box::new(error).into()),
         }
@@ -133,7 +133,7 @@ mod tests {
     }
 
     /// An API server of one Secret.
-    fn shelf(kept: Arc<Mutex<Option<Secret>>>) -> Shelf {
+    fn store(kept: Arc<Mutex<Option<Secret>>>) -> AuthorityStore {
         let router = axum::Router::new().fallback(move |request: Request<Body>| {
             let kept = kept.clone();
             async move {
@@ -164,7 +164,7 @@ mod tests {
                 answer(status, "refused".into())
             }
         });
-        Shelf::new(kube::Client::new(router, "sluice"), "sluice")
+        AuthorityStore::new(kube::Client::new(router, "sluice"), "sluice")
     }
 
     fn answer(status: StatusCode, body: serde_json::Value) -> Response<Body> {
@@ -186,33 +186,33 @@ mod tests {
     #[tokio::test]
     async fn two_replicas_share_one_authority() {
         let kept = Arc::default();
-        let first = shelf(Arc::clone(&kept)).authority(now()).await.unwrap();
-        let second = shelf(kept).authority(now()).await.unwrap();
+        let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
+        let second = store(kept).authority(now()).await.unwrap();
         assert_eq!(first, second);
     }
 
     #[tokio::test]
     async fn an_ageing_authority_is_succeeded_and_stays_trusted() {
         let kept = Arc::default();
-        let first = shelf(Arc::clone(&kept)).authority(now()).await.unwrap();
+        let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
         let later = now() + SignedDuration::from_hours(24 * 365 * 7);
-        let second = shelf(Arc::clone(&kept)).authority(later).await.unwrap();
+        let second = store(Arc::clone(&kept)).authority(later).await.unwrap();
         assert_ne!(first.certificate_pem, second.certificate_pem);
         assert!(second.bundle_pem.contains(&first.certificate_pem));
         assert!(second.bundle_pem.contains(&second.certificate_pem));
-        assert_eq!(shelf(kept).authority(later).await.unwrap(), second);
+        assert_eq!(store(kept).authority(later).await.unwrap(), second);
     }
 
     #[tokio::test]
     async fn a_damaged_secret_is_replaced() {
         let kept: Arc<Mutex<Option<Secret>>> = Arc::default();
-        let first = shelf(Arc::clone(&kept)).authority(now()).await.unwrap();
+        let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
         for key in [CERTIFICATE, KEY, BUNDLE, FROM, UNTIL] {
             let mut damaged = kept.lock().unwrap().clone().unwrap();
             damaged.data.as_mut().unwrap().remove(key);
             assert_eq!(read(&damaged), None, "{key}");
             *kept.lock().unwrap() = Some(damaged);
-            let next = shelf(Arc::clone(&kept)).authority(now()).await.unwrap();
+            let next = store(Arc::clone(&kept)).authority(now()).await.unwrap();
             assert_ne!(next.key_pem, first.key_pem, "{key}");
         }
     }
@@ -221,9 +221,9 @@ mod tests {
     async fn of_two_that_create_at_once_one_looks_again() {
         let kept: Arc<Mutex<Option<Secret>>> = Arc::default();
         let late = Authority::create(now()).unwrap();
-        let first = shelf(Arc::clone(&kept)).authority(now()).await.unwrap();
-        let error = shelf(Arc::clone(&kept)).put(&late, None).await.unwrap_err();
-        assert!(matches!(error, ShelfError::Outrun), "{error}");
-        assert_eq!(shelf(kept).authority(now()).await.unwrap(), first);
+        let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
+        let error = store(Arc::clone(&kept)).put(&late, None).await.unwrap_err();
+        assert!(matches!(error, AuthorityStoreError::Outrun), "{error}");
+        assert_eq!(store(kept).authority(now()).await.unwrap(), first);
     }
 }

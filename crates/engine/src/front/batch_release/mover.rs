@@ -4,21 +4,21 @@
 use jiff::Timestamp;
 
 use super::decision::Action;
-use super::standing::Remark;
+use super::limits::inputs;
+use super::progress::Remark;
 use super::status::Status;
-use super::terms::ground;
-use super::world::{Body, Deployment, Machinery, World};
+use super::world::{Body, Deployment, Mechanism, World};
 use crate::account::Account;
-use crate::decision::Action as Write;
+use crate::decision::Action as PodAction;
 use crate::front::report::{describe, pods};
-use crate::ground::Ground;
+use crate::inputs::Inputs;
 use crate::mover::replica_sets::{self, Bounds};
-use crate::mover::{Move, Mover, Scene};
+use crate::mover::{Move, MoveContext, Mover};
 
 /// What moves the Pods of a workload, and where they stand.
-pub(super) enum Motion<'a> {
+pub(super) enum BatchMover<'a> {
     /// One by one.
-    Pods(Box<Ground<'a>>, Account<'a>, Timestamp),
+    Pods(Box<Inputs<'a>>, Account<'a>, Timestamp),
     /// By the sizes of ReplicaSets.
     Sizes(replica_sets::Deployment),
 }
@@ -31,7 +31,7 @@ pub(super) enum Next {
     Rest,
 }
 
-impl<'a> Motion<'a> {
+impl<'a> BatchMover<'a> {
     pub(super) fn new(
         world: &'a World,
         status: &'a Status,
@@ -39,21 +39,21 @@ impl<'a> Motion<'a> {
         target: u32,
         now: Timestamp,
     ) -> Self {
-        let nature = match &body.machinery {
-            Machinery::Pods { nature, .. } => *nature,
-            Machinery::Deployment(deployment) => {
+        let traits = match &body.mechanism {
+            Mechanism::Pods { traits, .. } => *traits,
+            Mechanism::Deployment(deployment) => {
                 return Self::Sizes(sizes(deployment, body.workload.replicas, target));
             }
         };
-        let ground = ground(world, status, body, nature, target);
-        let account = Account::take(&ground, now);
-        Self::Pods(Box::new(ground), account, now)
+        let inputs = inputs(world, status, body, traits, target);
+        let account = Account::take(&inputs, now);
+        Self::Pods(Box::new(inputs), account, now)
     }
 
     /// The account of Pods that are moved one by one.
-    pub(super) fn account(&self) -> Option<(&Ground<'a>, &Account<'a>)> {
+    pub(super) fn account(&self) -> Option<(&Inputs<'a>, &Account<'a>)> {
         match self {
-            Self::Pods(ground, account, _) => Some((ground, account)),
+            Self::Pods(inputs, account, _) => Some((inputs, account)),
             Self::Sizes(_) => None,
         }
     }
@@ -69,9 +69,9 @@ impl<'a> Motion<'a> {
     /// The next write towards the target.
     pub(super) fn advance(&self) -> Next {
         match self {
-            Self::Pods(ground, account, now) => {
-                let scene = Scene { ground, account, now: *now };
-                next(account, Mover::of(ground).advance(&scene))
+            Self::Pods(inputs, account, now) => {
+                let context = MoveContext { inputs, account, now: *now };
+                next(account, Mover::of(inputs).advance(&context))
             }
             Self::Sizes(deployment) => sized(deployment),
         }
@@ -81,9 +81,9 @@ impl<'a> Motion<'a> {
     /// scaled is followed.
     pub(super) fn freeze(&self) -> Option<(Remark, Action)> {
         match self {
-            Self::Pods(ground, account, now) => {
-                let scene = Scene { ground, account, now: *now };
-                let action = Mover::of(ground).freeze(&scene)?;
+            Self::Pods(inputs, account, now) => {
+                let context = MoveContext { inputs, account, now: *now };
+                let action = Mover::of(inputs).freeze(&context)?;
                 Some((moving(account, &action), Action::Move(action)))
             }
             Self::Sizes(deployment) => {
@@ -98,8 +98,8 @@ impl<'a> Motion<'a> {
 
     /// The eviction of broken Pods of another revision that would come back at the update revision.
     pub(super) fn broken(&self) -> Next {
-        let Self::Pods(ground, account, now) = self else { return Next::Rest };
-        next(account, Scene { ground, account, now: *now }.broken())
+        let Self::Pods(inputs, account, now) = self else { return Next::Rest };
+        next(account, MoveContext { inputs, account, now: *now }.broken())
     }
 
     /// The Pod to name when it does not get on.
@@ -133,10 +133,10 @@ fn sized(deployment: &replica_sets::Deployment) -> Next {
     match replica_sets::next(deployment) {
         replica_sets::Next::Write(write) => {
             let message = match &write {
-                replica_sets::Write::Create { size } => {
+                replica_sets::ReplicaSetWrite::Create { size } => {
                     format!("creating the new ReplicaSet with {}", pods(*size))
                 }
-                replica_sets::Write::Size { name, size } => {
+                replica_sets::ReplicaSetWrite::Size { name, size } => {
                     format!("sizing ReplicaSet {name} to {}", pods(*size))
                 }
             };
@@ -149,17 +149,17 @@ fn sized(deployment: &replica_sets::Deployment) -> Next {
     }
 }
 
-fn moving(account: &Account<'_>, action: &Write) -> Remark {
+fn moving(account: &Account<'_>, action: &PodAction) -> Remark {
     let names: Vec<&str> = action.victims().iter().map(|pod| pod.name.as_str()).collect();
     let (first, more) = names.split_at(names.len().min(5));
     let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
     let (moved, target) = (account.moved(), account.target);
     let deed = match action {
-        Write::Open { percent: Some(percent), .. } => {
+        PodAction::Open { percent: Some(percent), .. } => {
             format!("opening the partition down to {percent}%")
         }
-        Write::Open { partition, .. } => format!("opening the partition down to {partition}"),
-        Write::SetStrategy { .. } => "drawing the partition back".to_owned(),
+        PodAction::Open { partition, .. } => format!("opening the partition down to {partition}"),
+        PodAction::SetStrategy { .. } => "drawing the partition back".to_owned(),
         _ => format!("moving {}{more}", first.join(", ")),
     };
     Remark::on("Moving", format!("{deed}; {moved} Pods have moved or may, {target} wanted"))

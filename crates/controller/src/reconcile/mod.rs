@@ -1,13 +1,13 @@
 //! One look at one subject: observe, decide, write the status, act. One file per front, same shape.
 
-use cluster::{Front, Subject, Told};
+use cluster::{Event, Front, Subject};
 use engine::front::Notice;
 use engine::front::batch_release::Change;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::context::Shop;
-use crate::memory::Memory;
-use crate::metrics::Stand;
+use crate::context::Reconciler;
+use crate::memory::ReconcileState;
+use crate::metrics::Gauges;
 
 mod batch_release;
 mod failing;
@@ -16,43 +16,49 @@ mod rollout;
 mod statefulset_rollout;
 
 /// What a look leaves behind.
-pub(crate) struct Done {
+pub(crate) struct Reconciled {
     pub(crate) subject: Subject,
     /// `None` once the subject is gone.
-    pub(crate) memory: Option<Memory>,
+    pub(crate) memory: Option<ReconcileState>,
     /// When to look again though nothing happens.
     pub(crate) wake: Option<Timestamp>,
     /// Where it stands now.
-    pub(crate) stand: Option<Stand>,
+    pub(crate) gauges: Option<Gauges>,
 }
 
-impl Done {
+impl Reconciled {
     /// There is nothing to be looked at.
     fn gone(subject: Subject) -> Self {
-        Self { subject, memory: None, wake: None, stand: None }
+        Self { subject, memory: None, wake: None, gauges: None }
     }
 }
 
 /// Looks at `subject` once.
-pub(crate) async fn pass(shop: &Shop, subject: Subject, memory: Memory) -> Done {
-    shop.context.metrics.pass();
-    let now = shop.context.clock.now();
-    let original = shop.original.running(now);
-    shop.context.metrics.original_runs(original.is_some());
+pub(crate) async fn reconcile(
+    reconciler: &Reconciler,
+    subject: Subject,
+    memory: ReconcileState,
+) -> Reconciled {
+    reconciler.context.metrics.reconcile();
+    let now = reconciler.context.clock.now();
+    let original = reconciler.original.running(now);
+    reconciler.context.metrics.original_runs(original.is_some());
     match subject.front {
-        Front::StatefulsetRollout => statefulset_rollout::pass(shop, subject, memory).await,
-        Front::Rollout => rollout::pass(shop, subject, memory, original.as_ref()).await,
+        Front::StatefulsetRollout => {
+            statefulset_rollout::reconcile(reconciler, subject, memory).await
+        }
+        Front::Rollout => rollout::reconcile(reconciler, subject, memory, original.as_ref()).await,
         // What holds of its Rollouts is said there; one of its own stays as it is.
         Front::BatchRelease if original.is_some() => {
             let wake = original.map(|running| running.until);
-            Done { subject, memory: Some(memory), wake, stand: None }
+            Reconciled { subject, memory: Some(memory), wake, gauges: None }
         }
-        Front::BatchRelease => batch_release::pass(shop, subject, memory).await,
+        Front::BatchRelease => batch_release::reconcile(reconciler, subject, memory).await,
     }
 }
 
 /// When the status of a release is written.
-enum Write {
+enum StatusWrite {
     No,
     Now,
     At(Timestamp),
@@ -60,23 +66,28 @@ enum Write {
 
 /// What says where a release stands is written at once, and before the action; `numbers` may wait that long
 /// after the last write.
-fn due(change: Change, memory: &Memory, numbers: SignedDuration, now: Timestamp) -> Write {
+fn due(
+    change: Change,
+    memory: &ReconcileState,
+    numbers: SignedDuration,
+    now: Timestamp,
+) -> StatusWrite {
     match change {
-        Change::None => Write::No,
-        Change::Standing => Write::Now,
+        Change::None => StatusWrite::No,
+        Change::State => StatusWrite::Now,
         Change::Numbers => {
             let next = memory.wrote_at.and_then(|at| at.checked_add(numbers).ok());
             match next.filter(|next| *next > now) {
-                Some(next) => Write::At(next),
-                None => Write::Now,
+                Some(next) => StatusWrite::At(next),
+                None => StatusWrite::Now,
             }
         }
     }
 }
 
 /// A status was written.
-fn wrote(shop: &Shop, memory: &mut Memory, now: Timestamp) {
-    shop.context.metrics.status_write();
+fn wrote(reconciler: &Reconciler, memory: &mut ReconcileState, now: Timestamp) {
+    reconciler.context.metrics.status_write();
     memory.wrote_at = Some(now);
     memory.succeeded();
 }
@@ -87,8 +98,8 @@ fn earlier(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp
 }
 
 /// What is told of a release in batches.
-fn told(Notice { reason, warning, text }: Notice) -> Told {
-    Told { warning, reason, action: "Release".to_owned(), note: text }
+fn told(Notice { reason, warning, text }: Notice) -> Event {
+    Event { warning, reason, action: "Release".to_owned(), note: text }
 }
 
 /// Why Deployments are left alone.

@@ -6,34 +6,34 @@ use cluster::{ActReport, Error, Subject};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, warn};
 
-use crate::context::Shop;
-use crate::memory::Memory;
+use crate::context::Reconciler;
+use crate::memory::ReconcileState;
 
 /// A status was not written, and so nothing is done. When to look again; of what is gone, never.
 pub(super) fn unwritten(
-    shop: &Shop,
+    reconciler: &Reconciler,
     subject: &Subject,
     error: &Error,
-    memory: &mut Memory,
+    memory: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(shop, subject, error, "the status was not written, so nothing is done");
-    if error.is_gone() { None } else { again(shop, error, memory) }
+    say(reconciler, subject, error, "the status was not written, so nothing is done");
+    if error.is_gone() { None } else { again(reconciler, error, memory) }
 }
 
 /// One request of an action failed. When to look again.
 pub(super) fn undone(
-    shop: &Shop,
+    reconciler: &Reconciler,
     subject: &Subject,
     error: &Error,
-    memory: &mut Memory,
+    memory: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(shop, subject, error, "the action was not carried out to its end");
-    again(shop, error, memory)
+    say(reconciler, subject, error, "the action was not carried out to its end");
+    again(reconciler, error, memory)
 }
 
 /// Counts what came of an action on Pods and their workload, and says what failed.
-pub(super) fn disrupted(shop: &Shop, subject: &Subject, report: &ActReport) {
-    let metrics = &shop.context.metrics;
+pub(super) fn disrupted(reconciler: &Reconciler, subject: &Subject, report: &ActReport) {
+    let metrics = &reconciler.context.metrics;
     metrics.disruptions("accepted", report.accepted.len());
     metrics.disruptions("refused", report.refused.len());
     if report.failed.is_some() || report.error.is_some() {
@@ -44,8 +44,8 @@ pub(super) fn disrupted(shop: &Shop, subject: &Subject, report: &ActReport) {
     }
 }
 
-fn say(shop: &Shop, subject: &Subject, error: &Error, what: &str) {
-    shop.context.metrics.error(error.name());
+fn say(reconciler: &Reconciler, subject: &Subject, error: &Error, what: &str) {
+    reconciler.context.metrics.error(error.name());
     if error.is_conflict() || error.is_gone() {
         debug!(%subject, %error, "{what}");
     } else {
@@ -56,12 +56,12 @@ fn say(shop: &Shop, subject: &Subject, error: &Error, what: &str) {
 
 /// After a conflict the newer version is on its way and wakes the subject by itself; this is for the case
 /// that its event is lost.
-fn again(shop: &Shop, error: &Error, memory: &mut Memory) -> Option<Timestamp> {
+fn again(reconciler: &Reconciler, error: &Error, memory: &mut ReconcileState) -> Option<Timestamp> {
     let asked = match error {
         Error::Unknown { retry_after: Some(seconds), .. } => u64::from(*seconds),
         _ => 0,
     };
-    later(shop.context.clock.now(), memory.failed().max(Duration::from_secs(asked)))
+    later(reconciler.context.clock.now(), memory.failed().max(Duration::from_secs(asked)))
 }
 
 pub(super) fn later(now: Timestamp, pause: Duration) -> Option<Timestamp> {

@@ -3,7 +3,7 @@
 
 /// The answers of one kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Nature {
+pub struct KindTraits {
     /// As messages name it.
     pub name: &'static str,
     /// How its Pods are told apart.
@@ -74,7 +74,7 @@ impl First {
     }
 }
 
-impl Nature {
+impl KindTraits {
     /// `apps/v1` StatefulSet.
     pub const STATEFUL_SET: Self = Self {
         name: "StatefulSet",

@@ -2,7 +2,7 @@
 
 use cluster::act::statefulset_rollout::act;
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{ActReport, Front, GoOn, Key, Subject, Told, status};
+use cluster::{ActReport, Event, Front, GoOn, Key, Subject, status};
 use engine::decision::{Action, Decision};
 use engine::notice::{self, Notice, Topic};
 use engine::status::{Phase, Status};
@@ -10,34 +10,38 @@ use jiff::Timestamp;
 use tracing::{debug, info};
 
 use super::failing::{disrupted, later, unwritten};
-use super::{Done, wrote};
-use crate::context::Shop;
-use crate::memory::Memory;
-use crate::metrics::Stand;
+use super::{Reconciled, wrote};
+use crate::context::Reconciler;
+use crate::memory::ReconcileState;
+use crate::metrics::Gauges;
 
 /// Looks at `subject` once.
-pub(super) async fn pass(shop: &Shop, subject: Subject, mut memory: Memory) -> Done {
+pub(super) async fn reconcile(
+    reconciler: &Reconciler,
+    subject: Subject,
+    mut memory: ReconcileState,
+) -> Reconciled {
     let key = subject.key.clone();
-    let context = &shop.context;
-    let caches = &*context.attention.caches;
+    let context = &reconciler.context;
+    let caches = &*context.triggers.caches;
     let settings = &context.settings.engine;
     let Some(observed) = observe(caches, &key, settings, memory.outcome.clone()) else {
         debug!(rollout = %key, "gone, or not to be read");
-        return Done::gone(subject);
+        return Reconciled::gone(subject);
     };
     let now = context.clock.now();
     let decision = engine::decide(&observed.world, now);
     memory.outcome = observed.world.outcome.clone();
-    let stand = Some(Stand::of(&decision.status));
+    let gauges = Some(Gauges::of(&decision.status));
     if decision.status.says_more_than(&observed.world.status)
-        && let Err(error) = write(shop, &observed, &decision, &mut memory, now).await
+        && let Err(error) = write(reconciler, &observed, &decision, &mut memory, now).await
     {
-        let wake = unwritten(shop, &subject, &error, &mut memory);
-        return Done { subject, memory: Some(memory), wake, stand };
+        let wake = unwritten(reconciler, &subject, &error, &mut memory);
+        return Reconciled { subject, memory: Some(memory), wake, gauges };
     }
     let mut wake = decision.wake;
     if let Some(action) = &decision.action {
-        let report = carry_out(shop, &subject, &observed, action).await;
+        let report = carry_out(reconciler, &subject, &observed, action).await;
         let failed = report.failed.is_some();
         memory.learn(report);
         let now = context.clock.now();
@@ -49,40 +53,40 @@ pub(super) async fn pass(shop: &Shop, subject: Subject, mut memory: Memory) -> D
             wake = wake.max(now.checked_add(settings.interval).ok());
         }
     }
-    Done { subject, memory: Some(memory), wake, stand }
+    Reconciled { subject, memory: Some(memory), wake, gauges }
 }
 
 async fn write(
-    shop: &Shop,
+    reconciler: &Reconciler,
     observed: &Observed,
     decision: &Decision,
-    memory: &mut Memory,
+    memory: &mut ReconcileState,
     now: Timestamp,
 ) -> Result<(), cluster::Error> {
-    let context = &shop.context;
-    let caches = &context.attention.caches;
-    status::statefulset_rollout(&shop.hands, caches, observed, &decision.status).await?;
-    wrote(shop, memory, now);
+    let context = &reconciler.context;
+    let caches = &context.triggers.caches;
+    status::statefulset_rollout(&reconciler.api_client, caches, observed, &decision.status).await?;
+    wrote(reconciler, memory, now);
     log(&observed.key, &observed.world.status, &decision.status);
     let news = notice::news(&observed.world.status, &decision.status);
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
-    shop.outbox.put(&subject, &observed.uid, news.into_iter().map(told).collect());
+    reconciler.outbox.put(&subject, &observed.uid, news.into_iter().map(told).collect());
     Ok(())
 }
 
 async fn carry_out(
-    shop: &Shop,
+    reconciler: &Reconciler,
     subject: &Subject,
     observed: &Observed,
     action: &Action,
 ) -> ActReport {
     let key = &subject.key;
-    let context = &shop.context;
+    let context = &reconciler.context;
     let rollout = &observed.world.rollout;
     let go_on = || {
         if !context.leads() {
             GoOn::NotLeading
-        } else if !context.attention.caches.still_asks(subject, &rollout.uid, rollout.generation) {
+        } else if !context.triggers.caches.still_asks(subject, &rollout.uid, rollout.generation) {
             GoOn::Changed
         } else {
             GoOn::Yes
@@ -90,8 +94,8 @@ async fn carry_out(
     };
     context.metrics.action(action.name());
     info!(rollout = %key, action = action.name(), pods = action.victims().len(), "acting");
-    let report = act(&shop.hands, observed, action, &go_on).await;
-    disrupted(shop, subject, &report);
+    let report = act(&reconciler.api_client, observed, action, &go_on).await;
+    disrupted(reconciler, subject, &report);
     report
 }
 
@@ -105,7 +109,7 @@ fn log(key: &Key, before: &Status, after: &Status) {
     info!(rollout = %key, from = name(before.phase), to = name(after.phase), reason, "phase changed");
 }
 
-fn told(notice: Notice) -> Told {
+fn told(notice: Notice) -> Event {
     let action = match notice.topic {
         Topic::Phase => "Rollout",
         Topic::Group => "MovePods",
@@ -113,7 +117,7 @@ fn told(notice: Notice) -> Told {
         Topic::Leaked => "CountLeaks",
         Topic::NotGated => "SkipGate",
     };
-    Told {
+    Event {
         warning: notice.warning,
         reason: notice.reason,
         action: action.to_owned(),

@@ -5,15 +5,15 @@ use cluster::observe::rollout::Observed;
 use engine::front::rollout::{ConditionKind, Finalising, Phase, Reason, Status};
 use tracing::{debug, warn};
 
-use crate::context::Shop;
-use crate::memory::{History, Memory};
+use crate::context::Reconciler;
+use crate::memory::{History, ReconcileState};
 
 /// Keeps it; `false` where that has to be tried again.
 pub(super) async fn keep(
-    shop: &Shop,
+    reconciler: &Reconciler,
     seen: &Observed,
     status: &Status,
-    memory: &mut Memory,
+    memory: &mut ReconcileState,
 ) -> bool {
     let Some(canary) = &status.canary else { return true };
     let reason = status.condition(ConditionKind::Progressing).map(|it| it.reason);
@@ -24,12 +24,12 @@ pub(super) async fn keep(
         Some(Phase::Progressing) if rolls && memory.history.begun.as_deref() != Some(id) => {
             // One that another change came on top of is as complete as it will ever be.
             if let Some(before) = memory.history.begun.take()
-                && !done(&history::complete(&shop.hands, seen, &before).await)
+                && !done(&history::complete(&reconciler.api_client, seen, &before).await)
             {
                 memory.history.begun = Some(before);
                 return false;
             }
-            if !done(&history::begin(&shop.hands, seen, id).await) {
+            if !done(&history::begin(&reconciler.api_client, seen, id).await) {
                 return false;
             }
             memory.history = History { begun: Some(id.to_owned()), settled: false };
@@ -37,7 +37,7 @@ pub(super) async fn keep(
         }
         Some(Phase::Healthy | Phase::Disabled) if over && !memory.history.settled => {
             let id = memory.history.begun.as_deref().unwrap_or(id);
-            if !done(&history::complete(&shop.hands, seen, id).await) {
+            if !done(&history::complete(&reconciler.api_client, seen, id).await) {
                 return false;
             }
             memory.history = History { begun: None, settled: true };

@@ -1,14 +1,14 @@
-//! One workload with all that is held of it: what its [`Eye`](super::Eye) looks at.
+//! One workload with all that is held of it: what its [`Reader`](super::Reader) looks at.
 
 use serde_json::Value;
 
-use crate::caches::Held;
+use crate::caches::Stores;
 use crate::kind::Owns;
 use crate::seen::{PodSeen, ReplicaSetSeen, RevisionSeen, WorkloadSeen};
 use crate::subject::Workload;
 
 /// A workload and what it owns.
-pub(crate) struct Sight<'a> {
+pub(crate) struct Snapshot<'a> {
     /// As the watch showed it.
     pub(crate) seen: &'a WorkloadSeen,
     /// As a tree.
@@ -21,19 +21,19 @@ pub(crate) struct Sight<'a> {
     pub(crate) revisions: Vec<&'a RevisionSeen>,
 }
 
-impl<'a> Sight<'a> {
+impl<'a> Snapshot<'a> {
     /// Looks at one, if it is there.
-    pub(crate) fn of(held: &'a Held, workload: &Workload) -> Option<Self> {
-        let seen = held.workload(workload)?;
+    pub(crate) fn of(stores: &'a Stores, workload: &Workload) -> Option<Self> {
+        let seen = stores.workload(workload)?;
         let uid = seen.meta.uid.as_str();
-        let sets: Vec<_> = held.replica_sets.owned_by(uid).collect();
+        let sets: Vec<_> = stores.replica_sets.owned_by(uid).collect();
         let pods = match workload.kind.facts().owns {
             Owns::ReplicaSets => {
-                sets.iter().flat_map(|set| held.pods.owned_by(&set.meta.uid)).collect()
+                sets.iter().flat_map(|set| stores.pods.owned_by(&set.meta.uid)).collect()
             }
-            Owns::Pods | Owns::Revisions => held.pods.owned_by(uid).collect(),
+            Owns::Pods | Owns::Revisions => stores.pods.owned_by(uid).collect(),
         };
-        let revisions = held.revisions.owned_by(uid).collect();
+        let revisions = stores.revisions.owned_by(uid).collect();
         Some(Self { seen, object: seen.live(), pods, sets, revisions })
     }
 

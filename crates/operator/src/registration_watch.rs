@@ -3,8 +3,8 @@
 //!
 //! RBAC: `list` and `watch` on the two configurations and on the definitions of these names.
 
-use crate::registration::{CONVERTED, NAME, Told, mark};
-use cluster::watch::{Seen, Source, Watched, watch};
+use crate::registration::{CONVERTED, NAME, Registered, mark};
+use cluster::watch::{Source, WatchUpdate, Watched, watch};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -62,7 +62,7 @@ impl Watched for Version {
 type News = Arc<Mutex<BTreeMap<&'static str, Option<String>>>>;
 
 /// What stands on the API server.
-pub(crate) struct Standing {
+pub(crate) struct RegistrationWatch {
     news: News,
     heard: Arc<Notify>,
     watches: FuturesUnordered<BoxFuture<'static, ()>>,
@@ -70,18 +70,18 @@ pub(crate) struct Standing {
     pause: Duration,
 }
 
-impl Standing {
+impl RegistrationWatch {
     /// Watched from here on, whenever [`altered`](Self::altered) is awaited.
     pub(crate) fn new(client: &kube::Client) -> Self {
         let (news, heard) = (News::default(), Arc::new(Notify::new()));
         let watches = watched().into_iter().map(|(thing, source)| {
             let (news, heard) = (news.clone(), heard.clone());
-            let tell = move |seen: Seen<Version>| {
+            let tell = move |seen: WatchUpdate<Version>| {
                 let stands = match seen {
-                    Seen::All(all, _) => all.into_iter().next().map(|it| it.mark),
-                    Seen::Applied(one) => Some(one.mark),
-                    Seen::Deleted(_) => None,
-                    Seen::Served(_) | Seen::Broken(_) | Seen::Open => return,
+                    WatchUpdate::All(all, _) => all.into_iter().next().map(|it| it.mark),
+                    WatchUpdate::Applied(one) => Some(one.mark),
+                    WatchUpdate::Deleted(_) => None,
+                    WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => return,
                 };
                 news.lock().unwrap_or_else(PoisonError::into_inner).insert(thing, stands);
                 heard.notify_one();
@@ -94,7 +94,7 @@ impl Standing {
 
     /// Resolves when something of what was told does not stand as it was written: with its name, and as soon as it
     /// may be mended.
-    pub(crate) async fn altered(&mut self, told: &Told) -> &'static str {
+    pub(crate) async fn altered(&mut self, told: &Registered) -> &'static str {
         let thing = loop {
             let news =
                 std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner));

@@ -7,26 +7,26 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::nature::Nature;
 use crate::status::PodRow;
+use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 
 /// What a decision about one workload stands on.
 #[derive(Clone, Copy, Debug)]
-pub struct Ground<'a> {
+pub struct Inputs<'a> {
     /// What is.
     pub facts: Facts<'a>,
     /// What may be done.
-    pub terms: Terms<'a>,
+    pub limits: Limits<'a>,
     /// What was.
-    pub memory: Memory<'a>,
+    pub recorded: Recorded<'a>,
 }
 
 /// What is, whoever asks.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts<'a> {
     /// Which kind of workload it is.
-    pub nature: Nature,
+    pub traits: KindTraits,
     /// Namespace of the workload and its Pods.
     pub namespace: &'a str,
     /// Name of the workload.
@@ -49,7 +49,7 @@ pub struct Facts<'a> {
 
 /// How far a front lets it come now, and how gently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Terms<'a> {
+pub struct Limits<'a> {
     /// How many Pods ought to run the update revision.
     pub target: u32,
     /// Whether every Pod is to move in the end, so that nothing needs to be held.
@@ -93,7 +93,7 @@ pub struct Remedies {
 
 /// What a front remembers of earlier looks.
 #[derive(Clone, Copy, Debug)]
-pub struct Memory<'a> {
+pub struct Recorded<'a> {
     /// One row for each Pod; `None` where a front keeps none, and so tells no leaks.
     pub rows: Option<&'a [PodRow]>,
     /// The UIDs whose eviction was announced.

@@ -3,10 +3,10 @@
 use jiff::SignedDuration;
 
 use super::status::Status;
-use super::world::{Body, Machinery, Release, World};
-use crate::ground::{Facts, Ground, Memory, Remedies, Terms};
-use crate::nature::{Holds, Nature, Replaced};
+use super::world::{Body, Mechanism, Release, World};
+use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::quantity::IntOrPercent;
+use crate::traits::{Holds, KindTraits, Replaced};
 use crate::world::{Discovery, Strategy, UnhealthyPods};
 
 const REMEDIES: Remedies = Remedies {
@@ -30,9 +30,9 @@ pub(super) fn target(release: &Release, status: &Status, body: &Body, batch: u32
 }
 
 fn share(step: IntOrPercent, body: &Body, pods: u32) -> u32 {
-    match body.machinery {
-        Machinery::Deployment(_) => step.of_deployment(pods),
-        Machinery::Pods { .. } => step.of(pods),
+    match body.mechanism {
+        Mechanism::Deployment(_) => step.of_deployment(pods),
+        Mechanism::Pods { .. } => step.of(pods),
     }
 }
 
@@ -56,15 +56,15 @@ pub(super) fn tolerated(release: &Release, body: &Body, updated: u32) -> u32 {
 }
 
 /// The ground of a release over Pods that are moved one by one.
-pub(super) fn ground<'a>(
+pub(super) fn inputs<'a>(
     world: &'a World,
     status: &'a Status,
     body: &'a Body,
-    nature: Nature,
+    traits: KindTraits,
     target: u32,
-) -> Ground<'a> {
+) -> Inputs<'a> {
     let facts = Facts {
-        nature,
+        traits,
         namespace: &world.release.namespace,
         name: &world.release.workload_name,
         workload: &body.workload,
@@ -78,10 +78,10 @@ pub(super) fn ground<'a>(
     let quota = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
     let rolling = matches!(body.workload.strategy, Strategy::RollingUpdate { .. });
     let step = step(&world.release, status.current_batch);
-    let terms = Terms {
+    let limits = Limits {
         target,
         all: false,
-        held: rolling && nature.holds != Holds::Nothing,
+        held: rolling && traits.holds != Holds::Nothing,
         share: true,
         unhealthy_pods: UnhealthyPods::Report,
         interval: SignedDuration::ZERO,
@@ -90,19 +90,19 @@ pub(super) fn ground<'a>(
             Some(IntOrPercent::Percent(percent)) => Some(percent),
             _ => None,
         },
-        own_pace: nature.replaced == Replaced::OneByOne && nature.holds == Holds::Lowest,
+        own_pace: traits.replaced == Replaced::OneByOne && traits.holds == Holds::Lowest,
         // Of what we evict; what its own controller replaces that one counts.
-        most: nature.loses().then_some(quota.max(1)),
+        most: traits.loses().then_some(quota.max(1)),
         tolerated: tolerated(&world.release, body, status.updated),
         services: &[],
         remedies: REMEDIES,
     };
-    let memory = Memory {
+    let recorded = Recorded {
         rows: None,
         announced: &status.evicting,
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
         services_seen: &[],
     };
-    Ground { facts, terms, memory }
+    Inputs { facts, limits, recorded }
 }
