@@ -8,7 +8,7 @@
 //! become ready since it was looked at is left alone. No grace period is sent: the Pod's own holds, and nothing
 //! is forced.
 
-use engine::decision::Victim;
+use engine::action::Victim;
 use engine::world::Refusal;
 use http::Method;
 use kube::Client;

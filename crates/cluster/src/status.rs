@@ -9,8 +9,8 @@
 use api::batches::engine::rollout::rollout_status;
 use api::batches::{BatchRelease, Rollout, release_status};
 use api::bedrock::{self, StatefulsetRollout};
+use engine::front::statefulset_rollout;
 use engine::front::{batch_release, rollout};
-use engine::status as statefulset_rollout;
 use engine::world::Uid;
 use http::Method;
 use serde::Serialize;

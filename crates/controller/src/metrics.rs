@@ -146,11 +146,13 @@ pub struct Gauges {
 }
 
 impl Gauges {
-    pub(crate) fn of(status: &engine::status::Status) -> Self {
+    pub(crate) fn of(status: &engine::front::statefulset_rollout::Status) -> Self {
         let blocked = status.reason_code.filter(|reason| reason.blocks());
         Self {
             front: Front::StatefulsetRollout,
-            phase: status.phase.map_or("RolloutPending", engine::status::Phase::name),
+            phase: status
+                .phase
+                .map_or("RolloutPending", engine::front::statefulset_rollout::Phase::name),
             blocked: blocked.map(|reason| reason.name().to_owned()),
             leaked: status.leaked_replicas,
         }

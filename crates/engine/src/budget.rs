@@ -2,9 +2,9 @@
 
 use jiff::Timestamp;
 
-use crate::account::Account;
+use crate::account::{Account, PodState};
 use crate::inputs::{Facts, Inputs};
-use crate::status::{PodState, Reason};
+use crate::reason::Reason;
 use crate::traits::First;
 use crate::world::{Budget, Discovery, Outcome, Pod, PodManagement, PodPhase};
 

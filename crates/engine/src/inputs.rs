@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::status::PodRow;
+use crate::account::PodRow;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 

@@ -3,24 +3,20 @@
 //! Nothing here does I/O, reads a clock, draws a random number or can block. The same functions run
 //! in the operator, in a rehearsal on a virtual clock, and in thousands of fault simulations.
 //!
-//! In reading order: the facts ([`world`]), what is remembered ([`status`]), what comes out
-//! ([`decision`]), what tells kinds of workload apart ([`traits`]), what account, budget and movers stand
+//! In reading order: the facts ([`world`]), reason codes ([`reason`]), what comes out
+//! ([`action`]), what tells kinds of workload apart ([`traits`]), what account, budget and movers stand
 //! on ([`inputs`]), the account of Pods that everything is checked on ([`account`]), who says no
 //! ([`budget`]), how far a rollout may be ([`front`]), which write brings it there ([`mover`]).
 
 mod names;
 pub mod quantity;
 pub mod world;
-pub mod status;
-pub mod decision;
+pub mod reason;
+pub mod action;
 pub mod traits;
 pub mod inputs;
 pub mod account;
 pub mod budget;
 pub mod front;
 pub mod mover;
-pub mod notice;
 pub mod admit;
-pub mod plan;
-
-pub use front::statefulset_rollout::decide;

@@ -3,9 +3,12 @@
 //! A status that goes out and is read again is the same value, or every look would find something
 //! new to write.
 
+use engine::account::{PodRow, PodState};
+use engine::front::statefulset_rollout as inner;
+use engine::front::statefulset_rollout::{Build, Rollout};
 use engine::quantity::Percent;
-use engine::status as inner;
-use engine::world::{Applied, Build, Rollout, Uid};
+use engine::reason::Reason;
+use engine::world::{Applied, Uid};
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -41,10 +44,10 @@ pub fn engine_rollout(resource: &StatefulsetRollout) -> Result<(Rollout, Desired
             UnhealthyPods::Replace => engine::world::UnhealthyPods::Replace,
         },
         version_leak: match spec.version_leak.unwrap_or_default() {
-            VersionLeak::Ignore => engine::world::VersionLeak::Ignore,
-            VersionLeak::Report => engine::world::VersionLeak::Report,
-            VersionLeak::Pause => engine::world::VersionLeak::Pause,
-            VersionLeak::Prevent => engine::world::VersionLeak::Prevent,
+            VersionLeak::Ignore => engine::front::statefulset_rollout::VersionLeak::Ignore,
+            VersionLeak::Report => engine::front::statefulset_rollout::VersionLeak::Report,
+            VersionLeak::Pause => engine::front::statefulset_rollout::VersionLeak::Pause,
+            VersionLeak::Prevent => engine::front::statefulset_rollout::VersionLeak::Prevent,
         },
         desired_hash: desired.hash().to_owned(),
         replicas: spec.statefulset.replicas().map(narrow),
@@ -87,7 +90,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         }),
         percent_requested: status.percent_requested.and_then(|percent| u8::try_from(percent).ok()),
         reason: status.reason.clone(),
-        reason_code: progressing.and_then(|condition| inner::Reason::of(&condition.reason)),
+        reason_code: progressing.and_then(|condition| Reason::of(&condition.reason)),
         ready_replicas: narrow(status.ready_replicas),
         discovery_ready: status.ready_replicas_service_discovery.map(narrow),
         paused: status.paused,
@@ -188,19 +191,19 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
 
 /// The revision and version that a row at rest has unless it says otherwise.
 fn at_rest<'a>(
-    state: inner::PodState,
+    state: PodState,
     update: &'a str,
     stable: &'a str,
     version: &'a str,
 ) -> (&'a str, &'a str) {
     match state {
-        inner::PodState::Updated => (update, version),
-        inner::PodState::Old => (stable, ""),
+        PodState::Updated => (update, version),
+        PodState::Old => (stable, ""),
         _ => ("", ""),
     }
 }
 
-fn row_out(row: &inner::PodRow, status: &inner::Status) -> Pod {
+fn row_out(row: &PodRow, status: &inner::Status) -> Pod {
     let mut pod = Pod {
         name: row.name.clone(),
         uid: row.uid.0.clone(),
@@ -230,8 +233,8 @@ fn row_out(row: &inner::PodRow, status: &inner::Status) -> Pod {
     pod
 }
 
-fn row_in(pod: &Pod, status: &StatefulsetRolloutStatus) -> inner::PodRow {
-    let state = inner::PodState::of(&pod.state).unwrap_or(inner::PodState::Missing);
+fn row_in(pod: &Pod, status: &StatefulsetRolloutStatus) -> PodRow {
+    let state = PodState::of(&pod.state).unwrap_or(PodState::Missing);
     let (mut revision, mut version) = (pod.revision.clone(), pod.version.clone());
     if status.pods.len() >= SHORT_ROWS_FROM && revision.is_empty() {
         let rest = at_rest(
@@ -245,7 +248,7 @@ fn row_in(pod: &Pod, status: &StatefulsetRolloutStatus) -> inner::PodRow {
             version = rest.1.to_owned();
         }
     }
-    inner::PodRow {
+    PodRow {
         name: pod.name.clone(),
         uid: Uid(pod.uid.clone()),
         node: pod.node.clone(),

@@ -7,7 +7,7 @@
 //! faster is looked at first. A label needs the UID alone.
 
 use api::batches::names::{BATCH_ID, BATCH_RELEASE_FINALIZER, NO_NEED_UPDATE, ROLLOUT_ID};
-use engine::decision::Action as PodAction;
+use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, HoldBy, Label, Mark, Original, Target};
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::world::{ApplyRefused, Strategy};

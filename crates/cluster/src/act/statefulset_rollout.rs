@@ -2,7 +2,7 @@
 //!
 //! Doing part of an action is normal: whatever stops it, the next look sees what is.
 
-use engine::decision::Action;
+use engine::action::Action;
 use engine::world::{Applied, ApplyRefused, Strategy};
 use tracing::warn;
 

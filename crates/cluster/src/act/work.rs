@@ -1,7 +1,7 @@
 //! One action under way, whichever front decided it: whether the next request may be made, patches of what was
 //! looked at, Pods that are asked to go one after another, and what came of it all.
 
-use engine::decision::Victim;
+use engine::action::Victim;
 use engine::world::Refusal;
 use http::Method;
 use jiff::SignedDuration;

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use cluster::act::statefulset_rollout::act;
 use cluster::{ActReport, GoOn};
-use engine::decision::{Action, Victim};
+use engine::action::{Action, Victim};
 use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
 use serde_json::json;
 

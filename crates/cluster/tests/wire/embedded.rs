@@ -10,8 +10,8 @@ use cluster::status;
 use cluster::{
     ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, GoOn, Key, Subject,
 };
-use engine::decision::{Action, Victim};
-use engine::status::{Phase, Status};
+use engine::action::{Action, Victim};
+use engine::front::statefulset_rollout::{Phase, Status};
 use engine::world::{Outcome, Refusal, Settings, Strategy};
 use http::{Method, Request};
 use kube::Client;

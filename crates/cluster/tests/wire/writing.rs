@@ -2,7 +2,7 @@
 
 use cluster::Error;
 use cluster::status;
-use engine::status::{Phase, Status};
+use engine::front::statefulset_rollout::{Phase, Status};
 use serde_json::{Value, json};
 
 use super::far::{Asked, Reply};

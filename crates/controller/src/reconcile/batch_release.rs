@@ -3,7 +3,7 @@
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{Observed, Terms, observe};
 use cluster::{ActReport, GoOn, Key, Subject, status};
-use engine::decision::Action as PodAction;
+use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, Decision, Phase, Status, decide, news};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};

@@ -3,9 +3,9 @@
 use cluster::act::statefulset_rollout::act;
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Event, Front, GoOn, Key, Subject, status};
-use engine::decision::{Action, Decision};
-use engine::notice::{self, Notice, Topic};
-use engine::status::{Phase, Status};
+use engine::action::Action;
+use engine::front::statefulset_rollout::notice::{self, Notice, Topic};
+use engine::front::statefulset_rollout::{Decision, Phase, Status};
 use jiff::Timestamp;
 use tracing::{debug, info};
 
@@ -30,7 +30,7 @@ pub(super) async fn reconcile(
         return Reconciled::gone(subject);
     };
     let now = context.clock.now();
-    let decision = engine::decide(&observed.world, now);
+    let decision = engine::front::statefulset_rollout::decide(&observed.world, now);
     memory.outcome = observed.world.outcome.clone();
     let gauges = Some(Gauges::of(&decision.status));
     if decision.status.says_more_than(&observed.world.status)

@@ -2,8 +2,8 @@
 //! comes back that goes.
 
 use super::Slot;
+use crate::account::PodState;
 use crate::inputs::Facts;
-use crate::status::PodState;
 use crate::traits::{First, Holds};
 use crate::world::Strategy;
 

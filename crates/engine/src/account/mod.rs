@@ -5,17 +5,18 @@
 
 mod held;
 mod place;
+mod row;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
 use crate::inputs::{Facts, Inputs};
-use crate::status::{PodRow, PodState};
 use crate::world::{
     Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
 };
 use place::Place;
+pub use row::{PodRow, PodState};
 
 /// Where all Pods of one workload stand.
 #[derive(Clone, Debug)]

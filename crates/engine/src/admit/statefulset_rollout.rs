@@ -5,8 +5,9 @@ use jiff::Timestamp;
 use crate::account::Account;
 use crate::budget;
 use crate::front::statefulset_rollout::limits::inputs;
-use crate::status::Reason;
-use crate::world::{PodManagement, Rollout, VersionLeak, World};
+use crate::front::statefulset_rollout::{Rollout, VersionLeak, World};
+use crate::reason::Reason;
+use crate::world::PodManagement;
 
 /// A rollout that asks to be let in.
 #[derive(Clone, Debug, PartialEq)]

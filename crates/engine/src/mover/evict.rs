@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::Slot;
-use crate::decision::Victim;
+use crate::action::Victim;
 use crate::traits::Places;
 use crate::world::{PodManagement, PodPhase};
 

@@ -11,11 +11,11 @@ pub mod replica_sets;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::account::{Account, Slot};
+use crate::account::{Account, PodState, Slot};
+use crate::action::{Action, Victim};
 use crate::budget::{self, Allowance, Hold};
-use crate::decision::{Action, Victim};
 use crate::inputs::{Facts, Inputs};
-use crate::status::{PodState, Reason};
+use crate::reason::Reason;
 use crate::traits::{Holds, Replaced};
 use crate::world::{Outcome, Pod, Refusal, Settings, Strategy, UnhealthyPods};
 

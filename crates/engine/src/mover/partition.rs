@@ -9,10 +9,10 @@
 
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::{Account, Slot};
+use crate::action::{Action, Victim};
 use crate::budget::{self, Hold};
-use crate::decision::{Action, Victim};
 use crate::inputs::{Facts, Inputs};
-use crate::status::Reason;
+use crate::reason::Reason;
 use crate::world::{Pod, PodManagement, Strategy};
 
 /// Turns a RollingUpdate set to OnDelete. In a write of its own, before any apply: a server-side

@@ -1,7 +1,7 @@
 //! What a partition leaves to a workload's own controller, and how far that brings it: by counting, at
 //! worst, and in another way than the engine does.
 
-use engine::decision::Action as PodAction;
+use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, Body, Mechanism, World};
 use engine::traits::{First, Holds, KindTraits, Places};
 use engine::world::{Pod, Strategy, Uid};

@@ -1,6 +1,6 @@
 //! The promises, asked of every single decision.
 
-use engine::decision::Action as PodAction;
+use engine::action::Action as PodAction;
 use engine::front::batch_release::{
     Action, Body, Decision, Mechanism, Phase, Target, World, decide,
 };

@@ -1,6 +1,6 @@
 //! The disruption budget's controller, the Eviction API, and the deletion of a Pod that is not ready.
 
-use engine::decision::Victim;
+use engine::action::Victim;
 use engine::world::{Outcome, PodPhase, Refusal};
 
 use super::{Kubernetes, budget_over};

@@ -1,8 +1,9 @@
 //! What is let in, and what its author is told.
 
 use engine::admit::{Admission, Verdict, admit};
-use engine::status::Reason;
-use engine::world::{Claim, PodManagement, VersionLeak};
+use engine::front::statefulset_rollout::VersionLeak;
+use engine::reason::Reason;
+use engine::world::{Claim, PodManagement};
 
 use crate::fixture::{Fixture, names, noon, rollout, world};
 

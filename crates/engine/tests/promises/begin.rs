@@ -1,7 +1,7 @@
 //! What begins a new rollout, and what does not.
 
-use engine::status::Phase;
-use engine::world::{Applied, Build};
+use engine::front::statefulset_rollout::{Build, Phase};
+use engine::world::Applied;
 
 use crate::fixture::{Fixture, ago, check, noon, world};
 

@@ -1,7 +1,6 @@
 //! `progressDeadlineSeconds`, and when its clock stands still.
 
-use engine::status::Phase;
-use engine::world::VersionLeak;
+use engine::front::statefulset_rollout::{Phase, VersionLeak};
 use jiff::Timestamp;
 
 use crate::fixture::{Fixture, ago, ahead, check, names, noon, seconds, world};
@@ -14,10 +13,10 @@ fn waiting(since: i64) -> Fixture {
 }
 
 /// The same world, looked at `later` seconds after a first look.
-fn later(fixture: &Fixture, later: i64) -> engine::decision::Decision {
+fn later(fixture: &Fixture, later: i64) -> engine::front::statefulset_rollout::Decision {
     let mut world = fixture.build();
     world.status = fixture.decide().status;
-    engine::decide(&world, noon() + seconds(later))
+    engine::front::statefulset_rollout::decide(&world, noon() + seconds(later))
 }
 
 #[test]
@@ -57,11 +56,14 @@ fn a_pause_stops_the_clock_and_resuming_lets_it_go_on() {
     let paused = waiting(590).paused().again();
     let mut world = paused.build();
     world.rollout.pause_requested = false;
-    let resumed = engine::decide(&world, ahead(3600));
+    let resumed = engine::front::statefulset_rollout::decide(&world, ahead(3600));
     assert_eq!(resumed.status.phase, Some(Phase::InProgress), "{}", resumed.status.reason);
     assert_eq!(resumed.wake, Some(ahead(3610)), "ten seconds were left");
     world.status = resumed.status;
-    assert_eq!(engine::decide(&world, ahead(3610)).status.phase, Some(Phase::Failed));
+    assert_eq!(
+        engine::front::statefulset_rollout::decide(&world, ahead(3610)).status.phase,
+        Some(Phase::Failed)
+    );
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Service discovery: what it has to see before a Pod counts.
 
-use engine::status::ConditionKind;
+use engine::front::statefulset_rollout::ConditionKind;
 use engine::world::Discovery;
 
 use crate::fixture::{ago, check, names, world};

@@ -5,12 +5,16 @@
 
 use std::collections::BTreeSet;
 
-use engine::decision::{Action, Decision};
+use engine::account::{PodRow, PodState};
+use engine::action::Action;
+use engine::front::statefulset_rollout::{
+    Build, Decision, Phase, Rollout, Status, VersionLeak, World,
+};
 use engine::quantity::Percent;
-use engine::status::{Phase, PodRow, PodState, Reason, Status};
+use engine::reason::Reason;
 use engine::world::{
-    Applied, ApplyRefused, Build, Claim, Discovery, Outcome, Pod, PodPhase, Refusal, Rollout,
-    Settings, Strategy, UnhealthyPods, VersionLeak, Workload, World,
+    Applied, ApplyRefused, Claim, Discovery, Outcome, Pod, PodPhase, Refusal, Settings, Strategy,
+    UnhealthyPods, Workload,
 };
 use jiff::SignedDuration;
 
@@ -259,7 +263,7 @@ impl Fixture {
     }
 
     pub(crate) fn decide(&self) -> Decision {
-        engine::decide(&self.build(), noon())
+        engine::front::statefulset_rollout::decide(&self.build(), noon())
     }
 
     /// The world after the status was written and nothing else happened.

@@ -1,9 +1,9 @@
 //! The promises, asked of every single decision.
 
 use engine::account::is_available;
-use engine::decision::{Action, Decision};
-use engine::status::{Phase, Status};
-use engine::world::{Discovery, PodManagement, Strategy, Uid, Workload, World};
+use engine::action::Action;
+use engine::front::statefulset_rollout::{Decision, Phase, Status, World};
+use engine::world::{Discovery, PodManagement, Strategy, Uid, Workload};
 use jiff::Timestamp;
 
 use crate::fixture::{line, names, seconds};
@@ -68,7 +68,7 @@ fn stillness(world: &World, decision: &Decision, now: Timestamp) {
     let waits_for_pace = world.outcome.acted_at.is_some_and(|at| at + seconds(30) > now);
     assert!(!ended || decision.wake.is_none() || waits_for_pace, "{told} is final and wakes");
     let again = World { status: decision.status.clone(), ..world.clone() };
-    let second = engine::decide(&again, now);
+    let second = engine::front::statefulset_rollout::decide(&again, now);
     assert!(second.action.is_none() || waits_for_pace, "{told}, then {}", line(&second));
     if second.action.is_none() {
         assert!(

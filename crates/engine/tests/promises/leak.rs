@@ -1,7 +1,6 @@
 //! Pods that came back at a revision that no step released.
 
-use engine::status::{ConditionKind, Phase};
-use engine::world::VersionLeak;
+use engine::front::statefulset_rollout::{ConditionKind, Phase, VersionLeak};
 
 use crate::fixture::{Fixture, check, names, ready_pod, uid, world};
 

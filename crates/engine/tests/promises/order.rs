@@ -1,6 +1,7 @@
 //! Which Pods go first.
 
-use engine::world::{PodManagement, VersionLeak};
+use engine::front::statefulset_rollout::VersionLeak;
+use engine::world::PodManagement;
 
 use crate::fixture::{ago, check, uid, world};
 

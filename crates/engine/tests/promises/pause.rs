@@ -1,6 +1,6 @@
 //! `pauseRequested`: nothing further is disturbed.
 
-use engine::status::Phase;
+use engine::front::statefulset_rollout::Phase;
 
 use crate::fixture::{check, names, seconds, world};
 

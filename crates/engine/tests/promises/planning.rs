@@ -1,6 +1,6 @@
 //! What `plan` promises is what decisions then do.
 
-use engine::plan::plan;
+use engine::front::statefulset_rollout::plan::plan;
 use engine::world::PodManagement;
 
 use crate::fixture::{Fixture, moved, names, noon, world};

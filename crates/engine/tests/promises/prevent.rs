@@ -1,7 +1,7 @@
 //! `versionLeak: Prevent`: a partition holds the old revision.
 
-use engine::status::Phase;
-use engine::world::{Applied, Claim, Strategy, VersionLeak};
+use engine::front::statefulset_rollout::{Phase, VersionLeak};
+use engine::world::{Applied, Claim, Strategy};
 
 use crate::fixture::{Fixture, ago, check, names, ready_pod, world};
 

@@ -1,7 +1,7 @@
 //! Creating, applying, owning and losing the StatefulSet.
 
-use engine::status::Phase;
-use engine::world::{Applied, Claim, Outcome, VersionLeak};
+use engine::front::statefulset_rollout::{Phase, VersionLeak};
+use engine::world::{Applied, Claim, Outcome};
 
 use crate::fixture::{Fixture, ago, ahead, check, names, world};
 
@@ -14,7 +14,7 @@ fn absent() -> Fixture {
 
 fn fresh() -> Fixture {
     absent().with(|world| {
-        world.status = engine::status::Status::default();
+        world.status = engine::front::statefulset_rollout::Status::default();
         world.rollout.generation = 1;
     })
 }
@@ -116,7 +116,7 @@ fn an_existing_set_is_adopted_as_it_is_without_a_restart() {
         .updated(2)
         .updated(3)
         .with(|world| {
-            world.status = engine::status::Status::default();
+            world.status = engine::front::statefulset_rollout::Status::default();
             world.rollout.generation = 1;
         })
         .with_set(|set| set.claim = Claim::Free);
@@ -136,7 +136,7 @@ fn an_existing_set_is_adopted_as_it_is_without_a_restart() {
 #[test]
 fn a_rollout_deleted_and_created_again_goes_on_from_the_pods_as_they_are() {
     let fixture = world().budget(2).percent(75).updated(3).with(|world| {
-        world.status = engine::status::Status::default();
+        world.status = engine::front::statefulset_rollout::Status::default();
         world.status.applied =
             Some(Applied { uid: "workload-uid".into(), hash: "hash-v2".into(), generation: 2 });
         world.rollout.generation = 1;

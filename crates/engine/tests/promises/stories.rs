@@ -1,7 +1,7 @@
 //! Shrunk failures of the walks, told as stories; each broke a promise once.
 
-use engine::status::Phase;
-use engine::world::{PodManagement, Strategy, VersionLeak};
+use engine::front::statefulset_rollout::{Phase, VersionLeak};
+use engine::world::{PodManagement, Strategy};
 
 use crate::judge::judge;
 use crate::kubernetes::Crash;

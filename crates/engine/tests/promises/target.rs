@@ -1,6 +1,6 @@
 //! How far a rollout may be: the target and what counts towards it.
 
-use engine::status::Phase;
+use engine::front::statefulset_rollout::Phase;
 
 use crate::fixture::{check, moved, names, ready_pod, world};
 

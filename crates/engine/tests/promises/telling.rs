@@ -1,7 +1,8 @@
 //! What the status and the notices say.
 
-use engine::notice::{Topic, levels, news};
-use engine::status::{ConditionKind, PodState, Status};
+use engine::account::PodState;
+use engine::front::statefulset_rollout::notice::{Topic, levels, news};
+use engine::front::statefulset_rollout::{ConditionKind, Status};
 
 use crate::fixture::{ago, check, names, uid, world};
 
@@ -51,7 +52,7 @@ fn a_condition_keeps_its_time_while_it_holds() {
     let first = world().budget(0).again();
     let mut world = first.build();
     world.rollout.generation = 3;
-    let second = engine::decide(&world, crate::fixture::ahead(60));
+    let second = engine::front::statefulset_rollout::decide(&world, crate::fixture::ahead(60));
     let since = |status: &Status| status.conditions.iter().map(|c| c.since).collect::<Vec<_>>();
     assert_eq!(since(&second.status), since(&first.world.status));
 }

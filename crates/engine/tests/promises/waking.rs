@@ -1,6 +1,6 @@
 //! When the next look is due, and when there is none.
 
-use engine::status::Phase;
+use engine::front::statefulset_rollout::Phase;
 
 use crate::fixture::{ago, ahead, check, ready_pod, seconds, world};
 
@@ -52,7 +52,7 @@ fn stamps_alone_are_nothing_to_write() {
     let mut world = fixture.build();
     world.status.last_updated = Some(ago(500));
     world.status.reconcile_after = None;
-    let decision = engine::decide(&world, ahead(10));
+    let decision = engine::front::statefulset_rollout::decide(&world, ahead(10));
     assert!(!decision.status.says_more_than(&world.status));
 }
 
@@ -64,7 +64,7 @@ fn a_failed_rollout_says_nothing_new_when_looked_at_again() {
     });
     let failed = fixture.again();
     assert_eq!(failed.world.status.phase, Some(Phase::Failed));
-    let decision = engine::decide(&failed.build(), ahead(100));
+    let decision = engine::front::statefulset_rollout::decide(&failed.build(), ahead(100));
     assert!(!decision.status.says_more_than(&failed.world.status));
     assert_eq!(decision.wake, None);
 }
@@ -74,6 +74,6 @@ fn a_pod_that_was_announced_and_may_not_go_says_nothing_new_when_looked_at_again
     let fixture = world().budget(0);
     let fixture = fixture.with(|world| world.status.evicting.push(crate::fixture::uid(3, "v1")));
     let first = fixture.again();
-    let second = engine::decide(&first.build(), ahead(10));
+    let second = engine::front::statefulset_rollout::decide(&first.build(), ahead(10));
     assert!(!second.status.says_more_than(&first.world.status));
 }

@@ -1,7 +1,8 @@
 //! Walks over the small cluster with random events, every decision judged.
 
-use engine::status::{Phase, Reason};
-use engine::world::{PodManagement, UnhealthyPods, VersionLeak};
+use engine::front::statefulset_rollout::{Phase, VersionLeak};
+use engine::reason::Reason;
+use engine::world::{PodManagement, UnhealthyPods};
 use proptest::prelude::*;
 
 use crate::fixture::seconds;

@@ -43,12 +43,12 @@ fn full_status() -> inner::Status {
         phase: Some(inner::Phase::InProgress),
         percent_requested: Some(0),
         reason: "moving web-3".into(),
-        reason_code: Some(inner::Reason::Evicting),
+        reason_code: Some(Reason::Evicting),
         ready_replicas: 3,
         discovery_ready: Some(0),
         paused: true,
         deleted: true,
-        pods: vec![inner::PodRow {
+        pods: vec![PodRow {
             name: "web-3".into(),
             uid: Uid("p-3".into()),
             node: "n1".into(),
@@ -56,7 +56,7 @@ fn full_status() -> inner::Status {
             version: "v2".into(),
             ready: true,
             discovery_ready: Some(false),
-            state: inner::PodState::Evicting,
+            state: PodState::Evicting,
             since: at("2026-01-01T00:00:00.123456789Z"),
             leaked: true,
         }],
@@ -127,7 +127,7 @@ fn what_is_asked_for_reaches_the_engine() {
             min_eviction_interval: SignedDuration::from_secs(10),
             progress_deadline: SignedDuration::from_secs(60),
             unhealthy_pods: engine::world::UnhealthyPods::Replace,
-            version_leak: engine::world::VersionLeak::Prevent,
+            version_leak: engine::front::statefulset_rollout::VersionLeak::Prevent,
             desired_hash: desired.hash().to_owned(),
             replicas: Some(4),
             channel: Some("#c".into()),
@@ -156,7 +156,7 @@ fn what_is_left_out_reaches_the_engine_as_its_default() {
     assert!(rollout.percent.is_all());
     assert_eq!(rollout.progress_deadline, SignedDuration::from_secs(600));
     assert_eq!(rollout.min_eviction_interval, SignedDuration::ZERO);
-    assert_eq!(rollout.version_leak, engine::world::VersionLeak::Report);
+    assert_eq!(rollout.version_leak, engine::front::statefulset_rollout::VersionLeak::Report);
     assert_eq!((rollout.replicas, rollout.channel, rollout.callback_stage), (None, None, None));
     assert_eq!(rollout.build.version, "v1");
 }
@@ -218,11 +218,11 @@ fn a_thousand_pods_with_the_longest_names_fit_and_come_back() {
         .map(|ordinal| {
             let updated = ordinal % 2 == 0;
             let (revision, state, version) = if updated {
-                (&large.update_revision, inner::PodState::Updated, "v2")
+                (&large.update_revision, PodState::Updated, "v2")
             } else {
-                (&large.stable_revision, inner::PodState::Old, "v1.custom-1709074522")
+                (&large.stable_revision, PodState::Old, "v1.custom-1709074522")
             };
-            inner::PodRow {
+            PodRow {
                 name: format!("{name}-{ordinal}"),
                 uid: Uid(format!("00000000-0000-0000-0000-{ordinal:012}")),
                 node: String::new(),
@@ -262,7 +262,7 @@ fn every_reason_has_its_heading_in_the_docs_and_no_other_has() {
         .filter_map(|part| Some((heading(&format!("### {}", part.lines().next()?))?, part)))
         .map(|(name, part)| (name, part.contains("Blocks")))
         .collect();
-    let all = inner::Reason::ALL.iter().map(|it| (it.name().to_owned(), it.blocks())).collect();
+    let all = Reason::ALL.iter().map(|it| (it.name().to_owned(), it.blocks())).collect();
     assert_eq!(told, all, "each with whether its paragraph says that it blocks");
 }
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use api::bedrock::{Capabilities, Desired, denies, drift, immutable_changes, validate};
 use cluster::{Caches, Clock, Key};
-use engine::plan::{Plan, plan};
-use engine::status::Reason;
-use engine::world::{Settings, World};
+use engine::front::statefulset_rollout::World;
+use engine::front::statefulset_rollout::plan::{Plan, plan};
+use engine::reason::Reason;
+use engine::world::Settings;
 use futures::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};

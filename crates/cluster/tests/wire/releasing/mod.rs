@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{Observed, Terms, observe};
 use cluster::{ActReport, Front, GoOn, Key, Subject, Unseen};
-use engine::decision::Action as PodAction;
+use engine::action::Action as PodAction;
 use engine::front::batch_release::{
     Action, Body, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target,
 };

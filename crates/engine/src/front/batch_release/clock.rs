@@ -6,9 +6,8 @@ use super::decision::Action;
 use super::progress::{Course, Progress, Remark};
 use super::status::{BatchState, Phase, Status};
 use super::world::{Release, Target, World};
-use crate::budget;
-use crate::decision::Action as PodAction;
-use crate::mover;
+use crate::action::Action as PodAction;
+use crate::{budget, mover};
 
 /// Holds an action back that comes too early, and says until when.
 pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Option<Timestamp> {
@@ -32,7 +31,7 @@ pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Op
 
 /// Whether it is a write that may have been refused for what it says; evictions are refused Pod by Pod.
 fn writes(action: &Action) -> bool {
-    !matches!(action, Action::Move(PodAction::Evict { .. } | BatchMover::Delete { .. }))
+    !matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }))
 }
 
 /// So long after something, if that is still to come.

@@ -5,7 +5,7 @@ use jiff::Timestamp;
 
 use super::status::Status;
 use super::world::Rolling;
-use crate::decision::Action as PodAction;
+use crate::action::Action as PodAction;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::world::{Strategy, Uid};
 

@@ -11,7 +11,7 @@ use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
 use super::world::{Control, Release, Rolling, Target, World};
 use crate::account::may_take_effect;
-use crate::decision::{Action as PodAction, Victim};
+use crate::action::{Action as PodAction, Victim};
 use crate::world::{Pod, Strategy, Uid};
 
 /// Writes the intent down: the UIDs that are about to go, beside those that have not been seen going.

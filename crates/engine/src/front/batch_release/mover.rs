@@ -9,7 +9,7 @@ use super::progress::Remark;
 use super::status::Status;
 use super::world::{Body, Deployment, Mechanism, World};
 use crate::account::Account;
-use crate::decision::Action as PodAction;
+use crate::action::Action as PodAction;
 use crate::front::report::{describe, pods};
 use crate::inputs::Inputs;
 use crate::mover::replica_sets::{self, Bounds};

@@ -1,13 +1,14 @@
 //! The StatefulSet stands as asked: reached, paused, or which move comes next.
 
-use super::Assessment;
+use super::report::completed;
+use super::{Assessment, Phase, Status, VersionLeak, World};
 use crate::account::Account;
+use crate::action::Action;
 use crate::budget::{self, Hold};
-use crate::decision::Action;
-use crate::front::report::{completed, pods, them};
+use crate::front::report::{pods, them};
 use crate::mover::{Move, MoveContext, Mover, partition};
-use crate::status::{Phase, Reason, Status};
-use crate::world::{VersionLeak, Workload, World};
+use crate::reason::Reason;
+use crate::world::Workload;
 
 /// The StatefulSet stands as asked: reached, paused, or the next move.
 pub(super) fn advance(

@@ -2,8 +2,7 @@
 
 use jiff::Timestamp;
 
-use crate::status::Phase;
-use crate::world::World;
+use super::{Phase, World};
 
 /// A change of percent, StatefulSet or identity begins a new rollout: the clocks start again, what was
 /// given up is taken up again. `None` where nothing begins.

@@ -2,14 +2,13 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::Assessment;
 use super::spec::apply_refused;
+use super::{Assessment, Phase, Status, World};
 use crate::account::Account;
 use crate::budget::Hold;
 use crate::front::describe;
 use crate::mover::{self, MoveContext};
-use crate::status::{Phase, Reason, Status};
-use crate::world::World;
+use crate::reason::Reason;
 
 /// The deadline's clock runs only while the rollout waits for Pods that it moved itself.
 pub(super) fn run_clock(

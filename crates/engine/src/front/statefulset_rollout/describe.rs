@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::report::rows;
 use super::spec::applied;
+use super::{Status, VersionLeak, World};
 use crate::account::{Account, may_take_effect};
-use crate::decision::Action;
-use crate::front::report::rows;
-use crate::status::Status;
-use crate::world::{Discovery, Pod, Uid, VersionLeak, World};
+use crate::action::Action;
+use crate::world::{Discovery, Pod, Uid};
 
 /// The part of the status that says what is.
 pub(super) fn describe_world(

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::{VersionLeak, World};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::traits::KindTraits;
-use crate::world::{Uid, VersionLeak, Workload, World};
+use crate::world::{Uid, Workload};
 
 /// By ordinal alone: a StatefulSet's Pods go by nothing that they ask for themselves.
 static NO_COSTS: BTreeMap<Uid, i32> = BTreeMap::new();

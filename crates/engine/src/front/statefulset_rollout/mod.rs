@@ -4,22 +4,32 @@
 //! stand as asked, has its controller seen it, is what was asked for reached, given up, paused, and
 //! else: which move comes next.
 
+mod world;
+mod status;
+mod decision;
 pub mod limits;
 mod begin;
 mod spec;
 mod advance;
 mod clock;
 mod describe;
+mod report;
+pub mod notice;
+pub mod plan;
+
+pub use decision::Decision;
+pub use status::{Condition, ConditionKind, Phase, Status};
+pub use world::{Build, Rollout, VersionLeak, World};
 
 use jiff::Timestamp;
 
 use crate::account::Account;
+use crate::action::Action;
 use crate::budget::{self, Hold};
-use crate::decision::{Action, Decision};
-use crate::front::report::conditions;
 use crate::mover::{MoveContext, Mover};
-use crate::status::{Phase, Reason, Status};
-use crate::world::{Claim, VersionLeak, World};
+use crate::reason::Reason;
+use crate::world::Claim;
+use report::conditions;
 
 use advance::{advance, still_lost};
 use begin::begin;

@@ -2,12 +2,12 @@
 
 use jiff::Timestamp;
 
-use super::Assessment;
+use super::{Assessment, Phase, VersionLeak, World};
+use crate::action::Action;
 use crate::budget::Hold;
-use crate::decision::Action;
 use crate::mover::{self, MoveContext, partition};
-use crate::status::{Phase, Reason};
-use crate::world::{Applied, ApplyRefused, Claim, Strategy, VersionLeak, World};
+use crate::reason::Reason;
+use crate::world::{Applied, ApplyRefused, Claim, Strategy};
 
 /// What was last applied to this StatefulSet, by the latest word.
 pub(super) fn applied(world: &World) -> Option<&Applied> {

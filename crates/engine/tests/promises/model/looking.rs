@@ -1,7 +1,7 @@
 //! The operator's loop: caches, a look when something is new or due, the status, the action.
 
-use engine::decision::Decision;
-use engine::world::{Discovery, Pod, World};
+use engine::front::statefulset_rollout::{Decision, World};
+use engine::world::{Discovery, Pod};
 use jiff::Timestamp;
 
 use super::{Cluster, Set, View};
@@ -62,7 +62,7 @@ impl Cluster {
     fn look(&mut self, judge: &mut dyn FnMut(&World, &Decision, Timestamp)) {
         self.operator.forget(&self.view.pods);
         let (world, now) = (self.world(), self.kubernetes.now);
-        let decision = engine::decide(&world, now);
+        let decision = engine::front::statefulset_rollout::decide(&world, now);
         judge(&world, &decision, now);
         if self.dies(Crash::BeforeStatus) {
             return;

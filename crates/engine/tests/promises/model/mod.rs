@@ -4,11 +4,9 @@
 mod looking;
 mod writes;
 
+use engine::front::statefulset_rollout::{Rollout, Status, World};
 use engine::quantity::Percent;
-use engine::status::Status;
-use engine::world::{
-    Budget, Discovery, Pod, PodManagement, Rollout, Settings, Strategy, Uid, Workload, World,
-};
+use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};
 
 use crate::fixture::rollout;
 use crate::kubernetes::{Controller, Kubernetes, Operator};

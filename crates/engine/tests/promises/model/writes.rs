@@ -1,6 +1,6 @@
 //! What an action does to the API server.
 
-use engine::decision::Action;
+use engine::action::Action;
 use engine::world::{Applied, ApplyRefused, Strategy, Workload};
 
 use super::{Cluster, Set};

@@ -3,7 +3,8 @@
 //! Whoever tells (Events, Slack, callbacks) compares the levels that ought to be told with those that
 //! were told. So a restart repeats a notice at worst, and never loses the last one.
 
-use crate::status::{ConditionKind, Phase, Reason, Status};
+use super::{ConditionKind, Phase, Status};
+use crate::reason::Reason;
 
 /// One thing that is so and ought to be known.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,7 +127,10 @@ mod tests {
         let at = |reason: Reason, revision: &str| Status {
             reason_code: Some(reason),
             update_revision: revision.to_owned(),
-            build: crate::world::Build { version: revision.to_owned(), ..Default::default() },
+            build: crate::front::statefulset_rollout::Build {
+                version: revision.to_owned(),
+                ..Default::default()
+            },
             target_replicas: 2,
             replicas: 4,
             ..status(Phase::InProgress, 100)

@@ -1,21 +1,6 @@
-//! What a decision says: the next status, at most one action, and when to look again.
+//! The writes that a mover of Pods can ask for.
 
-use jiff::Timestamp;
-
-use crate::status::Status;
 use crate::world::{Strategy, Uid};
-
-/// What comes out of one look at a [`World`](crate::world::World).
-#[derive(Clone, Debug, PartialEq)]
-pub struct Decision {
-    /// The next status. It is written, if it says more than the last, **before** the action, under
-    /// the resourceVersion that was read.
-    pub status: Status,
-    /// What to do then. Doing part of it is normal: the next look sees how far it got.
-    pub action: Option<Action>,
-    /// When to look again though nothing happens; `None` when nothing will.
-    pub wake: Option<Timestamp>,
-}
 
 /// One typed batch of writes.
 #[derive(Clone, Debug, PartialEq, Eq)]

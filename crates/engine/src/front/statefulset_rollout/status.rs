@@ -2,8 +2,11 @@
 
 use jiff::Timestamp;
 
+use super::Build;
+use crate::account::PodRow;
 use crate::names::names;
-use crate::world::{Applied, Build, Uid};
+use crate::reason::Reason;
+use crate::world::{Applied, Uid};
 
 names!(
     /// Where a rollout stands: `status.phase`.
@@ -25,90 +28,6 @@ impl Phase {
     /// Whether the rollout has come to an end.
     pub fn is_final(self) -> bool {
         matches!(self, Self::Done | Self::Failed)
-    }
-}
-
-names!(
-    /// Why a rollout stands where it stands: one word for conditions, events and metrics. What each
-    /// means and what to do is in `docs/operations.md`.
-    Reason {
-        /// The StatefulSet is being created, or its first Pods come up.
-        Creating,
-        /// The StatefulSet's new spec is being applied.
-        Applying,
-        /// The StatefulSet controller has not yet seen the new spec.
-        WaitingForController,
-        /// The set is being brought to one revision before a partition can hold it.
-        Settling,
-        /// Pods are being moved.
-        Evicting,
-        /// Moved Pods are not yet available.
-        WaitingForPods,
-        /// `minPodEvictionIntervalSeconds` has not passed.
-        WaitingForInterval,
-        /// `pauseRequested` is true.
-        PauseRequested,
-        /// `versionLeak: Pause` met a leak.
-        LeakFound,
-        /// A partition no longer holds the old revision.
-        HoldLost,
-        /// What was asked for is reached.
-        Completed,
-        /// No progress for `progressDeadlineSeconds`.
-        ProgressDeadlineExceeded,
-        /// Somebody deleted the StatefulSet.
-        StatefulSetDeleted,
-        /// The API server refuses the StatefulSet.
-        InvalidStatefulSet,
-        /// The StatefulSet cannot be written for a reason that may pass.
-        CannotWriteStatefulSet,
-        /// The budget has no room.
-        BudgetExhausted,
-        /// The budget can never have room.
-        BudgetNeverAllows,
-        /// The budget's own controller cannot compute it, or has not yet.
-        BudgetNotReady,
-        /// More than one budget selects the Pods.
-        AmbiguousBudget,
-        /// Unready Pods use up the budget that their own eviction asks for.
-        UnhealthyPodsHoldBudget,
-        /// Under OrderedReady no Pod would come back above one that is not ready.
-        LowerPodNotReady,
-        /// Something other than a budget refuses the eviction.
-        EvictionRefused,
-        /// The API server is overloaded.
-        ApiServerBusy,
-        /// Service discovery cannot be reached.
-        DiscoveryUnreachable,
-        /// A service that was seen in this rollout is gone from service discovery.
-        ServiceVanished,
-        /// Another rollout owns the StatefulSet.
-        OwnedByAnother,
-        /// Pods are at several revisions, so no partition can hold them.
-        CannotHold,
-    }
-);
-
-impl Reason {
-    /// Whether it is somebody else's turn: the rollout cannot move by waiting alone.
-    pub fn blocks(self) -> bool {
-        matches!(
-            self,
-            Self::BudgetExhausted
-                | Self::BudgetNeverAllows
-                | Self::BudgetNotReady
-                | Self::AmbiguousBudget
-                | Self::UnhealthyPodsHoldBudget
-                | Self::LowerPodNotReady
-                | Self::EvictionRefused
-                | Self::ApiServerBusy
-                | Self::DiscoveryUnreachable
-                | Self::ServiceVanished
-                | Self::OwnedByAnother
-                | Self::CannotHold
-                | Self::CannotWriteStatefulSet
-                | Self::HoldLost
-        )
     }
 }
 
@@ -196,55 +115,6 @@ impl Status {
         stamped != *old
     }
 }
-
-/// One row of `status.Pods`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PodRow {
-    /// Name.
-    pub name: String,
-    /// UID of the present Pod, or of the last one under this name.
-    pub uid: Uid,
-    /// Node; empty in short rows.
-    pub node: String,
-    /// Revision.
-    pub revision: String,
-    /// Version label or image tag.
-    pub version: String,
-    /// Ready by Kubernetes.
-    pub ready: bool,
-    /// Passing in service discovery; `None` where it is not asked.
-    pub discovery_ready: Option<bool>,
-    /// Where it stands.
-    pub state: PodState,
-    /// Since when, for Pods in motion or in trouble.
-    pub since: Option<Timestamp>,
-    /// Came back at the update revision though no step released it.
-    pub leaked: bool,
-}
-
-names!(
-    /// Where a Pod stands in its rollout: `status.Pods[].state`.
-    PodState {
-        /// At an old revision, and available.
-        Old,
-        /// At an old revision, and not available.
-        OldUnready,
-        /// We are about to evict it, or have.
-        Evicting,
-        /// Going, but not because of us.
-        Terminating,
-        /// Gone because of us, its successor not yet seen.
-        Recreating,
-        /// Gone for another reason, or never there.
-        Missing,
-        /// At the update revision, coming up.
-        Starting,
-        /// At the update revision, and in trouble.
-        Broken,
-        /// At the update revision, and good.
-        Updated,
-    }
-);
 
 /// A standard Kubernetes condition.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,12 +2,12 @@
 
 use jiff::Timestamp;
 
-use crate::account::Account;
+use super::limits::inputs;
+use super::{VersionLeak, World};
+use crate::account::{Account, PodState};
 use crate::budget::{self, Hold};
-use crate::front::statefulset_rollout::limits::inputs;
 use crate::mover::{MoveContext, Mover, evict, partition, slices};
-use crate::status::PodState;
-use crate::world::{PodManagement, VersionLeak, World};
+use crate::world::PodManagement;
 
 /// What would move.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,0 +1,55 @@
+//! The state of one Pod, as a status records it.
+
+use jiff::Timestamp;
+
+use crate::names::names;
+use crate::world::Uid;
+
+/// One row of `status.Pods`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PodRow {
+    /// Name.
+    pub name: String,
+    /// UID of the present Pod, or of the last one under this name.
+    pub uid: Uid,
+    /// Node; empty in short rows.
+    pub node: String,
+    /// Revision.
+    pub revision: String,
+    /// Version label or image tag.
+    pub version: String,
+    /// Ready by Kubernetes.
+    pub ready: bool,
+    /// Passing in service discovery; `None` where it is not asked.
+    pub discovery_ready: Option<bool>,
+    /// Where it stands.
+    pub state: PodState,
+    /// Since when, for Pods in motion or in trouble.
+    pub since: Option<Timestamp>,
+    /// Came back at the update revision though no step released it.
+    pub leaked: bool,
+}
+
+names!(
+    /// Where a Pod stands in its rollout: `status.Pods[].state`.
+    PodState {
+        /// At an old revision, and available.
+        Old,
+        /// At an old revision, and not available.
+        OldUnready,
+        /// We are about to evict it, or have.
+        Evicting,
+        /// Going, but not because of us.
+        Terminating,
+        /// Gone because of us, its successor not yet seen.
+        Recreating,
+        /// Gone for another reason, or never there.
+        Missing,
+        /// At the update revision, coming up.
+        Starting,
+        /// At the update revision, and in trouble.
+        Broken,
+        /// At the update revision, and good.
+        Updated,
+    }
+);

@@ -1,0 +1,126 @@
+//! The input of a decision about a `StatefulsetRollout`.
+
+use jiff::SignedDuration;
+
+use super::status::Status;
+use crate::quantity::Percent;
+use crate::world::{
+    Budget, Claim, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
+};
+
+/// Everything that one decision about one `StatefulsetRollout` looks at.
+#[derive(Clone, Debug, PartialEq)]
+pub struct World {
+    /// What is asked for.
+    pub rollout: Rollout,
+    /// The status as it was last read; the decision writes it under the resourceVersion of this.
+    pub status: Status,
+    /// The StatefulSet under that name, if there is one.
+    pub workload: Option<Workload>,
+    /// Its Pods: those whose controller reference has the workload's UID. Any order.
+    pub pods: Vec<Pod>,
+    /// Another living rollout that names the same StatefulSet and came first: `KIND/NAME`.
+    pub rival: Option<String>,
+    /// A workload of another kind whose Pods have the names that those of the StatefulSet would have: `KIND
+    /// NAME`.
+    pub namesake: Option<String>,
+    /// The disruption budgets whose selector matches the workload's Pod template.
+    pub budgets: Vec<Budget>,
+    /// What service discovery says, or why it is not asked.
+    pub discovery: Discovery,
+    /// What came of the last action, as far as it is known in this process.
+    pub outcome: Outcome,
+    /// How the operator is set.
+    pub settings: Settings,
+}
+
+impl World {
+    /// That the StatefulSet cannot have its Pods, since another workload has them; and what to do.
+    pub fn taken(&self) -> Option<String> {
+        // Where it has Pods already, it is the other that can have none.
+        let other = self.namesake.as_ref().filter(|_| self.pods.is_empty())?;
+        let Rollout { namespace, workload_name: name, .. } = &self.rollout;
+        Some(format!(
+            "{other} is there in namespace {namespace}, and Pods {name}-0, {name}-1, … are its own, so \
+             StatefulSet {name} can have none: delete the {other}, or name another StatefulSet; to release the \
+             {other} as it is, create a Rollout (rollouts.kruise.io) with that workloadRef in place of this one"
+        ))
+    }
+
+    /// Whose the StatefulSet is, if it is not ours: who claims it, or who came first.
+    pub fn other_owner(&self) -> Option<&str> {
+        match self.workload.as_ref().map(|workload| &workload.claim) {
+            Some(Claim::Other { owner }) => Some(owner),
+            Some(Claim::Ours) => None,
+            Some(Claim::Free) | None => self.rival.as_deref(),
+        }
+    }
+}
+
+/// A `StatefulsetRollout`: what the user asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rollout {
+    /// Namespace of the rollout, its StatefulSet and its Pods.
+    pub namespace: String,
+    /// Name of the rollout.
+    pub name: String,
+    /// UID of the rollout.
+    pub uid: Uid,
+    /// `metadata.generation`.
+    pub generation: i64,
+    /// Name of the StatefulSet.
+    pub workload_name: String,
+    /// How much of the set is to run the new revision.
+    pub percent: Percent,
+    /// Whether to stand still.
+    pub pause_requested: bool,
+    /// A new value starts the rollout again.
+    pub identity: String,
+    /// Least time between two evictions of ready Pods; zero for none.
+    pub min_eviction_interval: SignedDuration,
+    /// How long Pods may take without progress.
+    pub progress_deadline: SignedDuration,
+    /// What to do with an unready Pod whose eviction the budget refuses.
+    pub unhealthy_pods: UnhealthyPods,
+    /// What to do about Pods that come back at a revision that no step released.
+    pub version_leak: VersionLeak,
+    /// Hash of the StatefulSet that is asked for, without its update strategy.
+    pub desired_hash: String,
+    /// `replicas` of the StatefulSet, absent when somebody else (an autoscaler) owns it.
+    pub replicas: Option<u32>,
+    /// Slack channel to tell, if any.
+    pub channel: Option<String>,
+    /// Stage to call back, if any.
+    pub callback_stage: Option<String>,
+    /// Services that have to see a Pod, in the order given.
+    pub services: Vec<String>,
+    /// Where the template comes from, shown in status and messages.
+    pub build: Build,
+}
+
+/// Where a template comes from: the annotations `slack.com/bedrock.git.*` and the version label.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Build {
+    /// Version label or image tag.
+    pub version: String,
+    /// Git branch.
+    pub branch: String,
+    /// Git commit.
+    pub commit: String,
+    /// Git origin.
+    pub origin: String,
+}
+
+/// `spec.versionLeak`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum VersionLeak {
+    /// Do as if nothing were wrong.
+    Ignore,
+    /// Count and tell.
+    #[default]
+    Report,
+    /// Count, tell and stop.
+    Pause,
+    /// Hold the old revision by a partition, so that nothing leaks.
+    Prevent,
+}
