@@ -7,6 +7,7 @@
 
 mod page;
 mod rights;
+mod upgrade;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

@@ -197,6 +197,20 @@ impl Server {
         }
     }
 
+    /// Stores objects unchanged, with their UIDs, generations and statuses, like a restore of etcd.
+    pub fn restore(&self, objects: Vec<Value>) -> Result<(), ApiError> {
+        self.write(|inner| {
+            for object in objects {
+                let text = |field: &str| object[field].as_str().unwrap_or_default();
+                let kind = inner.registry.by_kind(text("apiVersion"), text("kind"));
+                let kind = kind.cloned().ok_or_else(ApiError::no_such_resource)?;
+                let key = crate::object::Key::of(kind.collection(), &object);
+                inner.put(key, convert::stored(&kind, object));
+            }
+            Ok(())
+        })
+    }
+
     /// Forgets the history that new watches could start from, as etcd's compaction does.
     pub fn compact(&self) {
         self.lock().store.compact();
