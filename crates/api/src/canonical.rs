@@ -7,12 +7,7 @@ use serde_json::Value;
 ///
 /// Not meant against an adversary: it tells apart versions of one object.
 pub fn fingerprint(value: &Value) -> String {
-    let mut hash: u64 = 0xcbf2_9ce4_8422_2325;
-    for byte in canonical(value).bytes() {
-        hash ^= u64::from(byte);
-        hash = hash.wrapping_mul(0x0100_0000_01b3);
-    }
-    format!("{hash:016x}")
+    engine::label::hash(&canonical(value))
 }
 
 /// JSON without blanks and with sorted keys, whatever map serde_json was built with.

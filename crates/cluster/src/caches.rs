@@ -325,11 +325,15 @@ impl Stores {
 
     /// Whether the Rollout that wrote this BatchRelease is paused.
     pub(crate) fn is_paused_by_rollout(&self, release: &Resource<BatchRelease>) -> bool {
-        let Some(owner) = &release.meta.owner else { return false };
+        self.owner_of(release).is_some_and(|rollout| rollout.spec.strategy.paused == Some(true))
+    }
+
+    /// The Rollout that owns this BatchRelease.
+    pub(crate) fn owner_of(&self, release: &Resource<BatchRelease>) -> Option<&Rollout> {
+        let owner = release.meta.owner.as_ref()?;
         let key = Key::new(release.meta.namespace.as_str(), owner.name.as_str());
-        let rollout = self.rollouts.get(&key).filter(|rollout| rollout.meta.uid == owner.uid);
-        let rollout = rollout.and_then(|rollout| rollout.object.as_ref().ok());
-        rollout.is_some_and(|rollout| rollout.spec.strategy.paused == Some(true))
+        let rollout = self.rollouts.get(&key).filter(|rollout| rollout.meta.uid == owner.uid)?;
+        rollout.object.as_deref().ok()
     }
 
     /// Notes that a subject names a workload.

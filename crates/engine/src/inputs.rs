@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::account::PodRow;
+use crate::health::Probation;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 
@@ -74,6 +75,8 @@ pub struct Limits<'a> {
     pub most: Option<u32>,
     /// How many Pods of the update revision may be in trouble before no more are moved.
     pub tolerated: u32,
+    /// How long an updated Pod that restarted must stay ready.
+    pub probation: Probation,
     /// The services that have to see a Pod.
     pub services: &'a [String],
     /// What a user can do, in the words of the front.

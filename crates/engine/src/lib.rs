@@ -12,6 +12,8 @@ mod names;
 pub mod quantity;
 pub mod world;
 pub mod reason;
+pub mod health;
+pub mod label;
 pub mod action;
 pub mod traits;
 pub mod inputs;

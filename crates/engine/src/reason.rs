@@ -18,6 +18,10 @@ names!(
         Evicting,
         /// Moved Pods are not yet available.
         WaitingForPods,
+        /// Too many updated Pods keep restarting.
+        PodsRestarting,
+        /// Too many Pods of a step that is waiting are down.
+        PodsNotReady,
         /// `minPodEvictionIntervalSeconds` has not passed.
         WaitingForInterval,
         /// `pauseRequested` is true.
@@ -82,6 +86,8 @@ impl Reason {
                 | Self::CannotHold
                 | Self::CannotWriteStatefulSet
                 | Self::HoldLost
+                | Self::PodsRestarting
+                | Self::PodsNotReady
         )
     }
 }

@@ -232,6 +232,24 @@ macro_rules! with_scenarios {
                 pods_go_side_by_side_inside_max_unavailable,
                 a_deployment_that_recreates_says_so_from_the_start,
             }
+            health {
+                a_crashing_canary_stops_a_deployment,
+                a_crashing_canary_stops_a_statefulset,
+                a_crashing_canary_stops_a_daemonset,
+                a_crashing_canary_stops_a_cloneset,
+                a_crashing_canary_stops_an_advanced_statefulset,
+                a_crashing_canary_stops_an_advanced_daemonset,
+                a_crash_after_an_in_place_update_stops_the_release,
+                an_approval_does_not_pass_a_crashing_canary,
+                a_crashing_canary_stops_a_batch_release_without_a_rollout,
+            }
+            metadata {
+                a_statefulset_with_a_long_name_rolls_back_in_batches,
+                an_advanced_statefulset_with_a_long_name_rolls_back_in_batches,
+                the_rollout_id_annotation_may_be_any_text,
+                the_id_of_a_batch_release_may_be_any_text,
+                a_deployment_shows_the_counts_of_each_ready_step,
+            }
             mishaps {
                 a_lost_pod_comes_back_with_the_label_of_its_batch,
                 a_lost_pod_that_has_not_moved_comes_back_stable,
@@ -345,7 +363,9 @@ impl Scenario {
         match self.theme {
             "admission" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
-            | "scaled" | "standstill" | "shapes" | "mishaps" | "kruise" => &[false, true],
+            | "scaled" | "standstill" | "shapes" | "health" | "metadata" | "mishaps" | "kruise" => {
+                &[false, true]
+            }
             _ => &[false],
         }
     }
@@ -357,6 +377,8 @@ impl Scenario {
             "scaled"
                 | "standstill"
                 | "shapes"
+                | "health"
+                | "metadata"
                 | "mishaps"
                 | "release"
                 | "steps"

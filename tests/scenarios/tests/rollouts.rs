@@ -48,6 +48,11 @@ impl Stage {
     }
 
     async fn at_rest(&self) {
+        self.at_rest_as("web").await;
+    }
+
+    /// The same, with this name for the Rollout.
+    async fn at_rest_as(&self, name: &str) {
         let kind = self.kind;
         self.user("POST", &self.workloads(), &kind.manifest("web", 5)).await;
         self.until(&self.workloads(), |it| {
@@ -57,7 +62,7 @@ impl Stage {
         .await;
         let rollout = json!({
             "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout",
-            "metadata": {"name": "web"},
+            "metadata": {"name": name},
             "spec": {
                 "workloadRef": kind.named("web"),
                 "strategy": {"canary": {"steps": [{"replicas": 1}, {"replicas": "100%"}]}},
@@ -161,6 +166,62 @@ fn behind_the_gate_a_release_leaves_a_history_of_its_steps() {
         assert_eq!(sizes, [1, 4]);
         operator.stop().await.unwrap();
     });
+}
+
+#[test]
+fn a_rollout_with_a_long_name_leaves_a_history() {
+    in_virtual_time(async {
+        let stage = Stage::set().await;
+        let mut settings = Settings::default();
+        settings.gates.rollout_history = true;
+        let operator = stage.operator(settings);
+        let name = "payments".repeat(9);
+        stage.at_rest_as(&name).await;
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        stage.change().await;
+        tokio::time::sleep(Duration::from_secs(30)).await;
+        let histories = stage.user("GET", HISTORIES, &Value::Null).await;
+        assert_eq!(histories["items"][0]["spec"]["rollout"]["name"], name);
+        operator.stop().await.unwrap();
+    });
+}
+
+#[test]
+fn an_approval_during_a_crash_loop_takes_effect_a_minute_after_the_pod_recovers() {
+    for kind in kinds::all() {
+        in_virtual_time(async move {
+            let stage = Stage::of(kind).await;
+            let operator = stage.operator(Settings::default());
+            stage.at_rest().await;
+            stage.healthy().await;
+            stage.change().await;
+            stage.waits().await;
+            let labelled = format!("{PODS}?labelSelector=rollouts.kruise.io/rollout-batch-id");
+            let pods = stage.user("GET", &labelled, &Value::Null).await;
+            let canary =
+                format!("{PODS}/{}", pods["items"][0]["metadata"]["name"].as_str().unwrap());
+            let crash_after = async |time: Option<&str>| {
+                let annotations = json!({"simcluster.sluice.dev/crash-after": time});
+                stage
+                    .user("PATCH", &canary, &json!({"metadata": {"annotations": annotations}}))
+                    .await
+            };
+            crash_after(Some("4s")).await;
+            stage.until(ROLLOUTS, |it| it["status"].to_string().contains("PodsRestarting")).await;
+            stage.approve().await;
+            tokio::time::sleep(Duration::from_secs(100)).await;
+            crash_after(None).await;
+            stage
+                .until(ROLLOUTS, |it| it["status"]["canaryStatus"]["canaryReadyReplicas"] == 1)
+                .await;
+            tokio::time::sleep(Duration::from_secs(50)).await;
+            assert_eq!(stage.pods("app:v2").await.len(), 1, "{kind:?}");
+            tokio::time::sleep(Duration::from_secs(20)).await;
+            assert_eq!(stage.get(ROLLOUTS).await["status"]["currentStepIndex"], 2, "{kind:?}");
+            stage.succeeded().await;
+            operator.stop().await.unwrap();
+        });
+    }
 }
 
 #[test]

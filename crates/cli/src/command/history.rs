@@ -123,7 +123,7 @@ fn rows(workload: &Workload, stable: &str) -> Vec<Row> {
 }
 
 async fn releases(session: &Session, found: &Found) -> Result<Vec<Release>, Failure> {
-    let selector = escaped(&format!("{ROLLOUT_NAME}={}", found.name));
+    let selector = escaped(&format!("{ROLLOUT_NAME}={}", engine::label::value(&found.name)));
     let path = format!("{}?labelSelector={selector}", release::histories_path(&found.namespace));
     let items = match session.list(&path, &format!("rollouthistories of {}", found.title())).await {
         // They are extra: who may not see them, or has none, sees the revisions.

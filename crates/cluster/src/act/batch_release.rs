@@ -8,7 +8,7 @@
 
 use api::batches::names::{BATCH_ID, BATCH_RELEASE_FINALIZER, NO_NEED_UPDATE, ROLLOUT_ID};
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, HoldBy, Label, Mark, Original, Target};
+use engine::front::batch_release::{Action, ExtraStatus, HoldBy, Label, Mark, Original, Target};
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
@@ -26,8 +26,8 @@ use crate::observe::batch_release::{Live, Observed};
 use crate::seen::{PodSeen, ReplicaSetSeen};
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::Take;
 use crate::workload::replica_sets::{self, NAMES};
+use crate::workload::{Take, extra_status_patch};
 
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 8;
@@ -60,6 +60,7 @@ pub async fn act(
         }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
         Action::Size(Size::Size { name, size }) => writer.size(name, *size).await,
+        Action::Publish(counts) => writer.publish(*counts).await,
         Action::Label { pods } => writer.label(pods).await,
     }
     writer.work.report
@@ -112,6 +113,11 @@ impl Writer<'_> {
         let patcher = live.workload.kind.adapter().patcher;
         let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
         self.patch(&object(live), patch).await;
+    }
+
+    async fn publish(&mut self, counts: ExtraStatus) {
+        let Some(live) = &self.seen.workload else { return };
+        self.patch(&object(live), extra_status_patch(counts)).await;
     }
 
     async fn size(&mut self, name: &str, size: u32) {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use api::batches::names::{BATCH_ID, ROLLOUT_ID, ROLLOUT_NAME};
 use api::canonical::fingerprint;
+use engine::label;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -32,7 +33,7 @@ pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<
         "metadata": {
             "namespace": seen.key.namespace,
             "name": name,
-            "labels": { ROLLOUT_ID: id, ROLLOUT_NAME: seen.key.name },
+            "labels": { ROLLOUT_ID: label::value(id), ROLLOUT_NAME: label::value(&seen.key.name) },
         },
         "spec": {
             "rollout": { "rolloutID": id, "name": seen.key.name, "data": seen.rollout.spec },
@@ -70,7 +71,7 @@ pub async fn complete(api_client: &ApiClient, seen: &Observed, id: &str) -> Resu
     let pods = format!(
         "/api/v1/namespaces/{}/pods?labelSelector={}",
         seen.key.namespace,
-        format_args!("{}%3D{id}", ROLLOUT_ID.replace('/', "%2F")),
+        format_args!("{}%3D{}", ROLLOUT_ID.replace('/', "%2F"), label::value(id)),
     );
     let pods = ask(api_client, seen, "list the Pods of", Method::GET, pods, None).await?;
     let status = json!({ "status": { "phase": "completed", "canarySteps": steps(&pods) } });
@@ -102,7 +103,7 @@ fn name(seen: &Observed, id: &str) -> String {
     let letters: String = hash.bytes().take(LETTERS).map(letter).collect();
     // A name has at most 253 characters.
     let head: String = seen.key.name.chars().take(252 - LETTERS).collect();
-    format!("{head}-{letters}")
+    format!("{}-{letters}", head.trim_end_matches('.'))
 }
 
 fn collection(seen: &Observed) -> String {

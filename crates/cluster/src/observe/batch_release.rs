@@ -115,6 +115,9 @@ pub fn observe(
     // It will be told so; until then nothing may move either.
     let paused_by_rollout = stores.is_paused_by_rollout(seen);
     asked.paused |= paused_by_rollout;
+    if let Some(probation) = stores.owner_of(seen).and_then(batches::engine::rollout::probation) {
+        asked.probation = probation;
+    }
     let world = World {
         release: asked,
         status: release.status.as_ref().map(batches::engine_release_status).unwrap_or_default(),

@@ -2,7 +2,7 @@
 
 use api::bedrock::version::image_version;
 use engine::front::batch_release::Marks;
-use engine::world::{Pod, PodPhase, Trouble, Uid};
+use engine::world::{Pod, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
 
@@ -100,6 +100,14 @@ struct RawLabels {
 struct RawAnnotations {
     #[serde(rename = "controller.kubernetes.io/pod-deletion-cost")]
     cost: String,
+    #[serde(rename = "apps.kruise.io/inplace-update-state")]
+    in_place: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct RawInPlace {
+    update_timestamp: Timestamp,
 }
 
 #[derive(Default, Deserialize)]
@@ -119,6 +127,8 @@ struct RawContainer {
 #[serde(default, rename_all = "camelCase")]
 struct RawStatus {
     phase: String,
+    #[serde(rename = "podIP")]
+    pod_ip: Option<String>,
     reason: String,
     message: String,
     #[serde(deserialize_with = "null_is_empty")]
@@ -154,6 +164,7 @@ struct RawContainerStatus {
 #[serde(default)]
 struct RawState {
     waiting: Option<RawWhy>,
+    running: Option<RawWhy>,
     terminated: Option<RawWhy>,
 }
 
@@ -163,12 +174,15 @@ struct RawWhy {
     reason: String,
     message: String,
     exit_code: i64,
+    started_at: Option<Timestamp>,
+    finished_at: Option<Timestamp>,
 }
 
 impl From<Raw> for PodSeen {
     fn from(raw: Raw) -> Self {
         let ready_since = raw.ready_since();
         let trouble = if ready_since.is_some() { None } else { raw.trouble() };
+        let restart = raw.restart();
         let Raw { metadata, spec, status } = raw;
         let owner = metadata.owner_references.into_iter().find(|owner| owner.controller);
         let of_deployment = owner.as_ref().is_some_and(|owner| owner.kind == "ReplicaSet");
@@ -193,6 +207,7 @@ impl From<Raw> for PodSeen {
             uid: Uid(metadata.uid),
             resource_version: metadata.resource_version,
             node: spec.node_name.filter(|node| !node.is_empty()),
+            ip: status.pod_ip.filter(|ip| !ip.is_empty()),
             revision,
             version,
             phase: match status.phase.as_str() {
@@ -206,6 +221,7 @@ impl From<Raw> for PodSeen {
             deletion: metadata.deletion_timestamp,
             finalizers: metadata.finalizers,
             trouble,
+            restart,
         };
         Self {
             key: Key::new(metadata.namespace, metadata.name),
@@ -234,6 +250,42 @@ impl Raw {
             None => None,
         };
         Some(since.max(in_place).unwrap_or_default())
+    }
+
+    /// The latest exit of a container that should keep running.
+    fn restart(&self) -> Option<Restart> {
+        // An init container that has completed may have needed several tries. Sidecars never complete.
+        let init = self.status.init_container_statuses.iter().filter(|container| {
+            container.state.terminated.as_ref().is_none_or(|exit| exit.exit_code != 0)
+        });
+        let restarts = init.chain(&self.status.container_statuses).filter_map(|container| {
+            let RawContainerStatus { state, last_state, restart_count: count, .. } = container;
+            let exit = state.terminated.as_ref().or(last_state.terminated.as_ref());
+            // The kubelet drops lastState when it removes the dead container.
+            let rerun = state.running.as_ref().filter(|_| *count > 0).and_then(|it| it.started_at);
+            let at = exit.and_then(|exit| exit.finished_at).or(rerun)?;
+            let planned = self.replaced_in_place(exit.and_then(|exit| exit.started_at), Some(at));
+            (!planned).then_some(Restart { at, count: *count })
+        });
+        restarts.max_by_key(|restart| restart.at)
+    }
+
+    /// Whether a container that ran between these times predates Kruise's last in-place update. Such an
+    /// update kills the container and raises `restartCount`, just as a crash does.
+    fn replaced_in_place(&self, started: Option<Timestamp>, finished: Option<Timestamp>) -> bool {
+        let Ok(RawInPlace { update_timestamp }) =
+            serde_json::from_str(&self.metadata.annotations.in_place)
+        else {
+            return false;
+        };
+        if let Some(started) = started {
+            return started < update_timestamp;
+        }
+        // Without a start time: did it exit before the update was complete?
+        let gate = self.condition("InPlaceUpdateReady");
+        finished <= Some(update_timestamp)
+            || gate
+                .is_some_and(|gate| gate.status != "True" || finished <= gate.last_transition_time)
     }
 
     fn condition(&self, kind: &str) -> Option<&RawCondition> {
@@ -266,7 +318,7 @@ impl Raw {
                 let why = why.or(container.last_state.terminated.as_ref())?;
                 let RawContainerStatus { name, restart_count, .. } = container;
                 let (code, reason) = (why.exit_code, why.reason.as_str());
-                (code != 0).then(|| {
+                (code != 0 && !self.replaced_in_place(why.started_at, why.finished_at)).then(|| {
                     let message = format!(
                         "container {name} ended with exit code {code} and was restarted \
                          {restart_count} times"
@@ -288,6 +340,64 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(1_800_000_000 + second).unwrap()
+    }
+
+    fn decode(annotations: &Value, status: &Value) -> Pod {
+        let pod = json!({"metadata": {"annotations": annotations}, "status": status});
+        serde_json::from_value::<PodSeen>(pod).unwrap().pod
+    }
+
+    fn restarted(started: Option<i64>, finished: i64) -> Value {
+        let exit =
+            json!({"exitCode": 143, "startedAt": started.map(at), "finishedAt": at(finished)});
+        let state = json!({"running": {"startedAt": at(finished + 1)}});
+        json!({"restartCount": 2, "state": state, "lastState": {"terminated": exit}})
+    }
+
+    #[test]
+    fn the_ip_address_is_kept() {
+        assert_eq!(
+            decode(&json!({}), &json!({"podIP": "10.0.0.7"})).ip.as_deref(),
+            Some("10.0.0.7")
+        );
+        assert_eq!(decode(&json!({}), &json!({})).ip, None);
+    }
+
+    #[test]
+    fn restarts_of_containers_and_sidecars_count_but_not_those_of_a_completed_init_container() {
+        let restart = |list: &str, container: &Value| {
+            decode(&json!({}), &json!({list: [container]})).restart.map(|it| it.at)
+        };
+        let mut container = restarted(Some(1), 5);
+        assert_eq!(restart("containerStatuses", &container), Some(at(5)));
+        assert_eq!(restart("initContainerStatuses", &container), Some(at(5)));
+        container["lastState"] = json!({});
+        assert_eq!(restart("containerStatuses", &container), Some(at(6)));
+        container["restartCount"] = json!(0);
+        assert_eq!(restart("containerStatuses", &container), None);
+        let mut init = restarted(Some(1), 5);
+        init["state"] = json!({"terminated": {"exitCode": 0, "finishedAt": at(9)}});
+        assert_eq!(restart("initContainerStatuses", &init), None);
+    }
+
+    #[test]
+    fn an_in_place_update_is_no_crash_but_an_exit_after_it_is() {
+        let state = json!({"updateTimestamp": at(10)}).to_string();
+        let annotations = json!({"apps.kruise.io/inplace-update-state": state});
+        let gate =
+            json!({"type": "InPlaceUpdateReady", "status": "True", "lastTransitionTime": at(15)});
+        for (started, finished, crash) in
+            [(Some(1), 12, false), (None, 12, false), (Some(13), 14, true), (None, 20, true)]
+        {
+            let status =
+                json!({"conditions": [gate], "containerStatuses": [restarted(started, finished)]});
+            let pod = decode(&annotations, &status);
+            assert_eq!((pod.restart.is_some(), pod.trouble.is_some()), (crash, crash), "{status}");
+        }
+    }
 
     #[test]
     fn a_pod_that_is_updated_in_place_is_ready_when_kruise_says_so_too() {

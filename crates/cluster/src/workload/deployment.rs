@@ -8,7 +8,9 @@ use api::batches::names::{
     IN_PROGRESSING, STABLE_REVISION,
 };
 use engine::admit::workload::Strategy as Carried;
-use engine::front::batch_release::{Body, Deployment, HoldBy, Mechanism, Original, Rolling};
+use engine::front::batch_release::{
+    Body, Deployment, ExtraStatus, HoldBy, Mechanism, Original, Rolling,
+};
 use engine::world::Strategy;
 use serde_json::{Value, json};
 
@@ -54,6 +56,7 @@ impl Reader for Deployments {
                 rolling,
                 saved,
                 new: new.map(facts),
+                extra_status: extra_status(live),
                 stable: stable_set.map(|set| set.meta.name.clone()),
                 old: old.into_iter().map(facts).collect(),
             }),
@@ -249,6 +252,22 @@ fn also_called(template: &str, update: &str, pods: &[&PodSeen]) -> Vec<String> {
 pub(super) fn own_bounds(live: &Value) -> Rolling {
     let own = saved(live).as_ref().and_then(bounds).or_else(|| rolling(&live["spec"]));
     own.unwrap_or_default()
+}
+
+fn extra_status(live: &Value) -> Option<ExtraStatus> {
+    let counts: Value = serde_json::from_str(annotation(live, DEPLOYMENT_EXTRA_STATUS)?).ok()?;
+    Some(ExtraStatus {
+        ready: number(&counts["updatedReadyReplicas"], 0),
+        expected: number(&counts["expectedUpdatedReplicas"], 0),
+    })
+}
+
+/// The patch that publishes a batch's counts.
+pub(crate) fn extra_status_patch(ExtraStatus { ready, expected }: ExtraStatus) -> Value {
+    let counts = json!({"updatedReadyReplicas": ready, "expectedUpdatedReplicas": expected});
+    let mut draft = Draft::default();
+    draft.annotate(DEPLOYMENT_EXTRA_STATUS, counts.to_string());
+    draft.patch()
 }
 
 /// The strategy that was put aside.

@@ -28,6 +28,7 @@ mod units;
 
 pub(crate) use around::leader;
 pub use around::{Surroundings, claims, surroundings};
+pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
 pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;

@@ -301,9 +301,12 @@ fn state(
     if context.inputs.facts.outcome.accepted.contains(&pod.uid) {
         return PodState::Evicting;
     }
+    let Inputs { facts, limits, .. } = context.inputs;
+    let on_probation = limits.probation.covers(pod, facts.workload.min_ready, context.now);
     match (pod.revision == context.inputs.facts.workload.update_revision, pod.trouble.is_some()) {
         (false, _) if available => PodState::Old,
         (false, _) => PodState::OldUnready,
+        (true, _) if on_probation => PodState::Broken,
         (true, _) if good => PodState::Updated,
         (true, true) => PodState::Broken,
         (true, false) => PodState::Starting,

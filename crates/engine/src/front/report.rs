@@ -33,6 +33,9 @@ pub fn describe(slot: &Slot<'_>) -> String {
             Some(trouble) => {
                 format!("Pod {name} is not ready: {}: {}{place}", trouble.reason, trouble.message)
             }
+            None if slot.ready() && slot.state == PodState::Broken => {
+                format!("Pod {name} is ready again after a restart{place}")
+            }
             None if slot.available && slot.discovered == Some(false) => {
                 format!("Pod {name} is not passing in service discovery{place}")
             }

@@ -99,6 +99,8 @@ pub struct Pod {
     pub ordinal: u32,
     /// Node, once scheduled.
     pub node: Option<String>,
+    /// `status.podIP`, once assigned.
+    pub ip: Option<String>,
     /// Label `controller-revision-hash`.
     pub revision: String,
     /// Version label or image tag of this Pod.
@@ -115,6 +117,17 @@ pub struct Pod {
     pub finalizers: Vec<String>,
     /// Why it does not come up, as its containers and conditions say.
     pub trouble: Option<Trouble>,
+    /// The latest container restart, unless an in-place update caused it or came after it.
+    pub restart: Option<Restart>,
+}
+
+/// A restart of a container.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Restart {
+    /// When the container exited.
+    pub at: Timestamp,
+    /// Its `restartCount`.
+    pub count: u32,
 }
 
 /// `status.phase` of a Pod, as far as it matters.

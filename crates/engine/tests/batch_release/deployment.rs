@@ -1,11 +1,14 @@
+use engine::front::batch_release::ExtraStatus;
+
 use crate::fixture::{Fixture, deployment, percent, pods, sized};
 use crate::said::{check, names};
 
-fn grown(replicas: u32, new: u32, old: u32) -> Fixture {
+pub(crate) fn grown(replicas: u32, new: u32, old: u32) -> Fixture {
     let numbers: Vec<u32> = (0..new).collect();
     deployment(replicas).updated(&numbers).mechanism(|deployment| {
         deployment.new = Some(sized("web-v2", 2, new, replicas));
         deployment.old = vec![sized("web-v1", 1, old, replicas)];
+        deployment.extra_status = Some(ExtraStatus { ready: new, expected: new });
     })
 }
 
@@ -56,4 +59,19 @@ fn scaled_far_at_one_percent_one_pod_stays_the_batch() {
         deployment.old = vec![sized("web-v1", 1, 4, 5)];
     });
     check(&batch, "1 Upgrading: size web-v1 27");
+}
+
+#[test]
+fn the_counts_are_published_before_a_batch_is_reported_ready() {
+    let published = |ready, expected| {
+        grown(5, 3, 2).at(1).mechanism(|it| it.extra_status = Some(ExtraStatus { ready, expected }))
+    };
+    check(&grown(5, 1, 4).mechanism(|it| it.extra_status = None), "1 Upgrading: publish 1 of 1");
+    check(&published(1, 1).unready(0), "2 Verifying: -");
+    check(&published(1, 1), "2 Upgrading: publish 3 of 3");
+    check(&published(3, 3), "2 Ready: -");
+    // Tolerated Pods come and go without a write, until all are ready for the first time.
+    check(&published(3, 3).max_unavailable(pods(2)).unready(0), "2 Ready: -");
+    check(&published(1, 3).max_unavailable(pods(2)).unready(0), "2 Ready: -");
+    check(&published(1, 3), "2 Upgrading: publish 3 of 3");
 }

@@ -9,6 +9,7 @@ use engine::front::batch_release::{
     BatchState, Body, Control, Decision, Deployment, Marks, Mechanism, Phase, Release, Rolling,
     Status, Target, World, decide,
 };
+use engine::health::Probation;
 use engine::quantity::IntOrPercent;
 use engine::traits::KindTraits;
 use engine::world::{Outcome, Pod, Settings, Strategy, Trouble, Workload};
@@ -63,6 +64,7 @@ fn release(kind: &str) -> Release {
         deleted: false,
         finalizer: true,
         progress_deadline: SignedDuration::from_secs(600),
+        probation: Probation::DEFAULT,
     }
 }
 
@@ -156,6 +158,7 @@ pub(crate) fn deployment(replicas: u32) -> Fixture {
         rolling: None,
         saved: Some(Rolling { max_surge: pods(1), max_unavailable: pods(1) }),
         new: None,
+        extra_status: None,
         old: vec![sized("web-v1", 1, replicas, replicas)],
         stable: Some("web-v1".into()),
     });

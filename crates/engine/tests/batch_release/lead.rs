@@ -3,7 +3,7 @@
 use engine::front::batch_release::{BatchState, ConditionKind, Control, Phase, is_held, original};
 use engine::front::rollout::{
     self, Action, BatchRelease, Pause, Policy, ReleasePhase, ReleasePlan, Rollout, Step, StepState,
-    Workload,
+    UpdatedPods, Workload,
 };
 use engine::quantity::IntOrPercent;
 use engine::world::PodManagement;
@@ -116,6 +116,7 @@ impl Led {
             marked: body.in_progressing,
             rollout_id: None,
             labelled: self.labelled,
+            updated_pods: UpdatedPods::default(),
         };
         rollout::World {
             rollout: self.rollout.clone(),

@@ -17,6 +17,7 @@ mod clones;
 mod advanced;
 mod daemons;
 mod ready;
+mod health;
 mod labels;
 mod pause;
 mod scaling;

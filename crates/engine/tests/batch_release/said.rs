@@ -48,6 +48,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         }
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
+        Some(Action::Publish(it)) => format!("publish {} of {}", it.ready, it.expected),
         Some(Action::Label { pods }) => {
             format!("label{}", pods.iter().map(label).collect::<String>())
         }

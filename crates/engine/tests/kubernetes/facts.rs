@@ -60,6 +60,8 @@ pub(crate) fn pod(number: u32, revision: &str) -> Pod {
         deletion: None,
         finalizers: Vec::new(),
         trouble: None,
+        restart: None,
+        ip: None,
     }
 }
 

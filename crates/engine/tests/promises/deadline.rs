@@ -1,6 +1,7 @@
 //! `progressDeadlineSeconds`, and when its clock stands still.
 
 use engine::front::statefulset_rollout::{Phase, VersionLeak};
+use engine::world::Restart;
 use jiff::Timestamp;
 
 use crate::fixture::{Fixture, ago, ahead, check, names, noon, seconds, world};
@@ -159,4 +160,21 @@ fn deadlines_far_away_do_not_overflow() {
         world.status.last_progress = Some(Timestamp::MAX);
     });
     check(&fixture, "InProgress WaitingForPods: -");
+}
+
+#[test]
+fn a_restarted_pod_must_stay_ready_and_may_do_so_past_the_deadline() {
+    let ready_for = |seconds| {
+        waiting(600).pod(3, |pod| {
+            pod.restart = Some(Restart { at: ago(seconds), count: 2 });
+            pod.phase = engine::world::PodPhase::Running;
+            (pod.ready_since, pod.trouble) = (Some(ago(seconds)), None);
+        })
+    };
+    let decision = check(&ready_for(59), "InProgress WaitingForPods: -");
+    names(&decision.status.reason, &["web-3", "restart"]);
+    assert_eq!(decision.wake, Some(ahead(1)));
+    check(&ready_for(59).percent(25), "InProgress WaitingForPods: -");
+    check(&ready_for(60).percent(25), "Done Completed: -");
+    assert!(ready_for(60).decide().action.is_some());
 }

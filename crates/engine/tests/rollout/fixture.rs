@@ -3,7 +3,7 @@
 use engine::front::rollout::{
     Action, BatchRelease, BatchState, Canary, Condition, ConditionKind, Decision, Pause, Phase,
     Policy, Reason, ReleasePhase, ReleasePlan, Rollout, Settings, Status, Step, StepState,
-    Workload, World, decide,
+    UpdatedPods, Workload, World, decide,
 };
 use engine::quantity::IntOrPercent::{self, Percent};
 use engine::world::Uid;
@@ -62,6 +62,7 @@ pub(crate) fn workload() -> Workload {
         held: false,
         rollout_id: None,
         labelled: true,
+        updated_pods: UpdatedPods::default(),
     }
 }
 

@@ -13,6 +13,7 @@ mod changes;
 mod ending;
 mod blocked;
 mod stuck;
+mod health;
 mod replay;
 mod stories;
 mod walk;

@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use engine::front::rollout::{
     Action, BatchRelease, Decision, Phase, ReleasePlan, Rollout, Settings, Status, StepState,
-    Workload, World, decide,
+    UpdatedPods, Workload, World, decide,
 };
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
@@ -367,6 +367,7 @@ fn project(work: &Work, rolls_back_in_batches: bool) -> Workload {
         marked: work.marked,
         held: work.held || work.controlled || work.stable.is_some(),
         labelled: work.labelled,
+        updated_pods: UpdatedPods::default(),
         rolls_back_in_batches,
         ..crate::fixture::workload()
     }

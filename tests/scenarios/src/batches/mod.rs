@@ -1,7 +1,9 @@
 //! Scenarios of the group `rollouts.kruise.io`, one file a theme.
 
 pub(crate) mod changes;
+pub(crate) mod health;
 pub(crate) mod kruise;
+pub(crate) mod metadata;
 pub(crate) mod mishaps;
 pub(crate) mod release;
 pub(crate) mod scaled;

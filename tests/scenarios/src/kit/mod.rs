@@ -12,7 +12,7 @@ pub(crate) use diary::Diary;
 pub(crate) use fixture::{Rollout, budget, rollout, set};
 pub(crate) use pod::{Pod, pods, seconds};
 pub(crate) use release::{Release, Workload};
-pub(crate) use steps::{Steps, steps};
+pub(crate) use steps::{Steps, held, steps};
 pub(crate) use web::{Web, condition, count, phase, reason};
 
 /// Phases of a rollout.

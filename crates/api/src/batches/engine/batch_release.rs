@@ -1,6 +1,7 @@
 //! `BatchRelease`.
 
 use engine::front::batch_release as inner;
+use engine::health::Probation;
 use engine::world::Uid;
 use jiff::SignedDuration;
 use kube::ResourceExt;
@@ -47,6 +48,7 @@ pub fn engine_release(
         deleted: resource.metadata.deletion_timestamp.is_some(),
         finalizer: resource.finalizers().iter().any(|one| one == BATCH_RELEASE_FINALIZER),
         progress_deadline,
+        probation: Probation::DEFAULT,
         kind: workload.kind,
         workload_name: workload.name,
     }

@@ -1,6 +1,7 @@
 //! `Rollout`, and the `BatchRelease` that it writes.
 
 use engine::front::rollout as inner;
+use engine::health::Probation;
 use engine::world::Uid;
 use kube::ResourceExt;
 use serde_json::{Map, Value, json};
@@ -43,6 +44,12 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::Rollo
         not_served: not_served(&spec.workload_ref, &spec.strategy),
         rival,
     }
+}
+
+/// The probation that a Rollout's current step sets for its BatchRelease.
+pub fn probation(resource: &Rollout) -> Option<Probation> {
+    let canary = canary_in(resource.status.as_ref()?.canary_status.as_ref()?);
+    Some(inner::probation(&engine_rollout(resource, None), &canary))
 }
 
 fn steps(plan: Plan) -> Vec<inner::Step> {

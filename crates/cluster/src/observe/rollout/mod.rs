@@ -156,6 +156,15 @@ fn workload(
     let reader = workload.kind.adapter().reader;
     let body = reader.body(&snapshot, unclaimed(&snapshot.object));
     let counted = reader.read(&snapshot, remembered(status));
+    let releasing = status.phase == Some(inner::Phase::Progressing);
+    let pods = snapshot.pods.iter().map(|seen| &seen.pod).filter(|pod| {
+        releasing && pod.deletion.is_none() && pod.revision == body.workload.update_revision
+    });
+    let updated_pods = inner::UpdatedPods {
+        pods: pods.cloned().collect(),
+        min_ready: body.workload.min_ready,
+        max_unavailable: body.max_unavailable,
+    };
     let Snapshot { seen: stands, object, .. } = snapshot;
     let live = Live {
         workload: workload.clone(),
@@ -166,7 +175,7 @@ fn workload(
         restore: is_held(&body).then(|| original(&body)),
         object,
     };
-    (Some(made(held, seen, status, stands, &live, counted)), Some(live))
+    (Some(made(held, seen, status, stands, &live, counted, updated_pods)), Some(live))
 }
 
 fn made(
@@ -176,6 +185,7 @@ fn made(
     stands: &WorkloadSeen,
     live: &Live,
     counted: WorkloadCounts,
+    updated_pods: inner::UpdatedPods,
 ) -> inner::Workload {
     let meta = &stands.meta;
     let WorkloadCounts { replicas, updated, old, .. } = counted;
@@ -201,6 +211,7 @@ fn made(
         observed_generation: stands.status.observed_generation,
         replicas,
         updated,
+        updated_pods,
         old,
         in_rollback: marked && back && !counted.stable.is_empty() && is_at(&counted.stable),
         stable_revision: counted.stable,
@@ -223,6 +234,7 @@ fn nothing(unsupported: String) -> inner::Workload {
         observed_generation: 0,
         replicas: 0,
         updated: 0,
+        updated_pods: inner::UpdatedPods::default(),
         old: 0,
         stable_revision: String::new(),
         update_revision: String::new(),

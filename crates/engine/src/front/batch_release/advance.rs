@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::begin::restart;
-use super::count::{Count, unready, worst};
+use super::count::{Count, restarts, unready, worst};
 use super::decision::Action;
 use super::labels::labels;
 use super::limits::{last_batch, target};
@@ -11,7 +11,7 @@ use super::mover::{BatchMover, Next};
 use super::progress::{Course, Progress, Remark};
 use super::status::{BatchState, Status};
 use super::take;
-use super::world::{Body, World};
+use super::world::{Body, ExtraStatus, Mechanism, World};
 
 /// The next write of the batch, or what it waits for.
 pub(super) fn advance(
@@ -38,7 +38,14 @@ pub(super) fn advance(
     if body.stopped {
         return stopped(world, status, &mover, count, wanted);
     }
-    let held = match mover.advance() {
+    let restarts = restarts(world, body, now);
+    // No more Pods get a version that keeps crashing. A surplus is still the mover's to deal with.
+    let next = if restarts.is_some() && count.updated <= wanted {
+        mover.freeze().map_or(Next::Rest, |(remark, action)| Next::Act(remark, action))
+    } else {
+        mover.advance()
+    };
+    let held = match next {
         Next::Act(remark, action) => {
             begun(status);
             return Progress::act(remark, action);
@@ -54,7 +61,9 @@ pub(super) fn advance(
         return Progress::act(Remark::on("Labelling", message), action);
     }
     let batch = format!("batch {} of {}", seen.current_batch + 1, world.release.batches.len());
-    if let Some(why) = unready(world, &seen, body, count, labels.carried) {
+    let unready = unready(world, &seen, body, count, labels.carried)
+        .map(|why| waiting(&batch, &why, held, mover.worst().or_else(|| worst(world, body, now))));
+    if let Some(remark) = restarts.map(Remark::from).or(unready) {
         let state = if mover.moved() < wanted || count.updated < wanted {
             BatchState::Upgrading
         } else {
@@ -62,10 +71,23 @@ pub(super) fn advance(
         };
         status.batch_state = Some(state);
         status.batch_ready_time = None;
-        let pod = mover.worst().or_else(|| worst(world, body, now));
-        return Progress::new(waiting(&batch, &why, held, pod));
+        return Progress::new(remark);
+    }
+    if let Some(counts) = unpublished(body, count, wanted) {
+        let remark = Remark::on("Labelling", "writing the batch's counts to the Deployment");
+        return Progress::act(remark, Action::Publish(counts));
     }
     ready(world, status, &batch, now)
+}
+
+/// The counts to publish before the batch is reported ready. That takes one write for each batch, and a second
+/// only if the batch was ready before its last Pods were.
+fn unpublished(body: &Body, count: Count, expected: u32) -> Option<ExtraStatus> {
+    let Mechanism::Deployment(deployment) = &body.mechanism else { return None };
+    let current = deployment.extra_status.is_some_and(|published| {
+        published.expected == expected && (published.ready >= expected || count.ready < expected)
+    });
+    (!current).then_some(ExtraStatus { ready: count.ready, expected })
 }
 
 /// The batch has work to do.

@@ -98,7 +98,9 @@ pub(super) fn wake(
     }
     let ripe = world.pods.iter().filter_map(|pod| {
         let Target::Found(body) = &world.target else { return None };
-        pod.ready_since?.checked_add(body.workload.min_ready).ok()
+        let min_ready = body.workload.min_ready;
+        let recovered = world.release.probation.ends(pod, min_ready);
+        recovered.or(pod.ready_since?.checked_add(min_ready).ok())
     });
     ripe.chain(stuck_at(world, status))
         .chain(world.outcome.hold_until)

@@ -8,6 +8,8 @@ use super::limits::{planned, target, tolerated};
 use super::status::Status;
 use super::world::{Body, Mechanism, World};
 use crate::account::is_available;
+use crate::budget::Hold;
+use crate::health::HealthCheck;
 use crate::traits::Places;
 use crate::world::Pod;
 
@@ -18,7 +20,7 @@ pub(super) struct Count {
     pub(super) updated: u32,
     /// Those that are Ready.
     pub(super) ready: u32,
-    /// Those that have been Ready for the user's minReadySeconds.
+    /// Those that have been Ready for the user's minReadySeconds and are not on probation.
     pub(super) available: u32,
 }
 
@@ -28,7 +30,7 @@ impl Count {
         for pod in updated(world, body) {
             count.updated += 1;
             count.ready += u32::from(pod.ready_since.is_some());
-            count.available += u32::from(is_available(pod, &body.workload, now));
+            count.available += u32::from(counts(world, body, pod, now));
         }
         count
     }
@@ -52,6 +54,22 @@ pub(super) fn updated<'a>(world: &'a World, body: &Body) -> Vec<&'a Pod> {
         pods.sort_by(|a, b| (a.created, &a.name).cmp(&(b.created, &b.name)));
     }
     pods
+}
+
+fn counts(world: &World, body: &Body, pod: &Pod, now: Timestamp) -> bool {
+    is_available(pod, &body.workload, now)
+        && !world.release.probation.covers(pod, body.workload.min_ready, now)
+}
+
+/// Holds the release while too many updated Pods are on probation.
+pub(super) fn restarts(world: &World, body: &Body, now: Timestamp) -> Option<Hold> {
+    let check = HealthCheck {
+        pods: updated(world, body),
+        min_ready: body.workload.min_ready,
+        failure_threshold: world.release.failure_threshold,
+        max_unavailable: body.max_unavailable,
+    };
+    check.restarts(world.release.probation, now)
 }
 
 /// Why a batch is not ready yet; `None` when it is.
@@ -93,7 +111,7 @@ pub(super) fn unready(
 pub(super) fn worst(world: &World, body: &Body, now: Timestamp) -> Option<String> {
     let unready = updated(world, body)
         .into_iter()
-        .filter(|pod| !is_available(pod, &body.workload, now))
+        .filter(|pod| !counts(world, body, pod, now))
         .min_by_key(|pod| pod.trouble.is_none())?;
     let name = &unready.name;
     Some(match &unready.trouble {
@@ -102,6 +120,9 @@ pub(super) fn worst(world: &World, body: &Body, now: Timestamp) -> Option<String
         }
         Some(trouble) => {
             format!("Pod {name} is not ready: {}: {}", trouble.reason, trouble.message)
+        }
+        None if unready.ready_since.is_some() && unready.restart.is_some() => {
+            format!("Pod {name} is ready again after a restart")
         }
         None if unready.ready_since.is_some() => {
             format!("Pod {name} is ready, but not for minReadySeconds")

@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use super::status::Status;
-use super::world::Rolling;
+use super::world::{ExtraStatus, Rolling};
 use crate::action::Action as PodAction;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::world::{Strategy, Uid};
@@ -47,6 +47,8 @@ pub enum Action {
     Move(PodAction),
     /// A write of the mover of ReplicaSets.
     Size(ReplicaSetWrite),
+    /// Publish a ready batch's counts on the Deployment, for tools made for OpenKruise Rollouts.
+    Publish(ExtraStatus),
     /// Label Pods, one PATCH each.
     Label {
         /// In this order.
@@ -64,6 +66,7 @@ impl Action {
             Self::Release { .. } => "release",
             Self::Move(action) => action.name(),
             Self::Size(_) => "size",
+            Self::Publish(_) => "publish",
             Self::Label { .. } => "label",
         }
     }

@@ -7,6 +7,7 @@
 
 use jiff::Timestamp;
 
+use super::count::restarts;
 use super::decision::{Action, Original};
 use super::mover::{BatchMover, Next};
 use super::progress::{Progress, Remark};
@@ -46,6 +47,13 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     // for somebody who lets go of it.
     if body.control == Control::Free && body.in_progressing {
         return completed(status, format!("{name} is its Rollout's to give back"));
+    }
+    // Without a Rollout, removing batchPartition is the last approval. It waits for crashing Pods like any other.
+    let approved = !(release.deleted || body.in_progressing || back || other);
+    if approved && let Some(hold) = restarts(world, body, now) {
+        let mover = BatchMover::new(world, status, body, status.updated, now);
+        let action = mover.freeze().map(|(_, action)| action);
+        return Progress { action, ..Progress::new(hold.into()) };
     }
     let restore = original(body);
     if !release.deleted

@@ -9,6 +9,7 @@ use super::decision::{Label, Mark};
 use super::limits::{planned, target};
 use super::status::Status;
 use super::world::{Body, Marks, World};
+use crate::label;
 use crate::world::Pod;
 
 /// What is to be labelled now, and how many Pods carry their label.
@@ -20,7 +21,7 @@ pub(super) struct Labels {
 /// The labels of the batches up to the present one.
 pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
     let release = &world.release;
-    let id = &release.rollout_id;
+    let id = &label::value(&release.rollout_id);
     let mut labels = Labels { missing: Vec::new(), carried: 0 };
     if id.is_empty() {
         return labels;
@@ -72,7 +73,7 @@ pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
 
 /// Pods that are where a roll back in batches is to bring them, and don't say so yet.
 pub(super) fn no_need_update(world: &World, body: &Body) -> Vec<Label> {
-    let id = &world.release.rollout_id;
+    let id = &label::value(&world.release.rollout_id);
     let says =
         |pod: &&Pod| world.marks.get(&pod.uid).is_some_and(|marks| marks.no_need_update == *id);
     updated(world, body)

@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 
 use super::status::Status;
 use super::world::{Body, Mechanism, Release, World};
+use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::quantity::IntOrPercent;
 use crate::traits::{Holds, KindTraits, Replaced};
@@ -48,11 +49,7 @@ pub(super) fn last_batch(release: &Release) -> u32 {
 /// How many of the updated Pods may be unready: `failureThreshold` of them, parts counting as a whole one;
 /// without it the workload's `maxUnavailable` of them, parts not counting.
 pub(super) fn tolerated(release: &Release, body: &Body, updated: u32) -> u32 {
-    match (release.failure_threshold, body.max_unavailable) {
-        (Some(threshold), _) => threshold.of(updated),
-        (None, Some(max_unavailable)) => max_unavailable.of_rounded_down(updated),
-        (None, None) => 0,
-    }
+    health::tolerated(release.failure_threshold, body.max_unavailable, updated)
 }
 
 /// The ground of a release over Pods that are moved one by one.
@@ -78,6 +75,8 @@ pub(super) fn inputs<'a>(
     let quota = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
     let rolling = matches!(body.workload.strategy, Strategy::RollingUpdate { .. });
     let step = step(&world.release, status.current_batch);
+    // An abort must not wait for stable Pods to prove themselves.
+    let aborted = world.release.batch_partition.is_none() && body.is_at(&status.stable_revision);
     let limits = Limits {
         target,
         all: false,
@@ -94,6 +93,7 @@ pub(super) fn inputs<'a>(
         // Of what we evict; what its own controller replaces that one counts.
         most: traits.loses().then_some(quota.max(1)),
         tolerated: tolerated(&world.release, body, status.updated),
+        probation: if aborted { Probation::NONE } else { world.release.probation },
         services: &[],
         remedies: REMEDIES,
     };

@@ -29,7 +29,9 @@ pub use decision::{Action, Decision, HoldBy, Label, Mark, Original};
 pub use status::{BatchState, Change, Condition, ConditionKind, Phase, Status};
 pub use take::{is_held, original};
 pub use tell::news;
-pub use world::{Body, Control, Deployment, Marks, Mechanism, Release, Rolling, Target, World};
+pub use world::{
+    Body, Control, Deployment, ExtraStatus, Marks, Mechanism, Release, Rolling, Target, World,
+};
 
 use advance::advance;
 use begin::begin;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 
 use super::status::Status;
+use crate::health::Probation;
 use crate::mover::replica_sets::ReplicaSet;
 use crate::quantity::IntOrPercent;
 use crate::traits::KindTraits;
@@ -80,6 +81,8 @@ pub struct Release {
     pub finalizer: bool,
     /// How long a batch may take without progress before it is called stuck.
     pub progress_deadline: SignedDuration,
+    /// How long a restarted Pod must stay ready. The Rollout that owns the release sets it for each step.
+    pub probation: Probation,
 }
 
 /// The workload that a release names.
@@ -174,6 +177,17 @@ pub struct Deployment {
     pub old: Vec<ReplicaSet>,
     /// Name of the ReplicaSet that is known to be stable.
     pub stable: Option<String>,
+    /// The counts last published for other tools.
+    pub extra_status: Option<ExtraStatus>,
+}
+
+/// The annotation `rollouts.kruise.io/deployment-extra-status`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ExtraStatus {
+    /// `updatedReadyReplicas`.
+    pub ready: u32,
+    /// `expectedUpdatedReplicas`.
+    pub expected: u32,
 }
 
 /// `strategy.rollingUpdate` of a Deployment.

@@ -26,6 +26,9 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 
 /// Only while something is waited for of it, and of what is asked for now.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    if let Some(hold) = &cx.unhealthy {
+        return Some((Reason::of_release(hold.reason.name())?, hold.message.clone()));
+    }
     cx.waits.as_ref()?;
     let release = cx.release()?;
     let seen = release.plan_seen && release.observed_generation >= release.generation;

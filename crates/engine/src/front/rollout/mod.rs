@@ -12,6 +12,7 @@ mod phase;
 mod progress;
 mod change;
 mod step;
+mod health;
 mod release;
 mod finalise;
 mod stuck;
@@ -20,13 +21,15 @@ mod tell;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
 pub use decision::{Action, Decision};
+pub use health::probation;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Reason, Status, StepState};
 pub use world::{
-    BatchRelease, Pause, Policy, ReleasePlan, Rollout, Settings, Step, Workload, World,
+    BatchRelease, Pause, Policy, ReleasePlan, Rollout, Settings, Step, UpdatedPods, Workload, World,
 };
 
 use jiff::Timestamp;
 
+use crate::budget::Hold;
 use crate::front::Notice;
 
 /// Decides about one Rollout.
@@ -39,6 +42,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         told: Vec::new(),
         wake: None,
         waits: None,
+        unhealthy: None,
     };
     if let Some(manager) = &world.other_manager {
         phase::stand_aside(&mut cx, manager);
@@ -76,6 +80,8 @@ struct Reconcile<'a> {
     wake: Option<Timestamp>,
     /// What is waited for that ought to come by itself, and how far it has got.
     waits: Option<String>,
+    /// Why the health gate is closed.
+    unhealthy: Option<Hold>,
 }
 
 impl<'a> Reconcile<'a> {

@@ -3,7 +3,7 @@
 use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, Reason, StepState};
 use super::world::Workload;
-use super::{Action, Flow, Reconcile, change, release, step};
+use super::{Action, Flow, Reconcile, change, health, release, step};
 
 /// Where the release goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
@@ -71,6 +71,9 @@ fn roll(cx: &mut Reconcile<'_>, workload: &Workload, was_paused: bool) -> Flow {
     if cx.world.rollout.paused {
         let message = "Rollout has been paused, you can resume it by kube-cli";
         cx.stands(Reason::Paused, message.to_owned());
+        health::holds(cx, workload);
+        // A paused release reports unhealthy Pods, but has no deadline.
+        cx.waits = None;
         return release::pause(cx);
     }
     if was_paused {
@@ -101,11 +104,15 @@ fn end(cx: &mut Reconcile<'_>, workload: &Workload, why: FinaliseCause) -> Flow 
     if !finalise::give_back(cx, why) {
         return Flow::Rest;
     }
+    let succeeded = why == FinaliseCause::Succeeded;
+    if succeeded && !change::changed(cx, workload) && health::holds(cx, workload) {
+        return Flow::Rest;
+    }
     if !workload.promoted() && !change::changed(cx, workload) {
         let (updated, replicas) = (workload.updated, workload.replicas);
         return cx.wait(format!("{updated} of {replicas} Pods run what was released"));
     }
-    let succeeded = why == FinaliseCause::Succeeded;
+
     cx.go_on(
         Reason::Completed,
         if succeeded {

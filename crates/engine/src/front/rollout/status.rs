@@ -191,6 +191,10 @@ names!(
         WorkloadPaused,
         /// Of the BatchRelease: another one has the workload.
         OwnedByAnother,
+        /// Too many updated Pods keep restarting.
+        PodsRestarting,
+        /// Too many Pods of a step that is waiting are down.
+        PodsNotReady,
         /// None: of a condition that has no reason.
         None = "",
     }
@@ -218,6 +222,8 @@ impl Reason {
                 | Self::CannotWriteWorkload
                 | Self::WorkloadPaused
                 | Self::OwnedByAnother
+                | Self::PodsRestarting
+                | Self::PodsNotReady
         )
     }
 

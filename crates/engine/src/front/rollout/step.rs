@@ -6,7 +6,7 @@ use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, Reason, StepState};
 use super::world::{Pause, Step, Workload};
-use super::{Flow, Reconcile, change, release};
+use super::{Flow, Reconcile, change, health, release};
 
 /// Where the step goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
@@ -82,17 +82,24 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
     match step.pause {
         Pause::Seconds(0) => return enter(cx, StepState::StepReady),
         Pause::Seconds(seconds) => {
-            let what = format!("wait duration({seconds} seconds) to enter the next step");
-            stands(cx, index, &what);
+            let mut what = format!("wait duration({seconds} seconds) to enter the next step");
             let pause = SignedDuration::from_secs(i64::from(seconds));
             let until = since.and_then(|since| since.checked_add(pause).ok());
-            if until.is_none_or(|until| until <= cx.now) {
+            let unhealthy = health::holds(cx, workload);
+            if until.is_some_and(|until| until > cx.now) {
+                cx.wake_at(until);
+            } else if health::extends(cx, workload, pause) {
+                what = format!(
+                    "waits until its restarted Pods have stayed ready for {seconds} seconds"
+                );
+            } else if !unhealthy {
                 return enter(cx, StepState::StepReady);
             }
-            cx.wake_at(until);
+            stands(cx, index, &what);
         }
         Pause::Approval => {
             stands(cx, index, "you need manually confirm to enter the next step");
+            health::holds(cx, workload);
         }
     }
     // Its id may change, or somebody delete it.
@@ -102,7 +109,8 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
 /// Approved. What was approved before its Pods were ready goes on when they are: an approval skips the
 /// pause, and nothing else.
 fn ready(cx: &mut Reconcile<'_>, workload: &Workload, index: u32) -> Flow {
-    if let Some(flow) = release::reach(cx, workload) {
+    let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
+    if let Some(flow) = release::reach(cx, workload).or(unhealthy) {
         stands(cx, index, "goes on when its Pods are ready");
         return flow;
     }

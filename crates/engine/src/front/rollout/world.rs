@@ -3,8 +3,9 @@
 use jiff::SignedDuration;
 
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
+use crate::label;
 use crate::quantity::IntOrPercent;
-use crate::world::Uid;
+use crate::world::{Pod, Uid};
 
 use super::status::{Reason, Status};
 
@@ -96,6 +97,8 @@ pub struct Workload {
     pub replicas: u32,
     /// Pods of the update revision.
     pub updated: u32,
+    /// The same Pods in detail, while a release is in progress.
+    pub updated_pods: UpdatedPods,
     /// Pods of other revisions.
     pub old: u32,
     /// The revision to go back to; empty where none is known.
@@ -119,6 +122,17 @@ pub struct Workload {
     pub labelled: bool,
 }
 
+/// The input of the health gate.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UpdatedPods {
+    /// The Pods at the update revision that are not terminating.
+    pub pods: Vec<Pod>,
+    /// The workload's `minReadySeconds`.
+    pub min_ready: SignedDuration,
+    /// The workload's `maxUnavailable`.
+    pub max_unavailable: Option<IntOrPercent>,
+}
+
 impl Workload {
     /// Its controller has seen the template, so that revisions and counts are of now.
     pub(super) fn seen(&self) -> bool {
@@ -137,12 +151,12 @@ impl Workload {
             || (!revision.is_empty() && revision == self.pod_template_hash)
     }
 
-    /// The id of the release of this revision.
+    /// The id of the release of this revision, as its Pods are labelled.
     pub(super) fn id(&self, revision: &str) -> String {
         match &self.rollout_id {
-            Some(id) if !id.is_empty() => id.clone(),
-            _ if self.in_rollback => format!("rollback-{revision}"),
-            _ => revision.to_owned(),
+            Some(id) if !id.is_empty() => label::value(id),
+            _ if self.in_rollback => label::value(&format!("rollback-{revision}")),
+            _ => label::value(revision),
         }
     }
 }

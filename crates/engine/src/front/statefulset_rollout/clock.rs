@@ -4,9 +4,10 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
-use crate::account::Account;
+use crate::account::{Account, PodState, Slot};
 use crate::budget::Hold;
 use crate::front::describe;
+use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
 
@@ -64,7 +65,9 @@ pub(super) fn deadline(
     now: Timestamp,
 ) -> Option<Assessment> {
     let account = context?.account;
-    if account.awaited() == 0 {
+    // A Pod that recovered may finish its probation. If it crashes again, the deadline applies.
+    let recovering = |slot: &Slot<'_>| slot.state == PodState::Broken && slot.ready();
+    if account.slots.iter().filter(|slot| slot.awaited()).all(recovering) {
         return None;
     }
     if assessment.phase != Phase::InProgress || assessment.action.is_some() {
@@ -112,8 +115,12 @@ pub(super) fn wake(
         return early;
     }
     let slow = now.checked_add(world.settings.slow).ok();
+    let recovered = account.into_iter().flat_map(|account| &account.slots).filter_map(|slot| {
+        Probation::DEFAULT.ends(slot.updated()?, world.workload.as_ref()?.min_ready)
+    });
+    let recovered = recovered.filter(|at| *at > now).min();
     if assessment.phase.is_final() && assessment.hold.reason != Reason::OwnedByAnother {
-        return None;
+        return recovered;
     }
     let idle = account.is_none_or(|account| account.awaited() == 0);
     if assessment.phase == Phase::Paused && idle {
@@ -129,6 +136,7 @@ pub(super) fn wake(
         (interval > SignedDuration::ZERO).then(|| at.checked_add(interval).ok())?
     });
     ripe.chain(next_pod)
+        .chain(recovered)
         .chain(deadline_at(world, status))
         .chain(world.outcome.hold_until)
         .chain(mover::refusal_over(&world.outcome, &world.settings))

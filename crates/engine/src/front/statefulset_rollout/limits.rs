@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{VersionLeak, World};
+use crate::health::Probation;
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::traits::KindTraits;
 use crate::world::{Uid, Workload};
@@ -43,6 +44,7 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         own_pace: false,
         most: None,
         tolerated: 0,
+        probation: Probation::DEFAULT,
         services: &rollout.services,
         remedies: REMEDIES,
     };

@@ -40,6 +40,12 @@ impl Cluster {
             Action::Move(PodAction::Evict { pods }) => self.kubernetes.evict(pods, part, outcome),
             Action::Move(PodAction::Delete { pods }) => self.kubernetes.delete(pods, part, outcome),
             Action::Move(PodAction::Apply { .. }) => panic!("a release applies nothing"),
+            Action::Publish(counts) => self.write(|body| {
+                let Mechanism::Deployment(deployment) = &mut body.mechanism else {
+                    panic!("only Deployments have an extra status")
+                };
+                deployment.extra_status = Some(*counts);
+            }),
             Action::Size(write) => {
                 let replicas = self.body.workload.replicas;
                 self.kubernetes.size(write, &self.template, replicas);
@@ -87,6 +93,7 @@ impl Cluster {
                 }
                 (Mechanism::Deployment(deployment), Some(Original::Rolling(own))) => {
                     deployment.saved = None;
+                    deployment.extra_status = None;
                     (deployment.paused, deployment.recreate) = (false, false);
                     deployment.rolling = Some(own);
                 }

@@ -1,0 +1,76 @@
+//! The health gate at the end of a step and of a release.
+//!
+//! The gate reads the Pods, not the BatchRelease's status: after the operator was down, that status may still
+//! call a batch ready whose Pods have been crashing since.
+
+use jiff::SignedDuration;
+
+use super::Reconcile;
+use super::status::{Canary, ConditionKind, Reason, StepState};
+use super::world::{Pause, Rollout, Workload};
+use crate::health::{HealthCheck, Probation};
+use crate::quantity::IntOrPercent;
+
+/// Pod events don't wake a Rollout, so a closed gate checks the cache again at this interval.
+const RECHECK: SignedDuration = SignedDuration::from_secs(5);
+
+/// The probation during the current step: its pause, but no longer than the default. A longer pause applies
+/// in full only at the step's end, or every restart would stall the update for that long.
+pub fn probation(rollout: &Rollout, canary: &Canary) -> Probation {
+    let steps = rollout.steps.as_deref().unwrap_or_default();
+    let period = |number: usize| {
+        let step = steps.get(number.checked_sub(1)?)?;
+        let pauses = number < steps.len() || step.replicas != IntOrPercent::ALL;
+        Some(match step.pause {
+            Pause::Seconds(seconds @ 1..) if pauses => {
+                SignedDuration::from_secs(seconds.into()).min(Probation::DEFAULT.period)
+            }
+            _ => Probation::DEFAULT.period,
+        })
+    };
+    let current = usize::try_from(canary.current_step).unwrap_or(usize::MAX);
+    let previous = canary.last_update.zip(period(current.saturating_sub(1)));
+    Probation {
+        period: period(current).unwrap_or(Probation::DEFAULT.period),
+        cleared: previous.and_then(|(entered, period)| entered.checked_sub(period).ok()),
+    }
+}
+
+/// Whether the updated Pods keep the release from going on. If so, records why.
+pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &Workload) -> bool {
+    let Some(canary) = &cx.status.canary else { return false };
+    // A Pod older than the pause has had its time to start. An approval doesn't change that.
+    let blocked = cx.status.condition(ConditionKind::Blocked);
+    let reached = canary.state == StepState::StepPaused
+        || blocked.is_some_and(|it| it.reason == Reason::PodsNotReady);
+    let paused_at = canary.last_update.filter(|_| reached);
+    let check = check(cx, workload);
+    let hold = check.restarts(probation(&cx.world.rollout, canary), cx.now).or_else(|| {
+        check.outage(|pod| paused_at.is_none_or(|at| pod.created.as_second() >= at.as_second()))
+    });
+    let Some(hold) = hold else { return false };
+    cx.wait("the updated Pods are not healthy".to_owned());
+    cx.wake_at(cx.now.checked_add(RECHECK).ok());
+    cx.unhealthy = Some(hold);
+    true
+}
+
+/// Whether a timed pause must go on, because restarted Pods have not been ready for all of it.
+pub(super) fn extends(cx: &mut Reconcile<'_>, workload: &Workload, pause: SignedDuration) -> bool {
+    let extends =
+        check(cx, workload).restarts(Probation { period: pause, cleared: None }, cx.now).is_some();
+    if extends {
+        cx.wake_at(cx.now.checked_add(RECHECK).ok());
+    }
+    extends
+}
+
+fn check<'a>(cx: &Reconcile<'_>, workload: &'a Workload) -> HealthCheck<'a> {
+    let updated = &workload.updated_pods;
+    HealthCheck {
+        pods: updated.pods.iter().collect(),
+        min_ready: updated.min_ready,
+        failure_threshold: cx.world.rollout.failure_threshold,
+        max_unavailable: updated.max_unavailable,
+    }
+}

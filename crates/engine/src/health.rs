@@ -1,0 +1,117 @@
+//! Pod health over time.
+//!
+//! A Pod in a crash loop is ready for a moment after every restart. So a restarted Pod is on probation: it
+//! counts again only once it has stayed ready. Everything is read from the Pod's own status, so a restart of
+//! the operator loses nothing.
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::budget::Hold;
+use crate::quantity::IntOrPercent;
+use crate::reason::Reason;
+use crate::world::Pod;
+
+/// How long a restarted Pod must stay ready before it counts again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Probation {
+    /// The time without a break. A longer `minReadySeconds` wins.
+    pub period: SignedDuration,
+    /// Pods that have been ready since this time served their probation in an earlier step.
+    pub cleared: Option<Timestamp>,
+}
+
+impl Probation {
+    /// Applies wherever no timed pause sets the period.
+    pub const DEFAULT: Self = Self { period: SignedDuration::from_secs(60), cleared: None };
+    /// Restarts are ignored.
+    pub const NONE: Self = Self { period: SignedDuration::ZERO, cleared: None };
+
+    /// When the probation of a restarted Pod ends. `None` if the Pod never restarted or is not ready.
+    pub(crate) fn ends(self, pod: &Pod, min_ready: SignedDuration) -> Option<Timestamp> {
+        // A quick restart may never show in the Ready condition.
+        let since = pod.ready_since?.max(pod.restart?.at);
+        let cleared = self.cleared.is_some_and(|cleared| since <= cleared);
+        since.checked_add(if cleared { min_ready } else { self.period.max(min_ready) }).ok()
+    }
+
+    /// Whether the Pod restarted and does not count yet.
+    pub(crate) fn covers(self, pod: &Pod, min_ready: SignedDuration, now: Timestamp) -> bool {
+        pod.restart.is_some() && self.ends(pod, min_ready).is_none_or(|end| end > now)
+    }
+}
+
+/// How many updated Pods may be unhealthy: `failureThreshold` rounded up, else `maxUnavailable` rounded down.
+pub(crate) fn tolerated(
+    failure_threshold: Option<IntOrPercent>,
+    max_unavailable: Option<IntOrPercent>,
+    updated: u32,
+) -> u32 {
+    match (failure_threshold, max_unavailable) {
+        (Some(threshold), _) => threshold.of(updated),
+        (None, Some(max_unavailable)) => max_unavailable.of_rounded_down(updated),
+        (None, None) => 0,
+    }
+}
+
+/// The updated Pods of a release, and the limits they are checked against.
+pub(crate) struct HealthCheck<'a> {
+    pub(crate) pods: Vec<&'a Pod>,
+    pub(crate) min_ready: SignedDuration,
+    pub(crate) failure_threshold: Option<IntOrPercent>,
+    pub(crate) max_unavailable: Option<IntOrPercent>,
+}
+
+impl<'a> HealthCheck<'a> {
+    /// Holds the release if too many Pods are on probation.
+    pub(crate) fn restarts(&self, probation: Probation, now: Timestamp) -> Option<Hold> {
+        let failing = self.too_many(|pod| probation.covers(pod, self.min_ready, now))?;
+        // One restart that the Pod has recovered from delays a release, but should not fail a pipeline.
+        let crashing =
+            |pod: &Pod| pod.ready_since.is_none() || pod.restart.is_some_and(|it| it.count > 1);
+        let worst = failing.iter().min_by_key(|pod| (!crashing(pod), pod.ready_since.is_some()))?;
+        let reason = if crashing(worst) { Reason::PodsRestarting } else { Reason::WaitingForPods };
+        let message = format!(
+            "{} of {} updated Pods restarted and must stay ready for {} s; {}; check `kubectl logs --previous {}`, \
+             or roll back",
+            failing.len(),
+            self.pods.len(),
+            probation.period.max(self.min_ready).as_secs(),
+            state(worst),
+            worst.name
+        );
+        Some(Hold::new(reason, message))
+    }
+
+    /// Holds the release if too many Pods are down: not ready, and not just `starting`.
+    pub(crate) fn outage(&self, starting: impl Fn(&Pod) -> bool) -> Option<Hold> {
+        let down =
+            |pod: &Pod| pod.ready_since.is_none() && (pod.trouble.is_some() || !starting(pod));
+        let failing = self.too_many(down)?;
+        let worst = failing.iter().min_by_key(|pod| pod.trouble.is_none())?;
+        let message = format!(
+            "{} of {} updated Pods are down; {}; check `kubectl describe pod {}`, or roll back",
+            failing.len(),
+            self.pods.len(),
+            state(worst),
+            worst.name
+        );
+        Some(Hold::new(Reason::PodsNotReady, message))
+    }
+
+    /// The failing Pods, if they exceed the threshold or leave no healthy one.
+    fn too_many(&self, fails: impl Fn(&Pod) -> bool) -> Option<Vec<&'a Pod>> {
+        let failing: Vec<&Pod> = self.pods.iter().copied().filter(|pod| fails(pod)).collect();
+        let count = |pods: &[&Pod]| u32::try_from(pods.len()).unwrap_or(u32::MAX);
+        let updated = count(&self.pods);
+        let tolerated = tolerated(self.failure_threshold, self.max_unavailable, updated);
+        (count(&failing) > tolerated.min(updated.saturating_sub(1))).then_some(failing)
+    }
+}
+
+fn state(pod: &Pod) -> String {
+    match (&pod.trouble, pod.ready_since) {
+        (Some(trouble), _) => format!("Pod {} is not ready: {}", pod.name, trouble.reason),
+        (None, Some(_)) => format!("Pod {} is ready again after a restart", pod.name),
+        (None, None) => format!("Pod {} is not ready", pod.name),
+    }
+}
