@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use cluster::backoff::Backoff;
 use cluster::{ActReport, Unseen};
+use engine::action::Action as PodAction;
 use engine::front::batch_release::Action;
 use engine::world::Outcome;
 use jiff::{SignedDuration, Timestamp};
@@ -17,6 +18,10 @@ pub struct ReconcileState {
     pub unseen: Unseen,
     /// Writes of a Rollout that somebody else undoes.
     pub(crate) undone: Undone,
+    /// Writes of the webhook's label, counted apart so that other writes neither wait for them nor reset them.
+    pub(crate) labelled: Undone,
+    /// Fields in which the StatefulSet differed from the spec right after our own apply.
+    pub(crate) accepted_drift: Vec<String>,
     /// What is left behind of releases.
     pub(crate) history: History,
     /// When the status was last written.
@@ -25,8 +30,8 @@ pub struct ReconcileState {
     backoff: Backoff,
     /// How many writes to the StatefulSet failed in a row.
     failed_applies: u32,
-    /// No action on a release before.
-    not_before: Option<Timestamp>,
+    /// The action on a release that failed last, and when its backoff ends.
+    failed: Option<(&'static str, Timestamp)>,
 }
 
 /// What is remembered of what releases leave behind. A process that begins anew writes what is written already once more, which
@@ -63,6 +68,12 @@ impl Undone {
         self.last = Some((what, now));
     }
 
+    /// Until when the write counts as contested: it was undone at least twice, and recently.
+    pub(crate) fn contested_until(&self, now: Timestamp) -> Option<Timestamp> {
+        let (_, at) = self.last.as_ref().filter(|_| self.times >= 2)?;
+        at.checked_add(Self::MEMORY).ok().filter(|until| *until > now)
+    }
+
     /// Until when this one has to wait. The second time it need not.
     pub(crate) fn until(&self, what: &str, now: Timestamp) -> Option<Timestamp> {
         let (_, at) = self.last.as_ref().filter(|(last, _)| last == what && self.times > 0)?;
@@ -81,29 +92,36 @@ impl ReconcileState {
             outcome: Outcome::default(),
             unseen: Unseen::default(),
             undone: Undone::default(),
+            labelled: Undone::default(),
+            accepted_drift: Vec::new(),
             history: History::default(),
             wrote_at: None,
             backoff: Backoff::new(seed),
             failed_applies: 0,
-            not_before: None,
+            failed: None,
         }
     }
 
     /// Until when this action on a release has to wait, because one has failed, or it was undone before.
     pub fn held_back(&self, action: &Action, now: Timestamp) -> Option<Timestamp> {
-        let failed = self.not_before.filter(|at| *at > now);
+        // A write that stops Pods from moving only waits after its own failure.
+        let holds =
+            matches!(action, Action::Take { .. } | Action::Move(PodAction::SetStrategy { .. }));
+        let failed =
+            self.failed.filter(|(name, at)| *at > now && (!holds || *name == action.name()));
+        let failed = failed.map(|(_, at)| at);
         failed.max(self.undone.until(&format!("{action:?}"), now))
     }
 
-    /// Holds actions on a release back until then.
-    pub fn hold_back(&mut self, until: Option<Timestamp>) {
-        self.not_before = until;
+    /// Starts the backoff after `action` has failed.
+    pub fn hold_back(&mut self, action: &Action, until: Option<Timestamp>) {
+        self.failed = until.map(|until| (action.name(), until));
     }
 
     /// An action on a release was carried out.
     pub fn done(&mut self, action: &Action, now: Timestamp) {
         self.succeeded();
-        self.not_before = None;
+        self.failed = None;
         self.undone.done(format!("{action:?}"), now);
     }
 
@@ -141,6 +159,7 @@ impl ReconcileState {
 
 #[cfg(test)]
 mod tests {
+    use engine::front::batch_release::HoldBy;
     use engine::world::ApplyRefused;
 
     use super::*;
@@ -187,10 +206,14 @@ mod tests {
     }
 
     #[test]
-    fn after_a_failure_every_action_waits() {
+    fn after_a_failure_every_action_waits_except_a_hold() {
         let at = |second| Timestamp::from_second(second).expect("a time");
         let mut memory = ReconcileState::new(1);
-        memory.hold_back(Some(at(9)));
+        let hold = Action::Take { keep: None, held: HoldBy::Paused };
+        memory.hold_back(&hold, Some(at(9)));
+        assert_eq!(memory.held_back(&hold, at(8)), Some(at(9)));
+        memory.hold_back(&Action::Label { pods: Vec::new() }, Some(at(9)));
+        assert_eq!(memory.held_back(&hold, at(8)), None);
         assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(8)), Some(at(9)));
         assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(9)), None);
     }

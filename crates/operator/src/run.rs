@@ -4,7 +4,7 @@ use crate::admission::Upkeep;
 use crate::certificates::Shown;
 use crate::client::{self, Connection};
 use crate::election::Election;
-use crate::flags::Flags;
+use crate::flags::{Address, Flags};
 use crate::ready::Readiness;
 use crate::registration::{Endpoint, at_port};
 use crate::servers::{Servers, listen};
@@ -64,7 +64,13 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
             servers.other(|stop| https::serve(listener, tls, router, stop).map(Ok));
             Some((shown, url))
         }
-        None => None,
+        None => {
+            tracing::warn!(
+                "the webhook is off: a change of a workload can reach more Pods than its Rollout's first step \
+                 allows; set --webhook-bind-address (and --webhook-url when running outside the cluster)"
+            );
+            None
+        }
     };
 
     let ended = tokio::select! { biased;
@@ -196,6 +202,7 @@ impl Parts {
 fn settings(flags: &Flags) -> Settings {
     let (namespace, gates) = (flags.namespace.clone(), flags.gates());
     let mut settings = Settings { namespace, gates, ..Settings::default() };
+    settings.rollout.webhook = flags.webhook_bind_address != Address::Off;
     let interval = flags.reconcile_interval.try_into();
     settings.engine.interval = interval.unwrap_or(jiff::SignedDuration::MAX);
     settings

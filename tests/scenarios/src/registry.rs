@@ -196,6 +196,14 @@ macro_rules! with_scenarios {
                 what_will_block_is_warned_of,
                 what_slows_is_warned_of,
                 a_dry_run_is_judged_and_leaves_nothing,
+                a_direct_edit_is_warned_of_and_reverted_with_an_event,
+                an_edit_that_stays_is_not_warned_of,
+                deleting_a_half_done_rollout_is_warned_of,
+            }
+            protection {
+                a_label_that_keeps_being_removed_is_reported_and_changes_are_held,
+                ending_a_release_early_is_warned_of,
+                deleting_a_hand_written_batch_release_is_warned_of,
             }
             scaled {
                 a_set_that_grows_in_a_step_turns_nothing_back,
@@ -361,7 +369,7 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" => &[true],
+            "admission" | "protection" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "standstill" | "shapes" | "health" | "metadata" | "mishaps" | "kruise" => {
                 &[false, true]

@@ -37,7 +37,8 @@ fn run(name: &str) {
 async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
     let seed = std::env::var("SLUICE_SCENARIOS_SEED").ok().and_then(|seed| seed.parse().ok());
     let harness = Harness::with_kruise(seed.unwrap_or(1)).await;
-    let settings = controller::Settings::default();
+    let mut settings = controller::Settings::default();
+    settings.rollout.webhook = admission;
     let (router, refused) = rights::of_the_account(&harness).await;
     let operator = harness.operator(router, "operator", settings);
     if admission {

@@ -25,7 +25,7 @@ impl Orphan {
         let (kind, name) = (self.workload.kind.word(), &self.workload.key.name);
         format!(
             "{kind} {name} is marked by a release, but its Rollout and BatchRelease are gone: it stays as it is \
-             held; create a Rollout for it again to go on, and delete that one to have the {kind} given back"
+             held; create a Rollout for it again, then continue with `sluice approve` or roll back with `sluice abort`"
         )
     }
 }

@@ -35,6 +35,8 @@ pub struct Observed {
     pub desired: Result<Desired, String>,
     /// resourceVersion of the StatefulSet; empty when there is none.
     pub workload_version: String,
+    /// Paths of the fields in which the StatefulSet differs from `desired`.
+    pub drift: Vec<String>,
     /// What a decision looks at.
     pub world: World,
 }
@@ -68,6 +70,7 @@ pub fn observe(
     let set = scene.set.as_ref();
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
     let desired = scene.desired.clone();
+    let drift = scene.drift.clone();
     let world = scene.world(rival(&stores, seen), settings, outcome);
     Some(Observed {
         key: key.clone(),
@@ -75,9 +78,20 @@ pub fn observe(
         resource_version,
         desired,
         workload_version: workload_version.unwrap_or_default(),
+        drift,
         world,
         rollout,
     })
+}
+
+/// The rollout that manages the StatefulSet `set`, and the StatefulSet that it asks for.
+pub fn manager(caches: &Caches, set: Key) -> Option<(Rollout, Desired)> {
+    let stores = caches.lock();
+    let set = Workload::new(Kind::StatefulSet, set);
+    let owner = stores.workload(&set)?.meta.annotations.get(OWNER_ANNOTATION)?;
+    let mut rollouts = stores.named_by::<StatefulsetRollout>(&set);
+    let seen = rollouts.find(|it| it.meta.uid == *owner && it.meta.deletion_timestamp.is_none())?;
+    bedrock::engine_rollout(seen.object.as_ref().ok()?).ok()
 }
 
 /// A rollout as it would be written, with what the caches hold around it: for admission.
@@ -124,6 +138,7 @@ struct Scene<'a> {
     asked: Rollout,
     desired: Result<Desired, String>,
     set: Option<Snapshot<'a>>,
+    drift: Vec<String>,
 }
 
 fn scene<'a>(
@@ -133,12 +148,18 @@ fn scene<'a>(
 ) -> Option<Scene<'a>> {
     let (asked, desired) = asked(&seen.meta.key(), rollout)?;
     let set = Snapshot::of(stores, seen.workload.as_ref()?);
-    Some(Scene { stores, seen, rollout, asked, desired, set })
+    let drift = match (&set, &desired) {
+        (Some(set), Ok(desired)) => bedrock::drift(&set.object, desired.document()),
+        // No StatefulSet matches a spec that cannot be applied.
+        (Some(_), Err(_)) => vec!["spec.template".to_owned()],
+        (None, _) => Vec::new(),
+    };
+    Some(Scene { stores, seen, rollout, asked, desired, set, drift })
 }
 
 impl Scene<'_> {
     fn world(self, rival: Option<String>, settings: &Settings, mut outcome: Outcome) -> World {
-        let Self { stores, seen, rollout, asked, desired, set } = self;
+        let Self { stores, seen, rollout, asked, desired, set, drift } = self;
         let pods = set.iter().flat_map(|set| &set.pods).map(|seen| seen.pod.clone());
         let pods: Vec<Pod> = pods.collect();
         outcome
@@ -159,14 +180,7 @@ impl Scene<'_> {
         let budgets = budgets.filter(|budget| budget.selects(labels));
         World {
             status: rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default(),
-            workload: set.map(|set| {
-                // What cannot be asked for is nowhere as asked for.
-                let drift = match &desired {
-                    Ok(all) => bedrock::drift(&set.object, all.document()),
-                    Err(_) => vec!["spec.template".to_owned()],
-                };
-                rolled_out(set, &drift, claim(stores, seen, set.seen))
-            }),
+            workload: set.map(|set| rolled_out(set, &drift, claim(stores, seen, set.seen))),
             rival,
             namesake: namesake(stores, seen),
             budgets: budgets.map(|seen| seen.budget.clone()).collect(),

@@ -35,7 +35,7 @@ pub(crate) use statefulset::rolled_out;
 
 use std::collections::BTreeSet;
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
+use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
 use engine::admit::workload::Strategy as Carried;
 use engine::front::batch_release::{Body, Control, HoldBy, Original};
 use engine::quantity::IntOrPercent;
@@ -234,7 +234,12 @@ impl Kind {
 
     /// The patch that holds a change of one.
     pub fn hold(self, object: &Value, by: &Hold<'_>) -> Value {
-        self.adapter().patcher.hold(object, by)
+        let mut patch = self.adapter().patcher.hold(object, by);
+        // Without the label, the next write could remove the hold and the webhook would not see it.
+        if label(object, WORKLOAD_TYPE).is_none() {
+            patch["metadata"]["labels"][WORKLOAD_TYPE] = json!(self.facts().label);
+        }
+        patch
     }
 
     /// The patch that takes back what lets go of one that is held: `new` as somebody would have it instead

@@ -3,22 +3,26 @@
 //! | asked about | when nobody answers | because |
 //! | --- | --- | --- |
 //! | `StatefulsetRollout`, `Rollout`, `BatchRelease` | the write goes through | the loop refuses the same things with a reason in the status, and nobody must be kept from pausing |
+//! | direct edits of a managed StatefulSet | the write goes through | the answer is only a warning |
 //! | workloads | the write is refused | unheld, its own controller would replace the Pods past the steps; of a Deployment in release, which stands at `Recreate`, all at once |
 //!
 //! Of a workload only those writes are asked about that could do that: another template, and in mid-release
-//! whatever lets go of it. Scaling, labels, status and everything else never waits for anybody.
+//! whatever lets go of it. Scaling, labels, status and everything else work while the operator is down.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
+use api::bedrock::OWNER_ANNOTATION;
 use cluster::Kind;
 use serde_json::{Value, json};
 
-use super::{ROLLOUTS, STATEFULSET_ROLLOUTS, WORKLOADS};
+use super::{ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
 
 /// Name of both configurations; cluster-scoped.
 pub const NAME: &str = "sluice";
 
 /// Seconds that the API server waits for an answer.
 const TIMEOUT: u32 = 5;
+/// The same for webhooks that only warn: an unreachable operator should not slow down scaling for long.
+const WARNING_TIMEOUT: u32 = 2;
 
 /// The `ValidatingWebhookConfiguration`. `client_config` makes that of a path; with a namespace, only what is
 /// written there is asked about.
@@ -33,7 +37,7 @@ pub fn validating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>
         json!({
             "apiGroups": [group],
             "apiVersions": versions,
-            "operations": ["CREATE", "UPDATE"],
+            "operations": ["CREATE", "UPDATE", "DELETE"],
             "resources": [resource],
             "scope": "Namespaced",
         })
@@ -52,14 +56,40 @@ pub fn validating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>
             format!("(has({of}.metadata.annotations) ? {of}.metadata.annotations : {{}})")
         };
         let expression = format!(
-            "oldObject == null || object.spec != oldObject.spec || {} != {}",
+            "request.operation != 'UPDATE' || object.spec != oldObject.spec || {} != {}",
             annotations("object"),
             annotations("oldObject")
         );
         hook["matchConditions"] = json!([{"name": "asks-otherwise", "expression": expression}]);
         webhooks.push(hook);
     }
+    webhooks.extend(manual_edits(&client_config(STATEFULSETS), namespace));
     configuration("ValidatingWebhookConfiguration", &webhooks)
+}
+
+/// The webhooks that warn about direct edits of a StatefulSet that a `StatefulsetRollout` manages.
+fn manual_edits(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
+    let hook = |name: &str, resource: &str| {
+        let mut hook = common(name, client_config, namespace);
+        hook["rules"] = json!([{
+            "apiGroups": ["apps"],
+            "apiVersions": ["v1"],
+            "operations": ["UPDATE"],
+            "resources": [resource],
+            "scope": "Namespaced",
+        }]);
+        hook["failurePolicy"] = json!("Ignore");
+        hook["timeoutSeconds"] = json!(WARNING_TIMEOUT);
+        hook
+    };
+    let mut edits = hook("edits.statefulsets.apps.sluice.dev", "statefulsets");
+    let expression = format!(
+        "has(oldObject.metadata.annotations) && '{OWNER_ANNOTATION}' in oldObject.metadata.annotations && \
+         object.spec != oldObject.spec"
+    );
+    edits["matchConditions"] = json!([{"name": "edits-managed-spec", "expression": expression}]);
+    // A Scale carries no labels or annotations, so this one cannot be narrowed to managed StatefulSets.
+    [edits, hook("scale.statefulsets.apps.sluice.dev", "statefulsets/scale")]
 }
 
 /// The `MutatingWebhookConfiguration`; as [`validating`].

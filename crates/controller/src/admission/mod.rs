@@ -10,6 +10,8 @@
 //! wait.
 
 mod answer;
+mod ending;
+mod manual_edits;
 pub mod hooks;
 mod rollouts;
 mod statefulset_rollouts;
@@ -28,6 +30,7 @@ use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
 use serde_json::Value;
 
+use self::answer::Judgement;
 use crate::context::Triggers;
 use crate::gates::Gates;
 use crate::metrics::Metrics;
@@ -38,6 +41,8 @@ pub const STATEFULSET_ROLLOUTS: &str = "/admit/statefulsetrollouts";
 pub const ROLLOUTS: &str = "/admit/rollouts";
 /// The path that reviews of workloads are posted to.
 pub const WORKLOADS: &str = "/admit/workloads";
+/// The path for direct edits of StatefulSets that a `StatefulsetRollout` may manage.
+pub const STATEFULSETS: &str = "/admit/statefulsets";
 
 /// A review holds the object twice; etcd takes objects of 1.5 MiB.
 const LARGEST: usize = 8 << 20;
@@ -73,6 +78,12 @@ impl Admission {
         let request = &review["request"];
         let judgement = match path {
             CONVERT_PATH => return Some(convert_review(review)),
+            STATEFULSET_ROLLOUTS | ROLLOUTS if request["operation"] == "DELETE" => {
+                Judgement::warned(ending::deleted(self, &request["oldObject"]))
+            }
+            STATEFULSETS => {
+                Judgement::warned(manual_edits::warning(self, request).into_iter().collect())
+            }
             STATEFULSET_ROLLOUTS => statefulset_rollouts::judge(self, request),
             ROLLOUTS => rollouts::judge(self, request),
             WORKLOADS => workloads::judge(self, request),
@@ -101,7 +112,8 @@ where
         let admission = self.clone();
         async move {
             let path = request.uri().path().to_owned();
-            if ![STATEFULSET_ROLLOUTS, ROLLOUTS, WORKLOADS, CONVERT_PATH].contains(&path.as_str()) {
+            let paths = [STATEFULSET_ROLLOUTS, ROLLOUTS, WORKLOADS, STATEFULSETS, CONVERT_PATH];
+            if !paths.contains(&path.as_str()) {
                 return Ok(text(StatusCode::NOT_FOUND, "nothing is served here"));
             }
             let largest = if path == CONVERT_PATH { LARGEST_LIST } else { LARGEST };

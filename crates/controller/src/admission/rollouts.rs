@@ -7,8 +7,8 @@ use api::batches::{Context, Rules, validate};
 use api::{Finding, Severity};
 use serde_json::Value;
 
-use super::Admission;
 use super::answer::{Judgement, denial, is_subresource, words};
+use super::{Admission, ending};
 
 /// Judges one.
 pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
@@ -31,6 +31,9 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
         return Judgement::invalid(message);
     }
     let mut warnings = words(&findings);
+    if object["spec"]["disabled"] == true {
+        warnings.extend(ending::disabled(admission, object));
+    }
     if !admission.triggers.caches.ready() {
         warnings.push(format!("only the {kind} itself was checked: the operator has just started"));
     }

@@ -137,7 +137,7 @@ async fn whoever_lets_go_of_a_workload_in_release_is_told_that_it_stays_held() {
         assert!(warnings.contains(expect), "{warnings}");
     };
     let resume = |it: &mut Value| it["spec"]["paused"] = json!(false);
-    check(r#"{"rolloutName":"steps"}"#, resume, "goes on by an approval of Rollout steps, and");
+    check(r#"{"rolloutName":"steps"}"#, resume, "sluice abort rollout/steps -n shop");
     check("{}", resume, "is released in batches by a BatchRelease and stays held");
     let image = |it: &mut Value| {
         it["spec"]["template"]["spec"]["containers"][0]["image"] = json!("web:v3");

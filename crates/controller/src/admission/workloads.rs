@@ -63,10 +63,11 @@ fn changed(change: Value, word: &'static str) -> Judgement {
 fn stays_held(workload: &Workload, object: &Value) -> String {
     let mark = annotation(object, IN_PROGRESSING).unwrap_or_default();
     let mark: Value = serde_json::from_str(mark).unwrap_or_default();
+    let namespace = &workload.key.namespace;
     match mark["rolloutName"].as_str() {
         Some(rollout) => format!(
-            "{workload} is released in batches and stays held; it goes on by an approval of Rollout \
-             {rollout}, and is let go when that is disabled or deleted"
+            "{workload} stays held during its release; to continue: sluice approve rollout/{rollout} -n \
+             {namespace}; to roll back: sluice abort rollout/{rollout} -n {namespace}"
         ),
         None => format!("{workload} is released in batches by a BatchRelease and stays held"),
     }

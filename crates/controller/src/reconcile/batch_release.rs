@@ -70,7 +70,7 @@ pub(super) async fn reconcile(
         let now = context.clock.now();
         if report.failed.is_some() {
             let pause = memory.failed();
-            memory.hold_back(later(now, pause));
+            memory.hold_back(action, later(now, pause));
             wake = wake.max(later(now, pause));
         } else if report.requests > 0 {
             memory.done(action, now);

@@ -6,7 +6,7 @@ use cluster::observe::rollout::{Live, Observed, observe};
 use cluster::original::Running;
 use cluster::{GoOn, Key, Subject, status};
 use engine::front::rollout::{Action, Phase, Settings, Status, decide};
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
 use super::failing::{later, undone, unwritten};
@@ -52,9 +52,12 @@ pub(super) async fn reconcile(
         leave_deployments(&mut observed);
     }
     observed.world.other_manager = original.map(|running| running.holder.clone());
+    let contested_until = memory.labelled.contested_until(now);
+    observed.world.label_contested = contested_until.is_some();
     let decision = decide(&observed.world, now);
     let gauges = Some(Gauges::of_rollout(&decision.status));
     let mut wake = earlier(decision.wake, original.map(|running| running.until));
+    wake = earlier(wake, contested_until);
     match due(decision.status.change(&observed.world.status), &memory, NUMBERS, now) {
         StatusWrite::No => {}
         StatusWrite::At(at) => wake = earlier(wake, Some(at)),
@@ -69,6 +72,11 @@ pub(super) async fn reconcile(
                 }
                 Err(error) => {
                     let wake = unwritten(reconciler, &subject, &error, &mut memory);
+                    // A hold disrupts nothing, so it need not be announced first, and Pods are moving meanwhile.
+                    if decision.action == Some(Action::Hold) {
+                        perform(reconciler, &subject, &observed, &Action::Hold, &mut memory, wake)
+                            .await;
+                    }
                     return Reconciled { subject, memory: Some(memory), wake, gauges };
                 }
             }
@@ -79,29 +87,58 @@ pub(super) async fn reconcile(
     if keeps && !history::keep(reconciler, &observed, &decision.status, &mut memory).await {
         wake = earlier(wake, context.clock.now().checked_add(AGAIN).ok());
     }
-    let held_back = decision.action.as_ref().and_then(|it| memory.undone.until(it.name(), now));
-    if let Some(until) = held_back {
-        wake = earlier(wake, Some(until));
-    } else if let Some(action) = &decision.action {
-        let report = carry_out(reconciler, &subject, &observed, action).await;
-        memory.unseen.add(&report.unseen);
-        memory.outcome.acted_at = Some(context.clock.now());
-        if matches!(action, Action::Hold | Action::Label | Action::MarkHash) {
-            memory.undone.done(action.name().to_owned(), now);
-        }
-        wake = match report {
-            Report { failed: Some(error), .. } => undone(reconciler, &subject, &error, &mut memory),
-            Report { waits: Some(why), .. } => {
-                info!(rollout = %key, why, "not done yet");
-                later(context.clock.now(), memory.failed())
-            }
-            _ => {
-                memory.succeeded();
-                earlier(wake, context.clock.now().checked_add(AGAIN).ok())
-            }
-        };
+    if let Some(action) = &decision.action {
+        wake = perform(reconciler, &subject, &observed, action, &mut memory, wake).await;
     }
     Reconciled { subject, memory: Some(memory), wake, gauges }
+}
+
+/// Carries out `action` unless it is in backoff, and returns when to reconcile next.
+async fn perform(
+    reconciler: &Reconciler,
+    subject: &Subject,
+    observed: &Observed,
+    action: &Action,
+    memory: &mut ReconcileState,
+    wake: Option<Timestamp>,
+) -> Option<Timestamp> {
+    let clock = &reconciler.context.clock;
+    let write = identify(action, observed);
+    let repeats = if *action == Action::Label { &mut memory.labelled } else { &mut memory.undone };
+    if let Some(until) = repeats.until(&write, clock.now()) {
+        return earlier(wake, Some(until));
+    }
+    let report = carry_out(reconciler, subject, observed, action).await;
+    // A conflict is common while the workload's controller is busy. It does not mean that anybody undid the write.
+    let conflict = report.failed.as_ref().is_some_and(cluster::Error::is_conflict);
+    let counts = match action {
+        Action::Label => report.failed.is_none() && report.stopped.is_none(),
+        Action::Hold | Action::MarkHash => !conflict,
+        _ => false,
+    };
+    if counts {
+        repeats.done(write, clock.now());
+    }
+    memory.unseen.add(&report.unseen);
+    memory.outcome.acted_at = Some(clock.now());
+    match report {
+        Report { failed: Some(error), .. } => undone(reconciler, subject, &error, memory),
+        Report { waits: Some(why), .. } => {
+            info!(rollout = %subject.key, why, "action postponed");
+            later(clock.now(), memory.failed())
+        }
+        _ => {
+            memory.succeeded();
+            earlier(wake, clock.now().checked_add(AGAIN).ok())
+        }
+    }
+}
+
+/// Tells a repeated write from a new one: the hold of a new revision must not inherit a backoff.
+fn identify(action: &Action, observed: &Observed) -> String {
+    let uid = observed.live.as_ref().map_or("", |live| &live.uid);
+    let held = observed.world.workload.as_ref().filter(|_| *action == Action::Hold);
+    format!("{} {uid} {}", action.name(), held.map_or("", |it| &it.update_revision))
 }
 
 /// Without the gate `AdvancedDeployment` nobody may hold a Deployment.

@@ -5,7 +5,7 @@ use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Event, Front, GoOn, Key, Subject, status};
 use engine::action::Action;
 use engine::front::statefulset_rollout::notice::{self, Notice, Topic};
-use engine::front::statefulset_rollout::{Decision, Phase, Status};
+use engine::front::statefulset_rollout::{Decision, Phase, Status, manual_edit};
 use jiff::Timestamp;
 use tracing::{debug, info};
 
@@ -39,6 +39,8 @@ pub(super) async fn reconcile(
         let wake = unwritten(reconciler, &subject, &error, &mut memory);
         return Reconciled { subject, memory: Some(memory), wake, gauges };
     }
+    let reverted = reverted(&observed, &decision, &mut memory);
+    reconciler.outbox.put(&subject, &observed.uid, reverted.into_iter().collect());
     let mut wake = decision.wake;
     if let Some(action) = &decision.action {
         let report = carry_out(reconciler, &subject, &observed, action).await;
@@ -54,6 +56,21 @@ pub(super) async fn reconcile(
         }
     }
     Reconciled { subject, memory: Some(memory), wake, gauges }
+}
+
+/// The Event for a direct edit of the StatefulSet that this decision reverts.
+fn reverted(
+    observed: &Observed,
+    decision: &Decision,
+    memory: &mut ReconcileState,
+) -> Option<Event> {
+    // A field that the API server or a mutating webhook rewrites on every apply is nobody's edit.
+    if manual_edit::untouched(&observed.world) {
+        memory.accepted_drift.clone_from(&observed.drift);
+    }
+    let edited = observed.drift.iter().filter(|field| !memory.accepted_drift.contains(field));
+    let notice = manual_edit::reverted(&observed.world, decision, edited.cloned().collect())?;
+    Some(Event { action: "Apply".to_owned(), ..super::told(notice) })
 }
 
 async fn write(

@@ -2,8 +2,9 @@
 //!
 //! [`statefulset_rollout`] judges a `StatefulsetRollout` by what the cluster holds; [`workload`] holds the
 //! change of a workload that a `Rollout` releases. A `Rollout` itself is judged by its own content alone,
-//! in `api`.
+//! in `api`. [`ending`] warns a user who ends a release early.
 
+pub mod ending;
 pub mod statefulset_rollout;
 pub mod workload;
 

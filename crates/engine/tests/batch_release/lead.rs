@@ -124,6 +124,7 @@ impl Led {
             workload: Some(workload),
             release: self.exists().then(|| self.release()),
             other_manager: None,
+            label_contested: false,
             settings: rollout::Settings::default(),
         }
     }

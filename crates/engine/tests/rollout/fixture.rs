@@ -91,6 +91,7 @@ pub(crate) fn healthy() -> World {
         workload: Some(workload()),
         release: None,
         other_manager: None,
+        label_contested: false,
         settings: Settings::default(),
     }
 }

@@ -7,6 +7,7 @@ mod controllers;
 mod judge;
 
 mod phases;
+mod protection;
 mod steps;
 mod users;
 mod changes;

@@ -162,6 +162,7 @@ impl Cluster {
                 BatchRelease { plan_seen, ..batches.seen.clone() }
             }),
             other_manager: None,
+            label_contested: false,
             settings: self.settings,
         })
     }

@@ -68,7 +68,7 @@ impl Install {
         if let Some(only) = &self.only {
             lines.push(format!(
                 "Serves namespace {only} alone, without the admission webhook and without any right \
-                 outside of namespaces."
+                 outside of namespaces. Rollouts cannot hold a change before Pods start to update."
             ));
         }
         if !self.crds {

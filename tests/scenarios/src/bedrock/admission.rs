@@ -1,8 +1,8 @@
 //! What the admission webhook refuses or warns of, at the moment of writing.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, Refused, ensure, same, says};
+use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, Refused, SETS, ensure, same, says};
 use crate::kit::{budget, rollout};
 
 fn refusal<T>(answer: Result<T, Refused>) -> Result<String, crate::env::Failure> {
@@ -89,13 +89,48 @@ pub(crate) async fn a_dry_run_is_judged_and_leaves_nothing(env: Env) -> Outcome 
 async fn warnings(env: &Env, rollout: &Value) -> Result<String, crate::env::Failure> {
     let name = rollout["metadata"]["name"].as_str().unwrap_or_default();
     let path = format!("{}?fieldManager=scenario&force=true", env.path(ROLLOUTS, name));
-    let failure = |error: &dyn std::fmt::Display| crate::env::Failure::Broken(error.to_string());
-    let request = http::Request::patch(path)
-        .header(http::header::CONTENT_TYPE, "application/apply-patch+yaml")
-        .body(kube::client::Body::from(rollout.to_string().into_bytes()))
-        .map_err(|error| failure(&error))?;
-    let answer = env.client.send(request).await.map_err(|error| failure(&error))?;
-    ensure(answer.status().is_success(), || format!("refused with {}", answer.status()))?;
-    let said = answer.headers().get_all(http::header::WARNING).iter();
-    Ok(said.filter_map(|value| value.to_str().ok()).collect::<Vec<_>>().join("\n"))
+    env.warnings("PATCH", &path, "application/apply-patch+yaml", rollout).await
+}
+
+/// `kubectl set image`, `kubectl scale` and a new strategy on the StatefulSet itself.
+pub(crate) async fn a_direct_edit_is_warned_of_and_reverted_with_an_event(env: Env) -> Outcome {
+    let web = env.deploy(rollout("web").replicas(2)).await?;
+    let before = web.set().await?["spec"].clone();
+    let mut template = before["template"].clone();
+    template["spec"]["containers"][0]["image"] = json!("app:hotfix");
+    for (name, spec, field) in [
+        ("web", json!({"template": template}), "].image"),
+        ("web/scale", json!({"replicas": 3}), "spec.replicas"),
+        ("web", json!({"updateStrategy": {"type": "RollingUpdate"}}), "spec.updateStrategy"),
+    ] {
+        let warnings = env.patch_warnings(SETS, name, &json!({"spec": spec})).await?;
+        says("the warning", &warnings, &["StatefulsetRollout web", "will revert", field])?;
+        env.until(SETS, "web", env.limit(60), "reverted", |it| it["spec"] == before).await?;
+        env.until_event("ChangeReverted", field).await?;
+        web.done().await?;
+    }
+    Ok(())
+}
+
+/// Replicas that are left to an autoscaler, and changes made through the rollout.
+pub(crate) async fn an_edit_that_stays_is_not_warned_of(env: Env) -> Outcome {
+    let mut web = env.deploy(rollout("web").without("replicas")).await?;
+    for (name, spec) in
+        [("web/scale", json!({"replicas": 2})), ("web", json!({"revisionHistoryLimit": 3}))]
+    {
+        same("warnings", env.patch_warnings(SETS, name, &json!({"spec": spec})).await?, "")?;
+    }
+    web.change(|r| r.image("app:v2")).await?;
+    web.done().await?;
+    same("an Event", env.is_told("StatefulsetRollout", "ChangeReverted").await?, false)?;
+    same("warnings at the deletion", env.delete_warnings(ROLLOUTS, "web").await?, "")
+}
+
+/// The StatefulSet keeps the new template, so every lost Pod comes back on it.
+pub(crate) async fn deleting_a_half_done_rollout_is_warned_of(env: Env) -> Outcome {
+    let mut web = env.deploy(rollout("web").replicas(2)).await?;
+    web.change(|r| r.image("app:v2").percent(50)).await?;
+    web.done().await?;
+    let undo = format!("sluice undo web -n {}", env.namespace);
+    says("the warnings", &env.delete_warnings(ROLLOUTS, "web").await?, &["1 of 2 Pods", &undo])
 }

@@ -6,6 +6,7 @@ mod fixture;
 mod pod;
 mod release;
 mod steps;
+mod warnings;
 mod web;
 
 pub(crate) use diary::Diary;

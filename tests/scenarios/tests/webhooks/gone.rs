@@ -144,3 +144,12 @@ fn without_conversion_the_stored_version_is_served_and_the_other_says_why_not() 
         assert!(message.contains("conversion webhook"), "{message}");
     });
 }
+
+#[test]
+fn a_release_can_be_disabled_and_deleted_without_the_warning() {
+    in_virtual_time(async {
+        let stage = in_mid_release(DEPLOYMENTS).await;
+        stage.patch(&rollouts("/web"), &json!({"spec": {"disabled": true}})).await.unwrap();
+        stage.send("DELETE", &rollouts("/web"), &json!({})).await.unwrap();
+    });
+}

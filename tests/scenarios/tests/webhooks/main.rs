@@ -8,3 +8,4 @@ mod gone;
 mod held;
 mod refused;
 mod stage;
+mod unlabelled;

@@ -90,6 +90,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option
         workload,
         release: release.map(|release| read_release(&held, release, &rollout)),
         other_manager: None,
+        label_contested: false,
         settings: *settings,
     };
     Some(Observed {

@@ -9,6 +9,7 @@ mod world;
 mod status;
 mod decision;
 mod phase;
+mod protection;
 mod progress;
 mod change;
 mod step;
@@ -58,6 +59,8 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     }
     stuck::note(&mut cx);
     held::note(&mut cx);
+    protection::report(&mut cx);
+    protection::restore_label(&mut cx);
     phase::upkeep(&mut cx);
     tell::news(&mut cx);
     Decision { status: cx.status, action: cx.action, told: cx.told, wake: cx.wake }

@@ -2,7 +2,7 @@
 
 use super::status::{Canary, ConditionKind, Phase, Reason, StepState};
 use super::world::Workload;
-use super::{Action, Flow, Reconcile, change, finalise, progress, release};
+use super::{Action, Flow, Reconcile, change, finalise, progress, protection, release};
 
 /// The message while there is no workload.
 pub(super) const NOT_FOUND: &str = "Workload Not Found";
@@ -49,8 +49,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     if blocked || cx.status.message == NOT_FOUND {
         speak_again(cx, phase);
     }
-    if !workload.labelled {
-        // Before it is called healthy: a change that comes earlier is not held.
+    if protection::label_first(cx, workload, phase) {
         return cx.act(Action::Label);
     }
     if seen.is_none() {
@@ -68,6 +67,9 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
             cx.enter(Phase::Healthy, HEALTHY)
         }
         Phase::Healthy => healthy(cx, workload),
+        Phase::Progressing if protection::replaced_unheld(cx, workload) => {
+            protection::hold_late(cx, workload)
+        }
         Phase::Progressing => progress::next(cx, workload),
         Phase::Terminating | Phase::Disabling => Flow::Rest,
     }
@@ -179,17 +181,17 @@ fn healthy(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     }
     // A change that no webhook saw: the label came later, or the webhook was down.
     let remade = workload.generation < canary.observed_workload_generation;
-    if workload.old == 0 || workload.replicas == 0 || remade {
-        change::take(cx, workload);
-        return Flow::Rest;
+    if workload.replicas > 0 && !remade {
+        if workload.old > 0 {
+            return protection::hold_late(cx, workload);
+        }
+        // At the same generation the revision only has another name, as after a migration.
+        if workload.generation > canary.observed_workload_generation {
+            protection::report_skipped_steps(cx, workload);
+        }
     }
-    let text = format!(
-        "a change of {} was not held when it came: {} of {} Pods run it already, the others are held \
-         from here on",
-        cx.world.rollout.workload, workload.updated, workload.replicas
-    );
-    cx.tell("ChangeNotHeld", true, text);
-    cx.act(Action::Hold)
+    change::take(cx, workload);
+    Flow::Rest
 }
 
 /// Whether anything of a release is still there.

@@ -131,6 +131,8 @@ names!(
         Stuck,
         /// Something has to be mended before anything can go on.
         Blocked,
+        /// False when the next change of the workload may not be held in time.
+        ChangesHeld,
     }
 );
 
@@ -169,6 +171,10 @@ names!(
         OtherManager,
         /// A BatchRelease of this name belongs to somebody else.
         ReleaseTaken,
+        /// The operator runs without its webhook.
+        NoWebhook,
+        /// Another writer keeps removing the label that the webhook selects by.
+        LabelRemoved,
         /// Of the BatchRelease: the budget has no room.
         BudgetExhausted,
         /// Of the BatchRelease: the budget can never have room.

@@ -22,6 +22,8 @@ pub struct World {
     pub release: Option<BatchRelease>,
     /// Who else releases workloads on this cluster, in words: the original's manager, while it runs.
     pub other_manager: Option<String>,
+    /// Whether the operator recently had to restore the webhook's label on the workload more than once.
+    pub label_contested: bool,
     /// The operator's.
     pub settings: Settings,
 }
@@ -239,6 +241,8 @@ pub struct Settings {
     pub stuck_after: SignedDuration,
     /// Gate `KeepWorkloadPausedOnRolloutDeletion`.
     pub freeze_on_deletion: bool,
+    /// Whether the operator serves its admission webhook.
+    pub webhook: bool,
 }
 
 impl Default for Settings {
@@ -247,6 +251,7 @@ impl Default for Settings {
             initial_wait: SignedDuration::from_secs(3),
             stuck_after: SignedDuration::from_secs(600),
             freeze_on_deletion: false,
+            webhook: true,
         }
     }
 }

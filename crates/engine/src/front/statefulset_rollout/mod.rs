@@ -14,6 +14,7 @@ mod advance;
 mod clock;
 mod describe;
 mod report;
+pub mod manual_edit;
 pub mod notice;
 pub mod plan;
 

@@ -1,0 +1,93 @@
+//! Keeps changes held when the webhook misses them, and warns when it is going to.
+//!
+//! The API server only calls the webhook for labelled workloads. Another writer can remove that label, and an
+//! operator may run without a webhook. Holding a change therefore never waits for the label.
+
+use super::status::{ConditionKind, Phase, Reason};
+use super::world::Workload;
+use super::{Action, Flow, Reconcile};
+
+/// Whether the label has to be written before anything else happens.
+pub(super) fn label_first(cx: &Reconcile<'_>, workload: &Workload, phase: Phase) -> bool {
+    // `Healthy` promises that changes are held. But if the label never stays, the Rollout still has to record
+    // the current revision, or it could not detect the next change.
+    let starting = matches!(phase, Phase::Initial | Phase::Disabled) && !cx.world.label_contested;
+    // A late hold could stop a Recreate at zero Pods. Only the webhook can refuse that change.
+    !workload.labelled && (starting || workload.recreates)
+}
+
+/// Restores a removed label when there is nothing more urgent to write.
+pub(super) fn restore_label(cx: &mut Reconcile<'_>) {
+    let active = matches!(cx.status.phase, Some(Phase::Healthy | Phase::Progressing));
+    let missing = cx.led().is_some_and(|it| !it.labelled && it.unsupported.is_none());
+    if cx.action.is_none() && active && missing && !cx.world.rollout.deleted {
+        cx.action = Some(Action::Label);
+    }
+}
+
+/// Whether a write replaced the template during a release and removed the hold with it.
+pub(super) fn replaced_unheld(cx: &Reconcile<'_>, workload: &Workload) -> bool {
+    let another = cx.status.canary.as_ref().is_some_and(|canary| {
+        !workload.is_at(&canary.canary_revision) && !workload.is_at(&canary.stable_revision)
+    });
+    another && !workload.marked && workload.old > 0
+}
+
+/// Holds a change that the workload's own controller has started to roll out.
+pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+    let text = format!(
+        "a change of {} was not held when it was written: {} of {} Pods run it already and more may be \
+         starting; the rest are held from now on",
+        cx.world.rollout.workload, workload.updated, workload.replicas
+    );
+    cx.tell("ChangeNotHeld", true, text);
+    cx.act(Action::Hold)
+}
+
+/// Reports a change that reached every Pod before the operator saw it.
+pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &Workload) {
+    let rollout = &cx.world.rollout;
+    let text = format!(
+        "a change of {} was not held and skipped all steps: none of its {} Pods runs the previous version; \
+         to find the revision to go back to: sluice history rollout/{} -n {}",
+        rollout.workload, workload.replicas, rollout.name, rollout.namespace
+    );
+    cx.tell("ChangeNotHeld", true, text);
+}
+
+/// Maintains the condition `ChangesHeld`, which is either false or absent.
+pub(super) fn report(cx: &mut Reconcile<'_>) {
+    let kind = ConditionKind::ChangesHeld;
+    let Some((reason, message)) = gap(cx) else {
+        cx.status.unsay(kind);
+        return;
+    };
+    if cx.status.condition(kind).is_none_or(|before| before.reason != reason) {
+        cx.tell(reason.name(), true, message.clone());
+    }
+    cx.status.say(kind, false, reason, message, cx.now);
+}
+
+/// Why the next change may reach more Pods than the first step allows.
+fn gap(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    let rollout = &cx.world.rollout;
+    let workload = &rollout.workload;
+    if rollout.disabled || rollout.deleted || cx.status.phase.is_none() {
+        return None;
+    }
+    if !cx.world.settings.webhook {
+        let message = format!(
+            "the operator runs without its webhook, so a change of {workload} can reach more Pods than the \
+             first step allows; start the operator with --webhook-bind-address"
+        );
+        return Some((Reason::NoWebhook, message));
+    }
+    cx.world.label_contested.then(|| {
+        let message = format!(
+            "another writer keeps removing the label rollouts.kruise.io/workload-type from {workload}, so a \
+             change can reach more Pods than the first step allows; add that label, with any value, to the \
+             manifest of {workload}"
+        );
+        (Reason::LabelRemoved, message)
+    })
+}
