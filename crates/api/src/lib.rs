@@ -9,9 +9,11 @@ pub mod bedrock;
 pub mod canonical;
 pub mod crds;
 pub mod finding;
+mod notice;
 pub mod parse;
 pub mod structural;
 
 pub use crds::{crds, crds_converted_by, generated_files, to_yaml};
 pub use finding::{Finding, Severity};
+pub use notice::StoredNotice;
 pub use parse::{ParseError, parse};

@@ -16,6 +16,7 @@ use kube::Client;
 use crate::concern::{Cached, Woken};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::readings::Readings;
 use crate::seen::meta::Meta;
 use crate::seen::{
     BudgetSeen, PodSeen, ReplicaSetSeen, Resource, RevisionSeen, Served, WorkloadSeen,
@@ -59,6 +60,8 @@ pub(crate) struct Stores {
     by_workload: BTreeMap<Workload, BTreeSet<Subject>>,
     /// Statuses that we wrote ourselves and that the watch has not yet shown, by front.
     pub(crate) written: Written,
+    /// Facts from outside the cluster.
+    pub(crate) readings: Readings,
     /// Whether the subjects have been woken for the first time.
     awake: bool,
 }
@@ -242,6 +245,11 @@ impl Caches {
             });
             all.into_iter().any(|shown| shown)
         });
+    }
+
+    /// Asks for a reconcile. The stores must not be locked.
+    pub(crate) fn wake(&self, subject: &Subject) {
+        (self.wakes)(subject, Trigger::Event);
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Stores> {

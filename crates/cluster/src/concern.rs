@@ -81,6 +81,9 @@ impl Cached for Resource<StatefulsetRollout> {
 
     fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
+        if change.new.is_none() {
+            stores.prune_readings();
+        }
     }
 
     fn listed(stores: &mut Stores) {

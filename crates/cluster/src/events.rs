@@ -3,18 +3,19 @@
 //! RBAC: `create` and `patch` on `events` of `events.k8s.io`.
 //!
 //! Written by us and not by kube's recorder, which reads the wall clock and keeps the note of the
-//! first of a series. Best effort: an event that cannot be written is logged and forgotten.
+//! first of a series. An Event is first prepared, which fixes its name, and can then be sent any number
+//! of times with the same result.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use api::StoredNotice;
 use engine::world::Uid;
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
-use tracing::debug;
 
 use crate::act::ApiClient;
 use crate::error::Error;
@@ -27,6 +28,8 @@ use crate::wire::{self, ApiRequest, Content};
 const SERIES: SignedDuration = SignedDuration::from_mins(6);
 /// The API server takes this many bytes of a note.
 const NOTE: usize = 1024;
+/// How much of an object's name fits into the 253 characters of its Event's name.
+const NAME_PREFIX: usize = 236;
 /// An event may take this long.
 const TIME_OUT: Duration = Duration::from_secs(5);
 
@@ -41,6 +44,14 @@ pub struct Event {
     pub action: String,
     /// A sentence. What is beyond 1,024 bytes is cut.
     pub note: String,
+}
+
+impl Event {
+    /// Whether `notice` reports the same thing, recently enough to be of the same series.
+    pub fn repeats(&self, notice: &StoredNotice, now: Timestamp) -> bool {
+        (self.reason.as_str(), cut(&self.note)) == (&notice.reason, &notice.note)
+            && now.duration_since(notice.time) < SERIES
+    }
 }
 
 /// What an event is about.
@@ -71,19 +82,20 @@ impl fmt::Display for Regarding {
     }
 }
 
+impl Regarding {
+    /// Name of the object.
+    pub fn name(&self) -> &str {
+        &self.key.name
+    }
+}
+
 /// Tells about objects, and remembers what it told a short while ago.
 pub struct Events {
     api_client: ApiClient,
     /// The Pod that runs this process.
     instance: String,
-    series: Mutex<BTreeMap<(String, Event), Series>>,
-}
-
-#[derive(Clone, Debug)]
-struct Series {
-    name: String,
-    count: u32,
-    last: Timestamp,
+    /// The latest notice of each series, by UID, reason and note.
+    series: Mutex<BTreeMap<(Uid, String, String), StoredNotice>>,
 }
 
 impl Events {
@@ -92,64 +104,79 @@ impl Events {
         Self { api_client, instance: instance.into(), series: Mutex::default() }
     }
 
-    /// Tells once; never fails and never takes longer than five seconds.
-    pub async fn tell(&self, about: impl Into<Regarding>, uid: &Uid, told: &Event) {
-        let about = about.into();
-        match tokio::time::timeout(TIME_OUT, self.write(&about, uid, told)).await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => debug!(%about, %error, "cannot write an event"),
-            Err(_) => debug!(%about, reason = told.reason, "an event takes too long"),
-        }
+    /// Names the Event for the object `name`: a new one, or the next of a recent series. Makes no request.
+    pub fn prepare(&self, name: &str, uid: &Uid, event: Event) -> StoredNotice {
+        let time = self.api_client.clock.now();
+        let note = cut(&event.note).to_owned();
+        let series = self.series.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = series.get(&(uid.clone(), event.reason.clone(), note.clone()));
+        let (name, count) = match last.filter(|last| event.repeats(last, time)) {
+            Some(last) => (last.event.clone(), last.count.saturating_add(1)),
+            None => (event_name(name, uid, &event, time), 1),
+        };
+        let Event { warning, reason, action, .. } = event;
+        StoredNotice { event: name, count, time, warning, reason, action, note }
     }
 
-    async fn write(&self, about: &Regarding, uid: &Uid, told: &Event) -> Result<(), Error> {
+    /// Writes the Event, or finds that it is there already. Takes five seconds at most.
+    ///
+    /// # Errors
+    /// The API server's error, or [`Error::Unknown`] if it does not answer.
+    pub async fn send(
+        &self,
+        about: &Regarding,
+        uid: &Uid,
+        notice: &StoredNotice,
+    ) -> Result<(), Error> {
+        let written = tokio::time::timeout(TIME_OUT, self.write(about, uid, notice)).await;
+        written.map_err(|elapsed| Error::Unknown {
+            verb: "write",
+            object: format!("event about {about}"),
+            message: elapsed.to_string(),
+            retry_after: None,
+        })??;
         let now = self.api_client.clock.now();
-        let id = (uid.0.clone(), told.clone());
-        let again = self.next_of_series(&id, now);
-        if let Some(series) = &again {
-            match self.count(about, series).await {
-                // It has expired in the cluster: begin anew.
+        let mut series = self.series.lock().unwrap_or_else(PoisonError::into_inner);
+        series.retain(|_, last| now.duration_since(last.time) < SERIES);
+        series.insert((uid.clone(), notice.reason.clone(), notice.note.clone()), notice.clone());
+        Ok(())
+    }
+
+    async fn write(
+        &self,
+        about: &Regarding,
+        uid: &Uid,
+        notice: &StoredNotice,
+    ) -> Result<(), Error> {
+        if notice.count > 1 {
+            match self.count(about, notice).await {
+                // The Event has expired, so create it again.
                 Err(error) if error.is_gone() => {}
                 other => return other,
             }
         }
-        let series = Series { name: event_name(&about.key.name, &id, now), count: 1, last: now };
-        self.create(about, uid, told, &series).await?;
-        self.remember(id, series, now);
-        Ok(())
-    }
-
-    /// The series that this belongs to, counted up, if it was told a short while ago.
-    fn next_of_series(&self, id: &(String, Event), now: Timestamp) -> Option<Series> {
-        let mut all = self.series.lock().unwrap_or_else(PoisonError::into_inner);
-        let series = all.get_mut(id).filter(|series| now.duration_since(series.last) < SERIES)?;
-        series.count += 1;
-        series.last = now;
-        Some(series.clone())
-    }
-
-    fn remember(&self, id: (String, Event), series: Series, now: Timestamp) {
-        let mut all = self.series.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, series| now.duration_since(series.last) < SERIES);
-        all.insert(id, series);
+        match self.create(about, uid, notice).await {
+            // An earlier attempt, or the previous leader, created it.
+            Err(error) if error.is_conflict() => Ok(()),
+            other => other,
+        }
     }
 
     async fn create(
         &self,
         about: &Regarding,
         uid: &Uid,
-        told: &Event,
-        series: &Series,
+        notice: &StoredNotice,
     ) -> Result<(), Error> {
         let body = json!({
             "apiVersion": "events.k8s.io/v1",
             "kind": "Event",
-            "metadata": { "name": series.name, "namespace": about.key.namespace },
-            "eventTime": stamp(series.last),
-            "type": if told.warning { "Warning" } else { "Normal" },
-            "reason": told.reason,
-            "action": told.action,
-            "note": cut(&told.note),
+            "metadata": { "name": notice.event, "namespace": about.key.namespace },
+            "eventTime": stamp(notice.time),
+            "type": if notice.warning { "Warning" } else { "Normal" },
+            "reason": notice.reason,
+            "action": notice.action,
+            "note": notice.note,
             "reportingController": "sluice.dev/operator",
             "reportingInstance": self.instance,
             "regarding": {
@@ -163,11 +190,11 @@ impl Events {
         self.request("create", Method::POST, Content::Json, about, None, &body).await
     }
 
-    async fn count(&self, about: &Regarding, series: &Series) -> Result<(), Error> {
+    async fn count(&self, about: &Regarding, notice: &StoredNotice) -> Result<(), Error> {
         let body = json!({
-            "series": { "count": series.count, "lastObservedTime": stamp(series.last) },
+            "series": { "count": notice.count, "lastObservedTime": stamp(notice.time) },
         });
-        let name = Some(series.name.as_str());
+        let name = Some(notice.event.as_str());
         self.request("patch", Method::PATCH, Content::MergePatch, about, name, &body).await
     }
 
@@ -190,17 +217,25 @@ impl Events {
 
 /// The same for the same thing told at the same time, so that a repeated request makes no second
 /// event, and a run replays.
-fn event_name(rollout: &str, (uid, told): &(String, Event), now: Timestamp) -> String {
+fn event_name(rollout: &str, uid: &Uid, event: &Event, now: Timestamp) -> String {
     let hash = api::canonical::fingerprint(&json!([
-        uid,
-        told.reason,
-        told.action,
-        told.note,
+        uid.0,
+        event.reason,
+        event.action,
+        event.note,
         now.as_microsecond(),
     ]));
-    // A name has at most 253 characters.
-    let head: String = rollout.chars().take(236).collect();
+    let head: String = rollout.chars().take(NAME_PREFIX).collect();
     format!("{head}.{hash}")
+}
+
+/// Whether `notice` names an Event the way [`Events::prepare`] does for this object. Users can write a
+/// status, and the name becomes part of a request's path.
+pub fn is_named_for(about: &Regarding, notice: &StoredNotice) -> bool {
+    notice.event.rsplit_once('.').is_some_and(|(head, hash)| {
+        head.chars().eq(about.name().chars().take(NAME_PREFIX))
+            && hash.bytes().all(|byte| byte.is_ascii_hexdigit())
+    })
 }
 
 fn cut(note: &str) -> &str {

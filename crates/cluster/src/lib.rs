@@ -20,6 +20,7 @@ pub mod kind;
 pub mod lease;
 pub mod observe;
 pub mod original;
+pub mod readings;
 pub mod seen;
 pub mod subject;
 pub mod status;

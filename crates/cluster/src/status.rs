@@ -6,6 +6,7 @@
 //! A PUT and no patch: a conflict is the answer that keeps a second leader from acting, and what is no
 //! longer true has to go. Nothing but the status is sent: the API server takes nothing else.
 
+use api::StoredNotice;
 use api::batches::engine::rollout::rollout_status;
 use api::batches::{BatchRelease, Rollout, release_status};
 use api::bedrock::{self, StatefulsetRollout};
@@ -36,6 +37,7 @@ pub async fn statefulset_rollout(
     caches: &Caches,
     seen: &observe::statefulset_rollout::Observed,
     status: &statefulset_rollout::Status,
+    notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
         key: &seen.key,
@@ -43,8 +45,9 @@ pub async fn statefulset_rollout(
         resource_version: &seen.resource_version,
         spec: &seen.rollout.spec,
     };
-    put::<StatefulsetRollout>(api_client, caches, target, bedrock::status(status, &seen.rollout))
-        .await
+    let mut status = bedrock::status(status, &seen.rollout);
+    status.notices = notices.to_vec();
+    put::<StatefulsetRollout>(api_client, caches, target, status).await
 }
 
 /// The same for a `Rollout`.
@@ -56,6 +59,7 @@ pub async fn rollout(
     caches: &Caches,
     seen: &observe::rollout::Observed,
     status: &rollout::Status,
+    notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
         key: &seen.key,
@@ -63,7 +67,8 @@ pub async fn rollout(
         resource_version: &seen.resource_version,
         spec: &seen.rollout.spec,
     };
-    let status = rollout_status(status, seen.rollout.status.as_ref());
+    let mut status = rollout_status(status, seen.rollout.status.as_ref());
+    status.notices = notices.to_vec();
     put::<Rollout>(api_client, caches, target, status).await
 }
 
@@ -76,6 +81,7 @@ pub async fn batch_release(
     caches: &Caches,
     seen: &observe::batch_release::Observed,
     status: &batch_release::Status,
+    notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
         key: &seen.key,
@@ -83,7 +89,9 @@ pub async fn batch_release(
         resource_version: &seen.resource_version,
         spec: &seen.release.spec,
     };
-    put::<BatchRelease>(api_client, caches, target, release_status(status, &seen.release)).await
+    let mut status = release_status(status, &seen.release);
+    status.notices = notices.to_vec();
+    put::<BatchRelease>(api_client, caches, target, status).await
 }
 
 /// The object that a status is written to.

@@ -117,10 +117,15 @@ impl Triggers {
     pub(crate) fn wake_batches(&self) {
         let batches = self.caches.subjects().into_iter();
         let batches = batches.filter(|subject| subject.front != Front::StatefulsetRollout);
-        let mut woken = self.woken.lock().unwrap_or_else(PoisonError::into_inner);
         for subject in batches {
-            woken.entry(subject).or_insert(Trigger::Event);
+            self.wake(subject);
         }
+    }
+
+    /// Asks for a reconcile of `subject`, paced like one that a watch event asks for.
+    pub fn wake(&self, subject: Subject) {
+        let mut woken = self.woken.lock().unwrap_or_else(PoisonError::into_inner);
+        woken.entry(subject).or_insert(Trigger::Event);
         self.notified.notify_one();
     }
 

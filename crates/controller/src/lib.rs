@@ -1,21 +1,26 @@
-//! The loop: which rollout is looked at next, one look after another, and who may write at all.
+//! The control loop and the admission webhook.
 //!
-//! In reading order: the [`queue`]; what is remembered between two looks ([`memory`]); what the loop
-//! is handed (`context`); one look (`reconcile`: observe, decide, write the status, act); the loop around
-//! it ([`run()`]); and the [`admission`] service, which decides by the same engine. Clock, client and
-//! randomness are handed in, so that the whole operator replays exactly from a seed.
+//! Start at [`Controller`]. It takes subjects from the [`queue`] and reconciles each one: observe, decide,
+//! write the status, act. [`memory`] holds the state between two reconciles, which a crash may lose. Events go
+//! out through `notices` and `outbox`; other background tasks follow the loop through an [`Inbox`].
+//! [`admission`] answers the API server from the same caches and engine.
+//!
+//! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
 
 pub mod queue;
 pub mod memory;
 pub mod metrics;
 mod gates;
 mod context;
+mod inbox;
 mod outbox;
+mod notices;
 mod reconcile;
 mod run;
 pub mod admission;
 
 pub use context::{Context, Settings, Triggers};
 pub use gates::Gates;
+pub use inbox::Inbox;
 pub use metrics::Metrics;
-pub use run::{Lost, run};
+pub use run::{Controller, Lost};

@@ -9,6 +9,8 @@ use engine::front::batch_release::Action;
 use engine::world::Outcome;
 use jiff::{SignedDuration, Timestamp};
 
+use crate::notices::Notices;
+
 /// What is remembered of one rollout.
 #[derive(Debug)]
 pub struct ReconcileState {
@@ -24,6 +26,8 @@ pub struct ReconcileState {
     pub(crate) accepted_drift: Vec<String>,
     /// What is left behind of releases.
     pub(crate) history: History,
+    /// Notices on their way to becoming Events.
+    pub(crate) notices: Notices,
     /// When the status was last written.
     pub wrote_at: Option<Timestamp>,
     /// The pauses after failed writes.
@@ -95,6 +99,7 @@ impl ReconcileState {
             labelled: Undone::default(),
             accepted_drift: Vec::new(),
             history: History::default(),
+            notices: Notices::default(),
             wrote_at: None,
             backoff: Backoff::new(seed),
             failed_applies: 0,

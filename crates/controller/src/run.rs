@@ -1,5 +1,5 @@
-//! The loop around the looks: one task owns the queue and all memory, and lets a bounded number of
-//! looks run at once.
+//! The loop around the reconciles: one task owns the queue and all memory, and lets a bounded number of
+//! reconciles run at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -18,6 +18,7 @@ use tokio::sync::watch;
 use tracing::{info, warn};
 
 use crate::context::{Context, Reconciler, Settings};
+use crate::inbox::{self, Inbox, InboxSender};
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
 use crate::outbox::Outbox;
@@ -36,53 +37,123 @@ const BATCHES: SignedDuration = SignedDuration::from_millis(200);
 /// each other.
 const SETTLED: SignedDuration = SignedDuration::from_secs(5);
 
-/// How long a look that is under way may take to end when the loop is told to stop.
+/// How long running reconciles and background tasks may take to finish at shutdown.
 const GRACE: Duration = Duration::from_secs(15);
 
-/// Serves rollouts until `shutdown` resolves, then lets the looks under way end.
-///
-/// Watches run from the start; looks are taken only while the lease is held. Once it was held and is
-/// lost, everything under way is dropped at once.
-pub async fn run(context: Context, shutdown: impl Future<Output = ()>) -> Result<(), Lost> {
-    let namespace = context.settings.namespace.as_deref();
-    let watches =
-        context.triggers.caches.watches(&context.client, namespace, context.settings.seed);
-    let mut watches: FuturesUnordered<_> = watches.into_iter().map(|(_, watch)| watch).collect();
-    let api_client = ApiClient { client: context.client.clone(), clock: context.clock.clone() };
-    let (outbox, empty) = Outbox::new(Events::new(api_client.clone(), &context.settings.identity));
-    watches.push(empty.boxed());
-    let triggers = context.triggers.clone();
-    let original = Original::new(context.clock.clone(), Box::new(move || triggers.wake_batches()));
-    context.triggers.ask(&original);
-    watches.push(original.watch(&context.client, namespace, context.settings.seed));
-    let mut shutdown = pin!(shutdown);
-    let mut lease = Lease::of(&context);
-    let mut looks = Reconciles::new();
-    let mut state = State::new(Reconciler { context, api_client, outbox, original });
-    loop {
-        state.start(&mut looks);
-        let (alarm, notified) = (state.alarm(looks.len()), state.notified());
-        tokio::select! {
-            biased;
-            () = &mut shutdown => break,
-            lost = lease.change() => lost?,
-            Some(done) = looks.next() => state.finish(done),
-            () = notified => {}
-            Some(()) = watches.next() => {}
-            () = alarm => {}
+/// The control loop with its watches and background tasks. Nothing runs unless [`run`](Self::run) or
+/// [`step`](Self::step) is being awaited.
+pub struct Controller {
+    state: State,
+    lease: Lease,
+    reconciles: Reconciles,
+    /// Run until they are dropped.
+    watches: FuturesUnordered<BoxFuture<'static, ()>>,
+    /// End by themselves once `state` is dropped and their queues are empty.
+    tasks: FuturesUnordered<BoxFuture<'static, ()>>,
+}
+
+impl Controller {
+    /// A controller that has not made any request yet.
+    pub fn new(context: Context) -> Self {
+        let Context { client, clock, settings, triggers, .. } = &context;
+        let (namespace, seed) = (settings.namespace.as_deref(), settings.seed);
+        let watches = triggers.caches.watches(client, namespace, seed);
+        let watches: FuturesUnordered<_> = watches.into_iter().map(|(_, watch)| watch).collect();
+        let api_client = ApiClient { client: client.clone(), clock: clock.clone() };
+        let events = Events::new(api_client.clone(), &settings.identity);
+        let (outbox, worker) = Outbox::new(events, clock.clone(), seed);
+        let waker = triggers.clone();
+        let original = Original::new(clock.clone(), Box::new(move || waker.wake_batches()));
+        triggers.ask(&original);
+        watches.push(original.watch(client, namespace, seed));
+        Self {
+            lease: Lease::of(&context),
+            state: State::new(Reconciler { context, api_client, outbox, original }),
+            reconciles: Reconciles::new(),
+            watches,
+            tasks: [worker.boxed()].into_iter().collect(),
         }
     }
-    info!(looks = looks.len(), "stopping");
-    let end = async {
+
+    /// Adds a background task, which should return once its [`Inbox`] has ended. It shares a thread with the
+    /// loop and must not block.
+    pub fn spawn<F>(&mut self, task: impl FnOnce(Context, Inbox) -> F)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let (sender, inbox) = inbox::channel();
+        self.state.inboxes.push(sender);
+        self.tasks.push(task(self.state.reconciler.context.clone(), inbox).boxed());
+    }
+
+    /// Reconciles until `shutdown` resolves, then lets running reconciles and background tasks finish.
+    ///
+    /// Watches run from the start; reconciles only while this process holds the lease.
+    ///
+    /// # Errors
+    /// The lease was lost. Everything in flight is dropped at once.
+    pub async fn run(mut self, shutdown: impl Future<Output = ()>) -> Result<(), Lost> {
+        let concurrency = self.state.reconciler.context.settings.concurrency;
+        let mut shutdown = pin!(shutdown);
         loop {
             tokio::select! {
                 biased;
-                lost = lease.change() => lost?,
-                done = looks.next() => if done.is_none() { return Ok(()) },
+                () = &mut shutdown => break,
+                reconciled = self.next(concurrency) => reconciled?,
+            };
+        }
+        info!(reconciles = self.reconciles.len(), "stopping");
+        tokio::time::timeout(GRACE, self.drain()).await.unwrap_or_else(|_| {
+            warn!("work was still unfinished after {GRACE:?}; the next leader takes it over");
+            Ok(())
+        })
+    }
+
+    /// Waits until a reconcile is due, runs exactly that one, and returns its subject. Cancel safe.
+    ///
+    /// # Errors
+    /// The lease was lost.
+    pub async fn step(&mut self) -> Result<Subject, Lost> {
+        self.next(1).await
+    }
+
+    /// Drives everything until a reconcile ends, with at most `concurrency` of them running.
+    async fn next(&mut self, concurrency: usize) -> Result<Subject, Lost> {
+        loop {
+            self.state.start(&mut self.reconciles, concurrency);
+            let alarm = self.state.alarm(self.reconciles.len() < concurrency);
+            let notified = self.state.notified();
+            tokio::select! {
+                biased;
+                lost = self.lease.change() => lost?,
+                Some(done) = self.reconciles.next() => {
+                    let subject = done.subject.clone();
+                    self.state.finish(done);
+                    return Ok(subject);
+                }
+                () = notified => {}
+                Some(()) = self.watches.next() => {}
+                Some(()) = self.tasks.next() => {}
+                () = alarm => {}
             }
         }
-    };
-    tokio::time::timeout(GRACE, end).await.unwrap_or(Ok(()))
+    }
+
+    async fn drain(mut self) -> Result<(), Lost> {
+        while !self.reconciles.is_empty() {
+            self.next(0).await?;
+        }
+        // This closes the outbox and every inbox.
+        drop(self.state);
+        while !self.tasks.is_empty() {
+            tokio::select! {
+                biased;
+                lost = self.lease.change() => lost?,
+                _ = self.tasks.next() => {}
+            }
+        }
+        Ok(())
+    }
 }
 
 type Reconciles = FuturesUnordered<BoxFuture<'static, Reconciled>>;
@@ -91,6 +162,8 @@ type Reconciles = FuturesUnordered<BoxFuture<'static, Reconciled>>;
 struct State {
     reconciler: Arc<Reconciler>,
     queue: Queue,
+    /// One for each background task.
+    inboxes: Vec<InboxSender>,
     memories: BTreeMap<Subject, ReconcileState>,
     /// Those that something happened around while they were being looked at.
     overtaken: BTreeSet<Subject>,
@@ -106,6 +179,7 @@ impl State {
         Self {
             reconciler: Arc::new(reconciler),
             queue: Queue::default(),
+            inboxes: Vec::new(),
             memories: BTreeMap::new(),
             overtaken: BTreeSet::new(),
             rollouts: BTreeMap::new(),
@@ -114,7 +188,7 @@ impl State {
         }
     }
 
-    /// Least time between two looks that only events ask for.
+    /// Least time between two reconciles that only events ask for.
     fn interval(&self, subject: &Subject) -> SignedDuration {
         match subject.front {
             Front::StatefulsetRollout => self.reconciler.context.settings.engine.interval,
@@ -126,10 +200,10 @@ impl State {
         self.reconciler.context.leads() && self.reconciler.context.triggers.caches.ready()
     }
 
-    /// Takes in who was woken, and starts looks as far as there is room.
-    fn start(&mut self, looks: &mut Reconciles) {
+    /// Takes in who was woken, and starts reconciles as far as there is room.
+    fn start(&mut self, reconciles: &mut Reconciles, concurrency: usize) {
         let now = self.reconciler.context.clock.now();
-        let Settings { concurrency, seed, .. } = self.reconciler.context.settings;
+        let Settings { seed, .. } = self.reconciler.context.settings;
         for (subject, why) in self.reconciler.context.triggers.take() {
             if why == Trigger::Event && self.queue.is_running(&subject) {
                 // Its memory is with the look: what comes after is paced when that is over.
@@ -147,12 +221,12 @@ impl State {
         if self.may_look() && self.sweep.is_some_and(|at| at <= now) {
             self.find_orphans(now);
         }
-        while self.may_look() && looks.len() < concurrency {
+        while self.may_look() && reconciles.len() < concurrency {
             let Some(subject) = self.queue.take(now) else { break };
             let memory =
                 self.memories.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
             let reconciler = Arc::clone(&self.reconciler);
-            looks.push(async move { reconcile(&reconciler, subject, memory).await }.boxed());
+            reconciles.push(async move { reconcile(&reconciler, subject, memory).await }.boxed());
         }
     }
 
@@ -170,8 +244,11 @@ impl State {
             let note = orphan.text();
             warn!(workload = %orphan.workload, "{note}");
             let (reason, action) = ("ReleaseGone".to_owned(), "Hold".to_owned());
-            let told = Event { warning: true, reason, action, note };
-            self.reconciler.outbox.put(&orphan.workload, &orphan.uid, vec![told]);
+            let event = Event { warning: true, reason, action, note };
+            // There is no status to store this in; each new leader finds the orphans again.
+            let (outbox, about) = (&self.reconciler.outbox, (&orphan.workload).into());
+            let notice = outbox.prepare(&about, &orphan.uid, event);
+            outbox.put(about, orphan.uid.clone(), notice);
         }
         self.reconciler.context.metrics.orphans(found.len());
         self.orphans = found;
@@ -182,6 +259,9 @@ impl State {
             self.sweep = self.reconciler.context.clock.now().checked_add(SETTLED).ok();
         }
         self.queue.over(&done.subject);
+        for inbox in &self.inboxes {
+            inbox.put(&done.subject);
+        }
         let before = self.rollouts.remove(&done.subject);
         self.reconciler.context.metrics.rollouts(before.as_ref(), done.gauges.as_ref());
         if let Some(gauges) = done.gauges {
@@ -202,8 +282,7 @@ impl State {
     }
 
     /// Resolves when the next rollout is due.
-    fn alarm(&self, looks: usize) -> impl Future<Output = ()> + use<> {
-        let room = looks < self.reconciler.context.settings.concurrency;
+    fn alarm(&self, room: bool) -> impl Future<Output = ()> + use<> {
         let due = self.queue.next().filter(|_| room);
         let next = [due, self.sweep].into_iter().flatten().min().filter(|_| self.may_look());
         let pause = next.map(|at| until(at, self.reconciler.context.clock.now()));

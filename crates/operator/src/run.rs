@@ -12,7 +12,7 @@ use crate::{Error, https, identity, probes, stopping};
 use axum::Router;
 use cluster::Clock;
 use controller::admission::Admission;
-use controller::{Context, Metrics, Settings, Triggers};
+use controller::{Context, Controller, Metrics, Settings, Triggers};
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
 use std::future::Future;
@@ -161,7 +161,7 @@ impl Parts {
             metrics: self.metrics.clone(),
             triggers: self.triggers.clone(),
         };
-        let ended = controller::run(context, stop.cancelled()).await;
+        let ended = Controller::new(context).run(stop.cancelled()).await;
         let ended = ended.map_err(|controller::Lost| election.lost());
         election.leave().await?;
         ended

@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::Router;
 use cluster::{Clock, Durations, Elector};
 use controller::admission::{Admission, hooks};
-use controller::{Context, Lost, Metrics, Settings, Triggers};
+use controller::{Context, Controller, Lost, Metrics, Settings, Triggers};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -88,6 +88,17 @@ impl Harness {
 
     /// An operator on `router`, with an election of its own under `identity`.
     pub fn operator(&self, router: Router, identity: &str, settings: Settings) -> Operator {
+        self.operator_with(router, identity, settings, |_| {})
+    }
+
+    /// The same, with background tasks that `prepare` adds.
+    pub fn operator_with(
+        &self,
+        router: Router,
+        identity: &str,
+        settings: Settings,
+        prepare: impl FnOnce(&mut Controller),
+    ) -> Operator {
         let client = Client::new(router, "default");
         let durations = Durations::default();
         let (elector, leadership) = Elector::new(
@@ -116,6 +127,8 @@ impl Harness {
             metrics,
             triggers,
         };
+        let mut controller = Controller::new(context);
+        prepare(&mut controller);
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
         let loop_ = tokio::spawn(async move {
@@ -123,7 +136,7 @@ impl Harness {
             let release = Arc::clone(&ended);
             let election = elector.run(async move { release.notified().await }).fuse();
             let mut election = std::pin::pin!(election);
-            let run = controller::run(context, async move { stopped.notified().await });
+            let run = controller.run(async move { stopped.notified().await });
             let out = tokio::select! {
                 biased;
                 out = run => out,

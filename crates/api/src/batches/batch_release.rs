@@ -183,6 +183,10 @@ pub struct BatchReleaseStatus {
     #[schemars(schema_with = "schema::small_integer")]
     pub progressed_replicas: i64,
 
+    /// The latest Events, kept so that a restarted operator can write the missing ones.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<crate::StoredNotice>,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,

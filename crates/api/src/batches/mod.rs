@@ -17,7 +17,7 @@ pub mod replicas;
 pub mod rollout;
 pub mod rollout_history;
 pub mod rollout_status;
-mod schema;
+pub(crate) mod schema;
 pub mod v1alpha1;
 pub mod validate;
 

@@ -45,6 +45,10 @@ pub struct RolloutStatus {
     /// The state of canaryStatus, for `kubectl get`.
     pub current_step_state: String,
 
+    /// The latest Events, kept so that a restarted operator can write the missing ones.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<crate::StoredNotice>,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,

@@ -25,7 +25,7 @@ pub(super) fn small_integer(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// RFC 3339, as `metav1.Time`.
-pub(super) fn date_time(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn date_time(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "format": "date-time", "nullable": true })
 }
 
@@ -115,7 +115,7 @@ fn only_choice(property: &mut Map<String, Value>) {
 }
 
 /// [`plain`], and no default is written into it by the API server.
-pub(super) fn status(schema: &mut Schema) {
+pub(crate) fn status(schema: &mut Schema) {
     plain(schema);
     let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
     for property in properties.into_iter().flat_map(|all| all.values_mut()) {

@@ -158,6 +158,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
             origin: status.build.origin.clone(),
             version: status.build.version.clone(),
         },
+        notices: before.map(|before| before.notices.clone()).unwrap_or_default(),
         slack_message: before.and_then(|before| before.slack_message.clone()),
         consul_services: Some(status.consul_services.clone()).filter(|names| !names.is_empty()),
         statefulset_name: status.workload_name.clone(),

@@ -155,6 +155,10 @@ pub struct StatefulsetRolloutStatus {
     /// What was last applied to the StatefulSet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statefulset_applied: Option<StatefulsetApplied>,
+
+    /// The latest Events, kept so that a restarted operator can write the missing ones.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<crate::StoredNotice>,
 }
 
 /// Where a rollout is in its life. The last two are final.

@@ -31,6 +31,8 @@ pub struct Observed {
     pub resource_version: String,
     /// The rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<StatefulsetRollout>,
+    /// Whether receipts were added to that status, so that it has to be written even if nothing else changes.
+    pub new_receipts: bool,
     /// What it asks for, or why that cannot be said.
     pub desired: Result<Desired, String>,
     /// resourceVersion of the StatefulSet; empty when there is none.
@@ -66,6 +68,13 @@ pub fn observe(
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }
+    let uid = Uid(seen.meta.uid.clone());
+    let with_receipts =
+        rollout.status.as_ref().and_then(|it| stores.readings.with_receipts(&uid, it));
+    let new_receipts = with_receipts.is_some();
+    if new_receipts {
+        Arc::make_mut(&mut rollout).status = with_receipts;
+    }
     let scene = scene(&stores, seen, &rollout)?;
     let set = scene.set.as_ref();
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
@@ -74,7 +83,8 @@ pub fn observe(
     let world = scene.world(rival(&stores, seen), settings, outcome);
     Some(Observed {
         key: key.clone(),
-        uid: Uid(seen.meta.uid.clone()),
+        uid,
+        new_receipts,
         resource_version,
         desired,
         workload_version: workload_version.unwrap_or_default(),
@@ -184,11 +194,12 @@ impl Scene<'_> {
             rival,
             namesake: namesake(stores, seen),
             budgets: budgets.map(|seen| seen.budget.clone()).collect(),
-            // Nothing is asked yet: a reading is not there, and the status says so.
             discovery: if asked.services.is_empty() {
                 Discovery::NotAsked
-            } else {
+            } else if settings.discovery_max_age.is_none() {
                 Discovery::NotConfigured
+            } else {
+                stores.readings.discovery(seen, &pods)
             },
             outcome,
             settings: *settings,

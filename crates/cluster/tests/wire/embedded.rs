@@ -209,13 +209,15 @@ async fn a_status_comes_back_as_it_was_written_and_an_older_look_meets_a_conflic
         ..Status::default()
     };
     let Embedded { api_client, caches, .. } = &embedded;
-    let version = status::statefulset_rollout(api_client, caches, &seen, &wanted).await.unwrap();
+    let version =
+        status::statefulset_rollout(api_client, caches, &seen, &wanted, &[]).await.unwrap();
     assert_eq!(embedded.look().world.status, wanted, "before the watch shows it");
     pass(1).await;
     let shown = embedded.look();
     assert_eq!((shown.resource_version.as_str(), &shown.world.status), (version.as_str(), &wanted));
     assert_eq!(shown.world.rollout.generation, 1);
-    let error = status::statefulset_rollout(api_client, caches, &seen, &wanted).await.unwrap_err();
+    let error =
+        status::statefulset_rollout(api_client, caches, &seen, &wanted, &[]).await.unwrap_err();
     assert!(error.is_conflict(), "{error}");
 }
 

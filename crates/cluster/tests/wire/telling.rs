@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use cluster::{Event, Events, Front, Key, Subject};
+use cluster::events::is_named_for;
+use cluster::{Event, Events, Front, Key, Regarding, Subject};
 use engine::world::Uid;
 use serde_json::json;
 
@@ -22,9 +23,33 @@ fn events(answer: impl FnMut(&super::far::Asked) -> Reply + Send + 'static) -> (
     (Events::new(api_client(client), "sluice-0"), far)
 }
 
-async fn tell(events: &Events, note: &str) {
-    let web = Subject::new(Front::StatefulsetRollout, Key::new("exch", "web"));
-    events.tell(&web, &Uid::from("u-1"), &told(note)).await;
+fn web() -> Regarding {
+    (&Subject::new(Front::StatefulsetRollout, Key::new("exch", "web"))).into()
+}
+
+/// Whether the Event was written.
+async fn tell(events: &Events, note: &str) -> bool {
+    let uid = Uid::from("u-1");
+    events.send(&web(), &uid, &events.prepare("web", &uid, told(note))).await.is_ok()
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_event_that_exists_already_counts_as_written() {
+    for (code, written) in [(409, true), (500, false)] {
+        let (events, _) = events(move |_| Reply::failure(code, "no"));
+        assert_eq!(tell(&events, "one").await, written);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stored_notice_may_only_name_an_event_of_its_object() {
+    let (events, _) = events(|_| Reply::Silence);
+    let mut notice = events.prepare("web", &Uid::from("u-1"), told("one"));
+    assert!(is_named_for(&web(), &notice));
+    for name in ["", "shop.0a", "web.0a/status"] {
+        notice.event = name.to_owned();
+        assert!(!is_named_for(&web(), &notice), "{name}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

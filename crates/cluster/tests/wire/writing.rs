@@ -26,7 +26,7 @@ async fn a_status_is_put_under_the_version_that_was_read() {
     let played = Played::start(usual(), stored(101)).await;
     let seen = played.look("web").unwrap();
     let version =
-        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress())
+        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
             .await;
     assert_eq!(version.unwrap(), "101");
     let asked = played.far.take();
@@ -47,7 +47,7 @@ async fn a_status_is_put_under_the_version_that_was_read() {
 async fn what_we_wrote_is_read_back_before_the_watch_shows_it() {
     let played = Played::start(usual(), stored(105)).await;
     let seen = played.look("web").unwrap();
-    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress())
+    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
         .await
         .unwrap();
     let ours = |version: &str, phase| {
@@ -77,7 +77,7 @@ async fn what_we_wrote_is_read_back_before_the_watch_shows_it() {
 async fn a_rollout_that_was_made_anew_does_not_inherit_what_we_wrote() {
     let played = Played::start(usual(), stored(105)).await;
     let seen = played.look("web").unwrap();
-    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress())
+    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
         .await
         .unwrap();
     let mut anew = rollout("web", 104);
@@ -92,7 +92,7 @@ async fn a_conflict_and_a_rollout_that_is_gone_are_told_apart() {
     async fn written(reply: fn() -> Reply) -> Error {
         let played = Played::start(usual(), move |_| reply()).await;
         let seen = played.look("web").unwrap();
-        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress())
+        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
             .await
             .unwrap_err()
     }

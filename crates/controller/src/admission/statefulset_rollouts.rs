@@ -19,7 +19,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let capabilities = Capabilities {
         channel: admission.settings.channel_configured,
         callback: admission.settings.callback_configured,
-        discovery: false,
+        discovery: admission.settings.discovery_max_age.is_some(),
     };
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {

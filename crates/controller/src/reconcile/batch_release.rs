@@ -36,6 +36,8 @@ pub(super) async fn reconcile(
         debug!(release = %key, "gone, or not to be read");
         return Reconciled::gone(subject);
     };
+    let stored = observed.release.status.as_ref().map_or(&[][..], |status| &status.notices);
+    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     if !context.settings.gates.advanced_deployment {
         leave_deployments(&mut observed);
     }
@@ -66,6 +68,9 @@ pub(super) async fn reconcile(
         }
     }
     if let Some(action) = action {
+        if *action == Action::RemoveFinalizer {
+            memory.notices.flush().await;
+        }
         let report = carry_out(reconciler, &subject, &observed, action).await;
         let now = context.clock.now();
         if report.failed.is_some() {
@@ -100,13 +105,14 @@ async fn write(
 ) -> Result<String, cluster::Error> {
     let context = &reconciler.context;
     let caches = &context.triggers.caches;
-    let version =
-        status::batch_release(&reconciler.api_client, caches, observed, &decision.status).await?;
-    wrote(reconciler, memory, now);
     let (before, after) = (&observed.world.status, &decision.status);
+    let events = news(before, after).into_iter().map(told);
+    let notices = memory.notices.with(&reconciler.outbox, subject, &observed.uid, events);
+    let version =
+        status::batch_release(&reconciler.api_client, caches, observed, after, &notices).await?;
+    wrote(reconciler, memory, now);
     log(&observed.key, before, after);
-    let news = news(before, after).into_iter().map(told).collect();
-    reconciler.outbox.put(subject, &observed.uid, news);
+    memory.notices.send(&reconciler.outbox, subject, &observed.uid, &notices);
     Ok(version)
 }
 

@@ -1,5 +1,6 @@
 //! One look at one subject: observe, decide, write the status, act. One file per front, same shape.
 
+use api::StoredNotice;
 use cluster::{Event, Front, Subject};
 use engine::front::Notice;
 use engine::front::batch_release::Change;
@@ -83,6 +84,12 @@ fn due(
             }
         }
     }
+}
+
+/// Whether `events` need a status write of their own. An action that is retried reports the same thing each
+/// time, and storing that again would trigger the next reconcile, in a loop.
+fn any_new(events: &[Event], stored: &[StoredNotice], now: Timestamp) -> bool {
+    events.iter().any(|event| !stored.iter().any(|notice| event.repeats(notice, now)))
 }
 
 /// A status was written.

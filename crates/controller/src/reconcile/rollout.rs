@@ -5,12 +5,12 @@ use cluster::kind::Owns;
 use cluster::observe::rollout::{Live, Observed, observe};
 use cluster::original::Running;
 use cluster::{GoOn, Key, Subject, status};
-use engine::front::rollout::{Action, Phase, Settings, Status, decide};
+use engine::front::rollout::{Action, Change, Phase, Settings, Status, decide};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
 use super::failing::{later, undone, unwritten};
-use super::{NO_DEPLOYMENTS, Reconciled, StatusWrite, due, earlier, history, told, wrote};
+use super::{NO_DEPLOYMENTS, Reconciled, StatusWrite, any_new, due, earlier, history, told, wrote};
 use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
@@ -54,18 +54,28 @@ pub(super) async fn reconcile(
     observed.world.other_manager = original.map(|running| running.holder.clone());
     let contested_until = memory.labelled.contested_until(now);
     observed.world.label_contested = contested_until.is_some();
+    let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
+    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     let decision = decide(&observed.world, now);
     let gauges = Some(Gauges::of_rollout(&decision.status));
     let mut wake = earlier(decision.wake, original.map(|running| running.until));
     wake = earlier(wake, contested_until);
-    match due(decision.status.change(&observed.world.status), &memory, NUMBERS, now) {
+    let events: Vec<_> = decision.told.into_iter().map(told).collect();
+    let change = if any_new(&events, stored, now) {
+        Change::State
+    } else {
+        decision.status.change(&observed.world.status)
+    };
+    match due(change, &memory, NUMBERS, now) {
         StatusWrite::No => {}
         StatusWrite::At(at) => wake = earlier(wake, Some(at)),
         StatusWrite::Now => {
-            match status::rollout(&reconciler.api_client, caches, &observed, &decision.status).await
-            {
+            let Reconciler { api_client, outbox, .. } = reconciler;
+            let notices = memory.notices.with(outbox, &subject, &observed.uid, events);
+            match status::rollout(api_client, caches, &observed, &decision.status, &notices).await {
                 Ok(version) => {
                     wrote(reconciler, &mut memory, now);
+                    memory.notices.send(outbox, &subject, &observed.uid, &notices);
                     log(&key, &observed.world.status, &decision.status);
                     // What is written next is written over this.
                     observed.resource_version = version;
@@ -74,6 +84,7 @@ pub(super) async fn reconcile(
                     let wake = unwritten(reconciler, &subject, &error, &mut memory);
                     // A hold disrupts nothing, so it need not be announced first, and Pods are moving meanwhile.
                     if decision.action == Some(Action::Hold) {
+                        memory.notices.send(outbox, &subject, &observed.uid, &notices);
                         perform(reconciler, &subject, &observed, &Action::Hold, &mut memory, wake)
                             .await;
                     }
@@ -82,7 +93,6 @@ pub(super) async fn reconcile(
             }
         }
     }
-    reconciler.outbox.put(&subject, &observed.uid, decision.told.into_iter().map(told).collect());
     let keeps = gates.rollout_history && original.is_none();
     if keeps && !history::keep(reconciler, &observed, &decision.status, &mut memory).await {
         wake = earlier(wake, context.clock.now().checked_add(AGAIN).ok());
@@ -107,6 +117,9 @@ async fn perform(
     let repeats = if *action == Action::Label { &mut memory.labelled } else { &mut memory.undone };
     if let Some(until) = repeats.until(&write, clock.now()) {
         return earlier(wake, Some(until));
+    }
+    if *action == Action::Forget {
+        memory.notices.flush().await;
     }
     let report = carry_out(reconciler, subject, observed, action).await;
     // A conflict is common while the workload's controller is busy. It does not mean that anybody undid the write.

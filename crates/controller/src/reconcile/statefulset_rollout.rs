@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use tracing::{debug, info};
 
 use super::failing::{disrupted, later, unwritten};
-use super::{Reconciled, wrote};
+use super::{Reconciled, any_new, wrote};
 use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
@@ -33,14 +33,17 @@ pub(super) async fn reconcile(
     let decision = engine::front::statefulset_rollout::decide(&observed.world, now);
     memory.outcome = observed.world.outcome.clone();
     let gauges = Some(Gauges::of(&decision.status));
-    if decision.status.says_more_than(&observed.world.status)
-        && let Err(error) = write(reconciler, &observed, &decision, &mut memory, now).await
+    let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
+    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
+    let mut events = Vec::from_iter(reverted(&observed, &decision, &mut memory));
+    events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(told));
+    let changed = decision.status.says_more_than(&observed.world.status);
+    if (changed || observed.new_receipts || any_new(&events, stored, now))
+        && let Err(error) = write(reconciler, &observed, &decision, events, &mut memory, now).await
     {
         let wake = unwritten(reconciler, &subject, &error, &mut memory);
         return Reconciled { subject, memory: Some(memory), wake, gauges };
     }
-    let reverted = reverted(&observed, &decision, &mut memory);
-    reconciler.outbox.put(&subject, &observed.uid, reverted.into_iter().collect());
     let mut wake = decision.wake;
     if let Some(action) = &decision.action {
         let report = carry_out(reconciler, &subject, &observed, action).await;
@@ -77,17 +80,18 @@ async fn write(
     reconciler: &Reconciler,
     observed: &Observed,
     decision: &Decision,
+    events: Vec<Event>,
     memory: &mut ReconcileState,
     now: Timestamp,
 ) -> Result<(), cluster::Error> {
-    let context = &reconciler.context;
+    let Reconciler { context, api_client, outbox, .. } = reconciler;
     let caches = &context.triggers.caches;
-    status::statefulset_rollout(&reconciler.api_client, caches, observed, &decision.status).await?;
+    let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
+    let notices = memory.notices.with(outbox, &subject, &observed.uid, events);
+    status::statefulset_rollout(api_client, caches, observed, &decision.status, &notices).await?;
     wrote(reconciler, memory, now);
     log(&observed.key, &observed.world.status, &decision.status);
-    let news = notice::news(&observed.world.status, &decision.status);
-    let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
-    reconciler.outbox.put(&subject, &observed.uid, news.into_iter().map(told).collect());
+    memory.notices.send(outbox, &subject, &observed.uid, &notices);
     Ok(())
 }
 

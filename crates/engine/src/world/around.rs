@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 /// A PodDisruptionBudget that selects the workload's Pods.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,4 +55,13 @@ pub enum Discovery {
         /// What was said.
         message: String,
     },
+}
+
+impl Discovery {
+    /// What replaces a reading that is older than `max_age`: a source that hangs must not keep the gate open.
+    pub(crate) fn expired(&self, max_age: SignedDuration, now: Timestamp) -> Option<Self> {
+        let Self::Read { at, .. } = *self else { return None };
+        (now.duration_since(at) > max_age)
+            .then(|| Self::Unreachable { since: at, message: format!("no answer since {at:.0}") })
+    }
 }

@@ -40,6 +40,8 @@ pub struct Settings {
     pub channel_configured: bool,
     /// Whether callbacks can be sent.
     pub callback_configured: bool,
+    /// How long a reading from service discovery is trusted; `None` if no task reports any.
+    pub discovery_max_age: Option<SignedDuration>,
 }
 
 impl Default for Settings {
@@ -49,6 +51,7 @@ impl Default for Settings {
             slow: SignedDuration::from_secs(30),
             channel_configured: false,
             callback_configured: false,
+            discovery_max_age: None,
         }
     }
 }

@@ -128,6 +128,7 @@ pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchR
         last_eviction_time: status.last_eviction,
         last_progress_time: status.last_progress,
         progressed_replicas: i64::from(status.progressed),
+        notices: before.notices,
         rest: before.rest,
     }
 }

@@ -198,9 +198,10 @@ async fn a_status_is_written_under_the_version_that_was_read_and_seen_from_then_
         Played::start(objects, |_| Reply::ok(json!({"metadata": {"resourceVersion": "41"}}))).await;
     let observed = look(&played);
     let decision = decide(&observed.world, played.api_client.clock.now());
-    let version = status::rollout(&played.api_client, &played.caches, &observed, &decision.status)
-        .await
-        .unwrap();
+    let version =
+        status::rollout(&played.api_client, &played.caches, &observed, &decision.status, &[])
+            .await
+            .unwrap();
     assert_eq!(version, "41");
     let asked = played.far.take();
     assert_eq!(asked[0].line, format!("PUT {ROLLOUT}/status?fieldManager=sluice"));
@@ -227,7 +228,7 @@ async fn an_approval_in_between_makes_the_write_a_conflict() {
     .await;
     let observed = look(&played);
     let written =
-        status::rollout(&played.api_client, &played.caches, &observed, &observed.world.status)
+        status::rollout(&played.api_client, &played.caches, &observed, &observed.world.status, &[])
             .await;
     assert!(written.is_err_and(|error| error.is_conflict()));
     assert_eq!(look(&played).resource_version, "40");

@@ -41,6 +41,10 @@ use spec::{absent, applied, apply, apply_refused, caught_up, tried_again};
 
 /// Decides about one rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
+    let expired =
+        world.settings.discovery_max_age.and_then(|age| world.discovery.expired(age, now));
+    let expired = expired.map(|discovery| World { discovery, ..world.clone() });
+    let world = expired.as_ref().unwrap_or(world);
     match begin(world, now) {
         Some(renewed) => step(&renewed, now),
         None => step(world, now),
