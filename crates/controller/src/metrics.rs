@@ -42,22 +42,14 @@ impl Metrics {
     /// Registers everything under `sluice_`.
     pub fn register(&self, registry: &mut Registry) {
         let r = registry.sub_registry_with_prefix("sluice");
-        r.register("passes", "Looks at a rollout", self.passes.clone());
-        r.register("status_writes", "Status writes that went through", self.status_writes.clone());
+        r.register("passes", "Reconciles", self.passes.clone());
+        r.register("status_writes", "Successful status writes", self.status_writes.clone());
         r.register("actions", "Actions taken, by kind", self.actions.clone());
-        r.register(
-            "disruptions",
-            "Evictions and deletes, by what came of them",
-            self.disruptions.clone(),
-        );
+        r.register("disruptions", "Evictions and deletes, by result", self.disruptions.clone());
         r.register("errors", "Failed requests of the loop, by kind", self.errors.clone());
         r.register("rollouts", "Rollouts, by phase", self.rollouts.clone());
         r.register("releases", "BatchReleases, by phase", self.releases.clone());
-        r.register(
-            "rollouts_blocked",
-            "Rollouts that wait for somebody, by reason",
-            self.blocked.clone(),
-        );
+        r.register("rollouts_blocked", "Blocked rollouts, by reason", self.blocked.clone());
         r.register("leaked_pods", "Pods at a revision that no step released", self.leaked.clone());
         r.register("queue_length", "Rollouts in the queue", self.queued.clone());
         r.register("leading", "Whether this process holds the lease", self.leading.clone());

@@ -45,11 +45,11 @@ impl Upkeep {
             let mut told = self.tell(&registration, handle.as_ref()).await;
             shown.show(&serving);
             let until = serving.validity.until;
-            info!("webhook: serving a certificate for {}, good until {until}", names.join(", "));
+            info!("webhook: serving a certificate for {}, valid until {until}", names.join(", "));
             let missing: Vec<&str> = missing(&told).collect();
             if !missing.is_empty() {
                 // Whoever has no use for them need not install them.
-                warn!("not installed, and looked for: {}", missing.join(", "));
+                warn!("waiting for CRDs to be installed: {}", missing.join(", "));
             }
             if let Some(handle) = handle.take() {
                 handle.release();
@@ -62,7 +62,7 @@ impl Upkeep {
                 if shared.is_ok_and(|it| it.bundle_pem != authority.bundle_pem) {
                     break;
                 }
-                info!("webhook: {thing} is not as it was told, and is told again");
+                info!("webhook: {thing} was changed or deleted; restoring it");
                 told = self.tell(&registration, None).await;
             }
         }
@@ -97,7 +97,7 @@ impl Upkeep {
         handle: Option<&Handle>,
     ) -> Result<(Authority, Serving), Error> {
         let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
-        let authority = until_it_works(handle, "authority of the webhook", || async {
+        let authority = until_it_works(handle, "webhook certificate authority", || async {
             store.authority(self.clock.now()).await
         })
         .await;

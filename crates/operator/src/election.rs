@@ -39,11 +39,11 @@ impl Election {
         namespace: &str,
     ) -> Self {
         if !flags.leader_elect {
-            info!("no election: leading from the start");
+            info!("leader election is off; acting as the leader");
             return Self::Off(watch::channel(Leadership::ALONE).0);
         }
         let lease = format!("{namespace}/{}", elector::NAME);
-        info!("lease {lease}: taking part in the election as {me}");
+        info!("lease {lease}: joining the leader election as {me}");
         let durations = Durations {
             lease: signed(flags.leader_elect_lease_duration),
             renew_deadline: signed(flags.leader_elect_renew_deadline),

@@ -11,7 +11,7 @@ pub enum Error {
     Kubeconfig { path: String, source: Box<kube::config::KubeconfigError> },
     /// Neither a kubeconfig nor a Pod's account.
     #[error(
-        "no cluster to serve: give --kubeconfig or KUBECONFIG, or run in a Pod with a service \
+        "no cluster configured: set --kubeconfig or KUBECONFIG, or run in a Pod with a service \
          account ({0})"
     )]
     NoCluster(Box<kube::config::InClusterError>),
@@ -27,7 +27,7 @@ pub enum Error {
     #[error("the server of {flag} stopped: {source}")]
     Serve { flag: &'static str, source: std::io::Error },
     /// A part of the process died of a bug.
-    #[error("a part of the operator died: {0}")]
+    #[error("an operator task failed: {0}")]
     Task(tokio::task::JoinError),
     /// The times of the leader election contradict each other.
     #[error(
@@ -37,7 +37,7 @@ pub enum Error {
     )]
     LeaseTimes { lease: Duration, renew: Duration, retry: Duration },
     /// The address for the API server is none.
-    #[error("--webhook-url={url}: {problem}; it looks like https://192.0.2.7:9443")]
+    #[error("--webhook-url={url}: {problem}; expected a URL like https://192.0.2.7:9443")]
     WebhookUrl { url: String, problem: String },
     /// An address for the API server, but nothing is served there.
     #[error("--webhook-url is given, but the webhook is off: give --webhook-bind-address too")]
@@ -47,11 +47,11 @@ pub enum Error {
     Certificate(String),
     /// Leadership went to somebody else, or couldn't be renewed in time.
     #[error(
-        "lost the lease {lease}: it could not be renewed in time, or another has it; stopping \
-         before two act at once"
+        "lost the lease {lease}: it could not be renewed in time, or another replica took it; stopping \
+         so that only one replica acts"
     )]
     LeaseLost { lease: String },
     /// The stop took longer than it may.
-    #[error("not stopped within {0:?} (--shutdown-timeout); what was under way is cut off")]
+    #[error("not stopped within {0:?} (--shutdown-timeout); unfinished work was cancelled")]
     StopTimedOut(Duration),
 }

@@ -7,7 +7,7 @@ use tracing_subscriber::EnvFilter;
 /// Checks what `--log-level` takes: a level, or levels by part.
 pub(crate) fn level(text: &str) -> Result<String, String> {
     EnvFilter::try_new(text).map(|_| text.to_owned()).map_err(|error| {
-        format!("a level is error, warn, info, debug or trace, also by part: {error}")
+        format!("a level is error, warn, info, debug or trace, optionally per module: {error}")
     })
 }
 

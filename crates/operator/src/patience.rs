@@ -28,7 +28,7 @@ where
         let said = match tokio::time::timeout(PER_TRY, attempt()).await {
             Ok(Ok(value)) => {
                 if !last.is_empty() {
-                    info!("{what}: works now");
+                    info!("{what}: recovered");
                 }
                 return value;
             }
@@ -42,7 +42,7 @@ where
         if said == last {
             debug!("{what}: {said}; next try in {pause:.1?}");
         } else {
-            warn!("{what}: {said}; trying again until it works");
+            warn!("{what}: {said}; retrying");
         }
         last = said;
         tokio::time::sleep(pause).await;

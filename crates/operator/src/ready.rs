@@ -26,7 +26,7 @@ pub struct Handle {
 impl Readiness {
     /// A new thing to wait for, until its handle is released.
     pub fn wait_for(&self, name: &'static str) -> Handle {
-        self.set(name, "not yet begun".to_owned());
+        self.set(name, "not started yet".to_owned());
         Handle { name, readiness: self.clone() }
     }
 
@@ -80,10 +80,10 @@ mod tests {
         server.says("https://192.0.2.1: connection refused");
         assert_eq!(
             readiness.waiting(),
-            ["API server: https://192.0.2.1: connection refused", "admission: not yet begun"]
+            ["API server: https://192.0.2.1: connection refused", "admission: not started yet"]
         );
         server.release();
-        assert_eq!(readiness.waiting(), ["admission: not yet begun"]);
+        assert_eq!(readiness.waiting(), ["admission: not started yet"]);
         admission.release();
         assert!(readiness.waiting().is_empty());
     }

@@ -72,7 +72,7 @@ impl Endpoint {
 /// ours.
 pub(crate) fn host_of(url: &str) -> Result<String, Error> {
     let wrong = |problem: &str| Error::WebhookUrl { url: url.to_owned(), problem: problem.into() };
-    let parsed: http::Uri = url.parse().map_err(|_| wrong("is no URL"))?;
+    let parsed: http::Uri = url.parse().map_err(|_| wrong("is not a URL"))?;
     if parsed.scheme_str() != Some("https") {
         return Err(wrong("must begin with https://"));
     }
@@ -80,7 +80,7 @@ pub(crate) fn host_of(url: &str) -> Result<String, Error> {
         return Err(wrong("must end with the host and port"));
     }
     if parsed.authority().is_some_and(|authority| authority.as_str().contains('@')) {
-        return Err(wrong("must not hold a user"));
+        return Err(wrong("must not contain a user name"));
     }
     let host = parsed.host().filter(|host| !host.is_empty()).ok_or_else(|| wrong("has no host"))?;
     Ok(host.trim_start_matches('[').trim_end_matches(']').to_owned())
@@ -193,8 +193,8 @@ mod tests {
         check("http://192.0.2.7:9443", Err("must begin with https://"));
         check("192.0.2.7:9443", Err("https://"));
         check("https://192.0.2.7/path", Err("must end with the host"));
-        check("https://me@192.0.2.7", Err("must not hold a user"));
-        check("not a url", Err("is no URL"));
+        check("https://me@192.0.2.7", Err("must not contain a user name"));
+        check("not a url", Err("is not a URL"));
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub fn shutdown() -> std::io::Result<impl Future<Output = ()> + Send> {
         next().await;
         tokio::spawn(async move {
             next().await;
-            warn!("told to stop a second time; stopping at once");
+            warn!("second stop signal; exiting immediately");
             std::process::exit(IMPATIENT);
         });
     })

@@ -23,7 +23,7 @@ pub(crate) async fn until_told(
         ended = process.as_mut() => return ended,
         () = shutdown => {}
     }
-    info!("told to stop: finishing what is under way, for at most {limit:?}");
+    info!("shutting down; finishing current work for at most {limit:?}");
     stop.cancel();
     let ended = tokio::time::timeout(limit, process).await;
     let ended = ended.unwrap_or(Err(Error::StopTimedOut(limit)));

@@ -245,7 +245,14 @@ async fn events_and_the_lease_are_taken() {
     };
     let events = Events::new(api_client.clone(), "sluice-0");
     for _ in 0..2 {
-        events.tell(&subject(&seen), &seen.uid, &told).await;
+        events
+            .send(
+                &(&subject(&seen)).into(),
+                &seen.uid,
+                &events.prepare("web", &seen.uid, told.clone()),
+            )
+            .await
+            .unwrap();
         pass(1).await;
     }
     let path = "/apis/events.k8s.io/v1/namespaces/default/events";

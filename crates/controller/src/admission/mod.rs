@@ -114,7 +114,7 @@ where
             let path = request.uri().path().to_owned();
             let paths = [STATEFULSET_ROLLOUTS, ROLLOUTS, WORKLOADS, STATEFULSETS, CONVERT_PATH];
             if !paths.contains(&path.as_str()) {
-                return Ok(text(StatusCode::NOT_FOUND, "nothing is served here"));
+                return Ok(text(StatusCode::NOT_FOUND, "no webhook at this path"));
             }
             let largest = if path == CONVERT_PATH { LARGEST_LIST } else { LARGEST };
             let body = Limited::new(request.into_body(), largest).collect().await;
@@ -126,10 +126,15 @@ where
             };
             let review = match serde_json::from_slice::<Value>(&body) {
                 Ok(review) if review["request"]["uid"].is_string() => review,
-                _ => return Ok(text(StatusCode::BAD_REQUEST, "the body is no review")),
+                _ => {
+                    return Ok(text(
+                        StatusCode::BAD_REQUEST,
+                        "the body is not an admission or conversion review",
+                    ));
+                }
             };
             let Some(answer) = admission.answer(&path, &review) else {
-                return Ok(text(StatusCode::NOT_FOUND, "nothing is served here"));
+                return Ok(text(StatusCode::NOT_FOUND, "no webhook at this path"));
             };
             let mut response = Response::new(Full::new(Bytes::from(answer.to_string())));
             let json = header::HeaderValue::from_static("application/json");

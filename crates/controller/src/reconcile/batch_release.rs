@@ -33,7 +33,7 @@ pub(super) async fn reconcile(
     };
     let outcome = memory.outcome.clone();
     let Some(mut observed) = observe(caches, &key, terms, outcome, &mut memory.unseen) else {
-        debug!(release = %key, "gone, or not to be read");
+        debug!(release = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
     let stored = observed.release.status.as_ref().map_or(&[][..], |status| &status.notices);

@@ -16,7 +16,7 @@ pub(super) fn unwritten(
     error: &Error,
     memory: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(reconciler, subject, error, "the status was not written, so nothing is done");
+    say(reconciler, subject, error, "cannot write the status");
     if error.is_gone() { None } else { again(reconciler, error, memory) }
 }
 
@@ -27,7 +27,7 @@ pub(super) fn undone(
     error: &Error,
     memory: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(reconciler, subject, error, "the action was not carried out to its end");
+    say(reconciler, subject, error, "the action did not complete");
     again(reconciler, error, memory)
 }
 
@@ -40,7 +40,7 @@ pub(super) fn disrupted(reconciler: &Reconciler, subject: &Subject, report: &Act
         metrics.error(report.error.unwrap_or("unknown"));
     }
     if let Some(message) = &report.failed {
-        warn!(%subject, message, "the action was not carried out to its end");
+        warn!(%subject, message, "the action did not complete");
     }
 }
 

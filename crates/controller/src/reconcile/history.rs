@@ -52,11 +52,11 @@ fn done(written: &Result<(), cluster::Error>) -> bool {
     match written {
         Ok(()) => true,
         Err(error) if error.may_pass() => {
-            debug!(%error, "history is written later");
+            debug!(%error, "cannot write the RolloutHistory; will retry");
             false
         }
         Err(error) => {
-            warn!(%error, "no history of this release");
+            warn!(%error, "cannot write the RolloutHistory; skipping this release");
             true
         }
     }

@@ -38,7 +38,7 @@ pub(super) async fn reconcile(
         ..context.settings.rollout
     };
     let Some(mut observed) = observe(caches, &key, &settings) else {
-        debug!(rollout = %key, "gone, or not to be read");
+        debug!(rollout = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
     let now = context.clock.now();

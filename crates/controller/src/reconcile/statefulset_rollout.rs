@@ -26,7 +26,7 @@ pub(super) async fn reconcile(
     let caches = &*context.triggers.caches;
     let settings = &context.settings.engine;
     let Some(observed) = observe(caches, &key, settings, memory.outcome.clone()) else {
-        debug!(rollout = %key, "gone, or not to be read");
+        debug!(rollout = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
     let now = context.clock.now();

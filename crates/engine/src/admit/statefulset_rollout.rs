@@ -98,7 +98,7 @@ fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String>
         admission.before.as_ref().is_some_and(|before| before.version_leak != VersionLeak::Prevent);
     if late && world.rollout.version_leak == VersionLeak::Prevent && two && account.old() > 0 {
         warnings.push(
-            "versionLeak Prevent takes hold from the next template on: the Pods are at two revisions now"
+            "versionLeak Prevent takes effect with the next template: the Pods are at two revisions now"
                 .to_owned(),
         );
     }

@@ -186,7 +186,7 @@ fn begin(update: &Update, leader: &Leader) -> Verdict {
     if let Some(why) = &leader.obstacle {
         // Let in, it would go to all Pods without the steps that were asked for; held, it would stay so.
         let message = format!(
-            "{workload} is to be released by Rollout {rollout}, which cannot do it ({why}): mend the Rollout, \
+            "{workload} is managed by Rollout {rollout}, which cannot release it ({why}): fix the Rollout, \
              or disable it first"
         );
         return Verdict::Deny { later: false, message };
@@ -206,8 +206,8 @@ fn unknown(update: &Update, why: &str) -> Verdict {
     let (before, gone) = (update.before, update.gone());
     if !before.any() && (update.template || update.id) {
         let message = format!(
-            "{} bears the label rollouts.kruise.io/workload-type, and whether a Rollout is to release this \
-             change cannot be said yet ({why}): try again",
+            "{} has the label rollouts.kruise.io/workload-type, and the operator does not know yet whether \
+             a Rollout manages it ({why}): try again",
             update.name
         );
         return Verdict::Deny { later: true, message };

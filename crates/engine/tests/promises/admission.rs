@@ -87,6 +87,6 @@ fn a_lower_percentage_and_a_late_prevent_are_remarked_on() {
     let verdict = admit(&Admission { before: Some(before) }, &fixture.build(), noon());
     warned(
         &verdict,
-        &["2 of 4", "none is moved back", "Prevent takes hold from the next template"],
+        &["2 of 4", "none is moved back", "Prevent takes effect with the next template"],
     );
 }

@@ -31,7 +31,7 @@ pub(crate) enum AuthorityStoreError {
     Request(#[from] Box<kube::Error>),
     #[error(transparent)]
     Certificate(#[from] Error),
-    #[error("secret {SECRET}: another replica was faster")]
+    #[error("secret {SECRET}: another replica wrote it first")]
     Outrun,
 }
 
@@ -48,7 +48,7 @@ impl AuthorityStore {
     pub(crate) async fn authority(&self, now: Timestamp) -> Result<Authority, AuthorityStoreError> {
         let Some(found) = self.secrets.get_opt(SECRET).await.map_err(Box::new)? else {
             let authority = Authority::create(now)?;
-            info!("secret {SECRET}: created, with a new authority for the webhook");
+            info!("secret {SECRET}: created with a new certificate authority for the webhook");
             return self.put(&authority, None).await;
         };
         let version = found.metadata.resource_version.clone();
@@ -56,7 +56,7 @@ impl AuthorityStore {
             Some(authority) if now < authority.validity.renew_at() => return Ok(authority),
             Some(ageing) => ageing.succeed(now)?,
             None => {
-                warn!("secret {SECRET}: holds no authority that can be read; replacing it");
+                warn!("secret {SECRET}: has no readable certificate authority; replacing it");
                 Authority::create(now)?
             }
         };

@@ -39,14 +39,14 @@ pub(super) fn item(text: &str) -> Result<Item, String> {
     if text.is_empty() {
         return Ok(Item(None));
     }
-    let (name, value) = text
-        .split_once('=')
-        .ok_or_else(|| format!("a value is missing, as in {text}=true; known are {}", known()))?;
+    let (name, value) = text.split_once('=').ok_or_else(|| {
+        format!("a value is missing, as in {text}=true; known gates: {}", known())
+    })?;
     let (name, value) = (name.trim(), value.trim());
     let special = [ALL_ALPHA, ALL_BETA].contains(&name);
     let named = NAMES.iter().any(|(known, _)| *known == name);
     if !special && !named && !WITHOUT_EFFECT.iter().any(|(known, _)| *known == name) {
-        return Err(format!("{name} is not known; known are {}", known()));
+        return Err(format!("{name} is not known; known gates: {}", known()));
     }
     let value = go::boolean(value).map_err(|wanted| format!("{name} is {wanted}"))?;
     Ok(Item(Some((name.to_owned(), value))))
@@ -126,10 +126,10 @@ mod tests {
             let error = read(text).unwrap_err();
             assert!(error.contains(says), "{text}: {error}");
         }
-        check("Advanced=true", "Advanced is not known; known are AdvancedDeployment, ");
+        check("Advanced=true", "Advanced is not known; known gates: AdvancedDeployment, ");
         check("AdvancedDeployment", "a value is missing, as in AdvancedDeployment=true");
         check("AdvancedDeployment=yes", "AdvancedDeployment is true or false");
-        check("=true", "known are");
+        check("=true", "known gates:");
     }
 
     #[test]

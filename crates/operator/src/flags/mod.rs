@@ -26,7 +26,7 @@ pub struct Flags {
     #[arg(long, env = "SLUICE_OPERATOR_NAMESPACE", value_name = "NAME")]
     pub operator_namespace: Option<String>,
 
-    /// Least time between two actions on one rollout
+    /// Minimum time between two actions on one rollout
     #[arg(
         long,
         env = "SLUICE_RECONCILE_INTERVAL",
@@ -50,7 +50,7 @@ pub struct Flags {
     )]
     pub leader_elect: bool,
 
-    /// How long a Lease lasts that its holder doesn't renew
+    /// How long the Lease stays valid without renewal
     #[arg(
         long,
         env = "SLUICE_LEADER_ELECT_LEASE_DURATION",
@@ -116,7 +116,7 @@ pub struct Flags {
     )]
     pub webhook_service: String,
 
-    /// What is switched on and off, as in AdvancedDeployment=true,RolloutHistory=true
+    /// Feature gates, as in AdvancedDeployment=true,RolloutHistory=true
     #[arg(
         long,
         env = "SLUICE_FEATURE_GATES",
@@ -133,7 +133,7 @@ pub struct Flags {
     #[command(flatten)]
     pub(crate) ignored: original::Ignored,
 
-    /// How long a stop may take: the action under way ends, the Lease is given back
+    /// Time limit for a shutdown, which finishes current work and releases the Lease
     #[arg(
         long,
         env = "SLUICE_SHUTDOWN_TIMEOUT",
@@ -143,7 +143,7 @@ pub struct Flags {
     )]
     pub shutdown_timeout: Duration,
 
-    /// How log lines look
+    /// Log format
     #[arg(
         long,
         env = "SLUICE_LOG_FORMAT",
@@ -153,7 +153,7 @@ pub struct Flags {
     )]
     pub log_format: LogFormat,
 
-    /// What is logged: error, warn, info, debug, trace, or by part, as in info,controller=debug
+    /// Log level: error, warn, info, debug, trace, or per module, as in info,controller=debug
     #[arg(
         long,
         env = "SLUICE_LOG_LEVEL",
@@ -169,12 +169,12 @@ fn path(text: &str) -> Result<PathBuf, std::convert::Infallible> {
     Ok(PathBuf::from(text))
 }
 
-/// How log lines look.
+/// Log format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum LogFormat {
-    /// A line for people.
+    /// Plain text.
     Text,
-    /// A JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 

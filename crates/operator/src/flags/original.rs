@@ -7,7 +7,7 @@ use std::time::Duration;
 /// Those that this operator has a use for.
 #[derive(Debug, Clone, Args)]
 pub struct Rules {
-    /// Most Pods, in percent, that a step with traffic rules may have
+    /// Largest percentage of Pods for a step with traffic rules
     #[arg(
         long,
         env = "SLUICE_PARTITION_PERCENT_LIMIT",
@@ -16,7 +16,7 @@ pub struct Rules {
     )]
     pub partition_percent_limit: u32,
 
-    /// Refuse Rollouts of kinds of workload that are not known
+    /// Reject Rollouts for unknown workload kinds
     #[arg(
         long,
         env = "SLUICE_FILTER_WORKLOAD_TYPE",

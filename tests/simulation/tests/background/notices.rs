@@ -66,7 +66,7 @@ async fn release_one_step_and_delete(stage: &mut Stage) {
 }
 
 /// Plays `story` with a crash before and after each write of the operator, except those of its lease.
-fn check_crashes(story: impl AsyncFn(&mut Stage), expect: &[(&str, u64)]) {
+fn check_crashes(story: &impl AsyncFn(&mut Stage), expect: &[(&str, u64)]) {
     let play = |trouble: Trouble| {
         in_virtual_time(async {
             let mut stage = stage(&trouble).await;
@@ -94,7 +94,7 @@ fn check_crashes(story: impl AsyncFn(&mut Stage), expect: &[(&str, u64)]) {
 
 #[test]
 fn no_crash_loses_or_repeats_a_notice_of_a_statefulset_rollout() {
-    check_crashes(roll_out_by_percent, &[(DONE, 2)]);
+    check_crashes(&roll_out_by_percent, &[(DONE, 2)]);
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn no_crash_loses_or_repeats_a_notice_of_a_rollout_or_its_batch_release() {
         "BatchRelease BatchReady",
         "BatchRelease ReleaseCompleted",
     ];
-    check_crashes(release_one_step_and_delete, &once.map(|event| (event, 1)));
+    check_crashes(&release_one_step_and_delete, &once.map(|event| (event, 1)));
 }
 
 #[test]
