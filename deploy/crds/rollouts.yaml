@@ -299,6 +299,39 @@ spec:
               message:
                 description: Why the Rollout is in this phase, for people.
                 type: string
+              notices:
+                description: The latest Events, kept so that a restarted operator can write the missing ones.
+                items:
+                  description: An Event that had not been written yet when this status was.
+                  properties:
+                    action:
+                      description: The Event's action.
+                      type: string
+                    count:
+                      description: Position in the Event's series, from 1.
+                      format: int32
+                      type: integer
+                    event:
+                      description: >-
+                        Name of the Event. It is fixed in advance, so sending the notice twice makes
+                        one Event.
+                      type: string
+                    note:
+                      description: The Event's note.
+                      type: string
+                    reason:
+                      description: The Event's reason.
+                      type: string
+                    time:
+                      description: When it happened.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    warning:
+                      description: Whether the Event's type is Warning.
+                      type: boolean
+                  type: object
+                type: array
               observedGeneration:
                 description: The generation that this status speaks of.
                 format: int64
@@ -596,6 +629,39 @@ spec:
               message:
                 description: Why the Rollout is in this phase, for people.
                 type: string
+              notices:
+                description: The latest Events, kept so that a restarted operator can write the missing ones.
+                items:
+                  description: An Event that had not been written yet when this status was.
+                  properties:
+                    action:
+                      description: The Event's action.
+                      type: string
+                    count:
+                      description: Position in the Event's series, from 1.
+                      format: int32
+                      type: integer
+                    event:
+                      description: >-
+                        Name of the Event. It is fixed in advance, so sending the notice twice makes
+                        one Event.
+                      type: string
+                    note:
+                      description: The Event's note.
+                      type: string
+                    reason:
+                      description: The Event's reason.
+                      type: string
+                    time:
+                      description: When it happened.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    warning:
+                      description: Whether the Event's type is Warning.
+                      type: boolean
+                  type: object
+                type: array
               observedGeneration:
                 description: The generation that this status speaks of.
                 format: int64
