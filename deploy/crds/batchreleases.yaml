@@ -240,7 +240,6 @@ spec:
                     time:
                       description: When it happened.
                       format: date-time
-                      nullable: true
                       type: string
                     warning:
                       description: Whether the Event's type is Warning.
@@ -510,7 +509,6 @@ spec:
                     time:
                       description: When it happened.
                       format: date-time
-                      nullable: true
                       type: string
                     warning:
                       description: Whether the Event's type is Warning.

@@ -325,7 +325,6 @@ spec:
                     time:
                       description: When it happened.
                       format: date-time
-                      nullable: true
                       type: string
                     warning:
                       description: Whether the Event's type is Warning.
@@ -655,7 +654,6 @@ spec:
                     time:
                       description: When it happened.
                       format: date-time
-                      nullable: true
                       type: string
                     warning:
                       description: Whether the Event's type is Warning.

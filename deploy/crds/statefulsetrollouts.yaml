@@ -749,7 +749,6 @@ spec:
                     time:
                       description: When it happened.
                       format: date-time
-                      nullable: true
                       type: string
                     warning:
                       description: Whether the Event's type is Warning.

@@ -16,7 +16,7 @@ pub struct StoredNotice {
     /// Position in the Event's series, from 1.
     pub count: i32,
     /// When it happened.
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(with = "String", extend("format" = "date-time"))]
     pub time: Timestamp,
     /// Whether the Event's type is Warning.
     pub warning: bool,

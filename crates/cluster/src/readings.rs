@@ -46,6 +46,8 @@ pub enum ServiceHealth {
 pub enum Instance {
     /// By UID. Use this where the instance has one, because addresses are reused.
     Pod(Uid),
+    /// By IP address.
+    Address(String),
 }
 
 /// Something that another system has accepted, to be recorded in the rollout's status.
@@ -193,6 +195,7 @@ fn services(seen: &Resource<StatefulsetRollout>) -> impl Iterator<Item = Service
 
 fn is_listed(pod: &Pod, instances: &BTreeSet<Instance>) -> bool {
     instances.contains(&Instance::Pod(pod.uid.clone()))
+        || pod.ip.clone().is_some_and(|ip| instances.contains(&Instance::Address(ip)))
 }
 
 /// Concurrent queries may finish out of order.

@@ -199,7 +199,7 @@ impl Parts {
 }
 
 /// What the flags say to the loop.
-fn settings(flags: &Flags) -> Settings {
+pub(crate) fn settings(flags: &Flags) -> Settings {
     let (namespace, gates) = (flags.namespace.clone(), flags.gates());
     let mut settings = Settings { namespace, gates, ..Settings::default() };
     settings.rollout.webhook = flags.webhook_bind_address != Address::Off;

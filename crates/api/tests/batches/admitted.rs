@@ -19,7 +19,11 @@ fn admitted(schema: &Value) -> BoxedStrategy<Value> {
         Some("string") if schema["format"] == "date-time" => prop_oneof![
             Just(json!("2026-11-30T01:00:00Z")),
             Just(json!("2026-11-30T01:00:00.5+14:00")),
-            Just(json!(null)),
+            Just(if schema["nullable"] == true {
+                Value::Null
+            } else {
+                json!("1970-01-01T00:00:00Z")
+            }),
         ]
         .boxed(),
         Some("string") => ".{0,6}".prop_map(Value::from).boxed(),

@@ -74,7 +74,8 @@ fn a_change_is_held_by_one_patch_and_the_users_strategy_is_kept() {
         let expect = with(&object, expect);
         let mark =
             json!({"metadata": {"annotations": {IN_PROGRESSING: r#"{"rolloutName":"web"}"#}}});
-        assert_eq!(held, with(&expect, mark));
+        let label = json!({"metadata": {"labels": {WORKLOAD_TYPE: kind.facts().label}}});
+        assert_eq!(held, with(&with(&expect, mark), label));
         let again = with(&held, kind.hold(&held, &by));
         assert_eq!(again, held, "what is held already is not held otherwise");
     }

@@ -274,6 +274,9 @@ mod tests {
         assert_eq!(parsed(&[]).webhook_bind_address, Address::Off);
         let on = parsed(&["--webhook-bind-address=127.0.0.1:9443"]);
         assert_ne!(on.webhook_bind_address, Address::Off);
+        // Rollouts report a missing webhook by this setting.
+        assert!(crate::run::settings(&on).rollout.webhook);
+        assert!(!crate::run::settings(&parsed(&[])).rollout.webhook);
     }
 
     #[test]

@@ -27,7 +27,7 @@ enum Answer {
     Silence,
 }
 
-/// Reports once a second. Only two services exist.
+/// Reports once a second. Service `by-uid` knows its Pods by UID, `by-ip` by address; no other exists.
 async fn discover(context: Context, mut inbox: Inbox, answer: watch::Receiver<Answer>) {
     let caches = &context.triggers.caches;
     let mut tick = tokio::time::interval(Duration::from_secs(1));
@@ -52,7 +52,7 @@ async fn discover(context: Context, mut inbox: Inbox, answer: watch::Receiver<An
 fn health(service: &str, pods: &Value, image: &str) -> ServiceHealth {
     let instance: fn(&Value) -> Option<Instance> = match service {
         "by-uid" => |pod| Some(Instance::Pod(pod["metadata"]["uid"].as_str()?.into())),
-        "second" => |pod| Some(Instance::Pod(pod["metadata"]["uid"].as_str()?.into())),
+        "by-ip" => |pod| Some(Instance::Address(pod["status"]["podIP"].as_str()?.into())),
         _ => return ServiceHealth::Missing,
     };
     let pods = pods["items"].as_array().into_iter().flatten();
@@ -92,7 +92,7 @@ fn a_rollout_waits_for_service_discovery_and_continues_when_it_recovers() {
             });
             let mut rollout = by_percent("app:v1");
             rollout["spec"]["serviceDiscovery"] =
-                json!({"serviceNames": ["by-uid", "second", "none"]});
+                json!({"serviceNames": ["by-uid", "by-ip", "none"]});
             request(&harness, "POST", PERCENT, rollout).await;
             until_done(&harness).await;
 
@@ -108,7 +108,7 @@ fn a_rollout_waits_for_service_discovery_and_continues_when_it_recovers() {
             answer.send_replace(Answer::Passing("app:"));
             until_done(&harness).await;
             let done = list(&harness, PERCENT).await;
-            assert_eq!(done[0]["status"]["consulServices"], json!(["by-uid", "second"]));
+            assert_eq!(done[0]["status"]["consulServices"], json!(["by-uid", "by-ip"]));
             assert_eq!(done[0]["status"]["readyReplicasRotor"], 2);
             wait(60).await;
             assert_eq!(list(&harness, PERCENT).await, done, "unchanged readings cause no write");
