@@ -172,6 +172,24 @@ rules:
   - watch
   - patch
 - apiGroups:
+  - apps
+  resources:
+  - statefulsets/status
+  verbs:
+  - patch
+- apiGroups:
+  - apps.kruise.io
+  resources:
+  - clonesets/status
+  verbs:
+  - patch
+- apiGroups:
+  - apps.kruise.io
+  resources:
+  - statefulsets/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resources:
   - pods

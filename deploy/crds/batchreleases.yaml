@@ -128,6 +128,11 @@ spec:
             description: Where a release stands.
             nullable: true
             properties:
+              approvedReplicas:
+                description: >-
+                  The largest batch allowed so far. Updated Pods beyond it go back to the stable
+                  revision.
+                x-kubernetes-int-or-string: true
               canaryStatus:
                 description: The batch that is under way.
                 properties:
@@ -201,6 +206,10 @@ spec:
                 items:
                   type: string
                 type: array
+              initialReplicas:
+                description: The workload's replicas when the release began.
+                format: int32
+                type: integer
               lastEvictionTime:
                 description: When a Pod was last evicted.
                 format: date-time
@@ -267,6 +276,11 @@ spec:
                 description: How far it had come at lastProgressTime.
                 format: int32
                 type: integer
+              revertsToStable:
+                description: >-
+                  Whether stableRevision is known well enough to send surplus and superseded Pods
+                  back to it.
+                type: boolean
               stableRevision:
                 description: The revision before this release.
                 type: string
@@ -397,6 +411,11 @@ spec:
             description: Where a release stands.
             nullable: true
             properties:
+              approvedReplicas:
+                description: >-
+                  The largest batch allowed so far. Updated Pods beyond it go back to the stable
+                  revision.
+                x-kubernetes-int-or-string: true
               canaryStatus:
                 description: The batch that is under way.
                 properties:
@@ -470,6 +489,10 @@ spec:
                 items:
                   type: string
                 type: array
+              initialReplicas:
+                description: The workload's replicas when the release began.
+                format: int32
+                type: integer
               lastEvictionTime:
                 description: When a Pod was last evicted.
                 format: date-time
@@ -536,6 +559,11 @@ spec:
                 description: How far it had come at lastProgressTime.
                 format: int32
                 type: integer
+              revertsToStable:
+                description: >-
+                  Whether stableRevision is known well enough to send surplus and superseded Pods
+                  back to it.
+                type: boolean
               stableRevision:
                 description: The revision before this release.
                 type: string

@@ -238,7 +238,7 @@ impl Row for RevisionSeen {
     }
 
     fn kept(&self) -> bool {
-        belongs_to(self.meta.owner.as_ref(), Owns::Revisions)
+        self.meta.owner.as_ref().and_then(Owner::workload_kind).is_some()
     }
 
     fn says_the_same_as(&self, other: &Self) -> bool {

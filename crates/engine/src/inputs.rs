@@ -60,6 +60,8 @@ pub struct Limits<'a> {
     /// Whether that partition holds ordinals that are new as well, so that a set that is scaled keeps its
     /// share.
     pub share: bool,
+    /// The one old revision that Pods may stay on; any other is superseded. `None` treats all alike.
+    pub stable: Option<&'a str>,
     /// What to do with an unready Pod whose eviction the budget refuses.
     pub unhealthy_pods: UnhealthyPods,
     /// Least time between two evictions of ready Pods; zero for none.

@@ -127,7 +127,7 @@ pub const SERVED: &[Rule] = &[
         resource: "controllerrevisions",
         verbs: &["list", "watch"],
         name: None,
-        why: "the revisions of a DaemonSet, native or advanced, which its status does not name",
+        why: "a DaemonSet's revisions, which its status does not name; whether a stable revision still exists",
     },
     Rule {
         group: "apps",
@@ -157,6 +157,27 @@ pub const SERVED: &[Rule] = &[
         verbs: &["get", "list", "watch", "patch"],
         name: None,
         why: "the same, of Advanced DaemonSets",
+    },
+    Rule {
+        group: "apps",
+        resource: "statefulsets/status",
+        verbs: &["patch"],
+        name: None,
+        why: "restores `currentRevision` when a workload grows from no Pod or one during a release",
+    },
+    Rule {
+        group: "apps.kruise.io",
+        resource: "clonesets/status",
+        verbs: &["patch"],
+        name: None,
+        why: "the same, for CloneSets",
+    },
+    Rule {
+        group: "apps.kruise.io",
+        resource: "statefulsets/status",
+        verbs: &["patch"],
+        name: None,
+        why: "the same, for Advanced StatefulSets",
     },
     Rule {
         group: "",

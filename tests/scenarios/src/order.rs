@@ -5,6 +5,10 @@ use crate::Scenario;
 /// Those that take 100 s and more, the longest first, by what the tests on the embedded cluster say with
 /// `--nocapture`: on a real cluster that isn't short of time they take as long as in virtual time.
 const LONGEST: &[&str] = &[
+    "a_night_at_one_pod_keeps_the_stable_version",
+    "a_superseded_version_goes_back_to_the_stable_one",
+    "back_from_zero_the_step_keeps_its_share",
+    "a_single_pod_is_updated_and_growth_keeps_the_share",
     "a_set_under_on_delete_goes_side_by_side_inside_its_budget",
     "a_workload_that_is_paused_itself_stands_until_that_is_taken_back",
     "a_paused_rollout_stands_still_until_it_is_resumed",

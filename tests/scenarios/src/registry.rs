@@ -206,7 +206,7 @@ macro_rules! with_scenarios {
                 deleting_a_hand_written_batch_release_is_warned_of,
             }
             scaled {
-                a_set_that_grows_in_a_step_turns_nothing_back,
+                a_set_that_grows_in_a_step_reverts_the_surplus,
                 an_ordered_set_that_grows_keeps_the_share,
                 scaling_in_keeps_the_share_of_the_step,
                 scaling_a_step_that_is_on_its_way_ends_at_the_share,
@@ -216,6 +216,13 @@ macro_rules! with_scenarios {
                 scaling_at_rest_begins_no_release,
                 nodes_that_come_and_go_keep_the_share_of_the_step,
                 a_percentage_then_a_number_then_all,
+            }
+            surplus {
+                a_night_at_one_pod_keeps_the_stable_version,
+                back_from_zero_the_step_keeps_its_share,
+                a_single_pod_is_updated_and_growth_keeps_the_share,
+                a_superseded_version_goes_back_to_the_stable_one,
+                superseded_pods_that_cannot_go_back_get_the_fix_first,
             }
             standstill {
                 a_roll_back_in_a_pause_is_done_at_once,
@@ -282,7 +289,7 @@ macro_rules! with_scenarios {
                 what_cannot_be_released_says_why_and_is_let_alone,
                 a_paused_release_stands_still_until_it_is_resumed,
                 a_workload_that_is_scaled_keeps_the_share_of_its_batch,
-                a_set_that_is_scaled_reports_what_came_up_too_many,
+                a_set_that_is_scaled_reverts_the_surplus,
                 a_batch_that_does_not_get_ready_is_called_stuck,
                 a_batch_of_a_statefulset_goes_in_parallel_inside_its_budget,
                 a_template_that_changes_under_a_release_moves_nothing,
@@ -371,9 +378,8 @@ impl Scenario {
         match self.theme {
             "admission" | "protection" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
-            | "scaled" | "standstill" | "shapes" | "health" | "metadata" | "mishaps" | "kruise" => {
-                &[false, true]
-            }
+            | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
+            | "mishaps" | "kruise" => &[false, true],
             _ => &[false],
         }
     }
@@ -383,6 +389,7 @@ impl Scenario {
         matches!(
             self.theme,
             "scaled"
+                | "surplus"
                 | "standstill"
                 | "shapes"
                 | "health"

@@ -59,6 +59,19 @@ const ALLOWED: &[Allowed] = &[
         ours: "4",
         wanted_by: "the same",
     },
+    Allowed {
+        case: "statefulset-scaled-midway",
+        field: "updated",
+        ours: "2",
+        wanted_by: "a set that grows keeps the share of its step",
+    },
+    Allowed {
+        case: "statefulset-scaled-midway",
+        field: "replicas",
+        ours: "2",
+        wanted_by: "the same",
+    },
+    Allowed { case: "statefulset-scaled-midway", field: "ready", ours: "2", wanted_by: "the same" },
 ];
 
 /// The original does not see that a DaemonSet of either kind is rolled back, and goes through the steps with what ran before.
@@ -360,7 +373,7 @@ fn every_settled_state_of_a_deployment_is_that_of_the_original_but_on_purpose() 
 
 #[test]
 fn every_settled_state_of_a_statefulset_is_that_of_the_original_but_on_purpose() {
-    replay(SETS, "statefulset", &[0, 1]);
+    replay(SETS, "statefulset", &[0, 1, 6, 7, 8]);
 }
 
 #[test]
@@ -375,7 +388,7 @@ fn every_settled_state_of_a_cloneset_is_that_of_the_original_but_on_purpose() {
 
 #[test]
 fn every_settled_state_of_an_advanced_statefulset_is_that_of_the_original_but_on_purpose() {
-    replay(ADVANCED_SETS, "advanced-statefulset", &[0, 1, 5]);
+    replay(ADVANCED_SETS, "advanced-statefulset", &[0, 1, 5, 6, 7, 8]);
 }
 
 #[test]

@@ -187,6 +187,19 @@ pub struct BatchReleaseStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notices: Vec<crate::StoredNotice>,
 
+    /// The workload's replicas when the release began.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::small_integer")]
+    pub initial_replicas: Option<i64>,
+
+    /// The largest batch allowed so far. Updated Pods beyond it go back to the stable revision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approved_replicas: Option<IntOrString>,
+
+    /// Whether stableRevision is known well enough to send surplus and superseded Pods back to it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reverts_to_stable: bool,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,

@@ -6,9 +6,13 @@
 //! Each write is a merge patch that names the UID and the resourceVersion of what was looked at: whoever was
 //! faster is looked at first. A label needs the UID alone.
 
-use api::batches::names::{BATCH_ID, BATCH_RELEASE_FINALIZER, NO_NEED_UPDATE, ROLLOUT_ID};
+use api::batches::names::{
+    BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
+};
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, ExtraStatus, HoldBy, Label, Mark, Original, Target};
+use engine::front::batch_release::{
+    Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,
+};
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
@@ -59,8 +63,14 @@ pub async fn act(
             writer.work.disrupt(pods, Removal::Delete).await;
         }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
-        Action::Size(Size::Size { name, size }) => writer.size(name, *size).await,
         Action::Publish(counts) => writer.publish(*counts).await,
+        Action::Size(Size::Size { name, size }) => {
+            writer.size(name, |live| replica_sets::size(live, *size)).await;
+        }
+        Action::Size(Size::Unsaturate { name }) => {
+            writer.size(name, replica_sets::unsaturate).await;
+        }
+        Action::RestoreRevision { revision } => writer.restore_revision(revision).await,
         Action::Label { pods } => writer.label(pods).await,
     }
     writer.work.report
@@ -120,7 +130,13 @@ impl Writer<'_> {
         self.patch(&object(live), extra_status_patch(counts)).await;
     }
 
-    async fn size(&mut self, name: &str, size: u32) {
+    async fn restore_revision(&mut self, revision: &str) {
+        let Some(live) = &self.seen.workload else { return };
+        let status = Object { path: format!("{}/status", live.path), ..object(live) };
+        self.patch(&status, json!({"status": {"currentRevision": revision}})).await;
+    }
+
+    async fn size(&mut self, name: &str, patch: impl FnOnce(&Value) -> Value) {
         let Some(live) = &self.seen.workload else { return };
         let Some(set) = live.sets.get(name) else { return };
         let object = Object {
@@ -130,7 +146,7 @@ impl Writer<'_> {
             uid: &set.meta.uid,
             resource_version: &set.meta.resource_version,
         };
-        self.patch(&object, replica_sets::size(&live.object, size)).await;
+        self.patch(&object, patch(&live.object)).await;
     }
 
     /// Makes the new ReplicaSet, under the first of its names that is free.
@@ -258,6 +274,7 @@ fn labels(mark: &Mark) -> Value {
         Mark::Batch { rollout_id, batch } => {
             json!({ROLLOUT_ID: rollout_id, BATCH_ID: batch.to_string()})
         }
+        Mark::Surplus => json!({CONTROLLER_REVISION_HASH: SURPLUS_REVISION}),
         Mark::NoNeedUpdate { rollout_id } => json!({NO_NEED_UPDATE: rollout_id}),
     };
     json!({"metadata": {"labels": labels}})

@@ -59,6 +59,8 @@ pub struct Live {
     pub object: Value,
     /// The ReplicaSets of a Deployment, by name.
     pub sets: BTreeMap<String, ReplicaSetSeen>,
+    /// Names of its ControllerRevisions.
+    pub revisions: Vec<String>,
 }
 
 /// How the operator is set, as far as a release is concerned.
@@ -122,6 +124,7 @@ pub fn observe(
         release: asked,
         status: release.status.as_ref().map(batches::engine_release_status).unwrap_or_default(),
         target,
+        revisions: live.as_ref().map(|live| live.revisions.clone()).unwrap_or_default(),
         marks: marked.map(|seen| (seen.pod.uid.clone(), seen.marks.clone())).collect(),
         costs: pods.iter().filter_map(|seen| Some((seen.pod.uid.clone(), seen.cost?))).collect(),
         budgets: budgets.map(|seen| seen.budget.clone()).collect(),
@@ -160,16 +163,32 @@ fn find<'a>(
         control: control(stores, seen, &snapshot.object),
         in_progressing: annotation(&snapshot.object, IN_PROGRESSING).is_some(),
     };
-    let body = workload.kind.adapter().reader.body(&snapshot, claimed);
+    let mut body = workload.kind.adapter().reader.body(&snapshot, claimed);
+    body.stable_revision = stable_of_rollout(stores, seen, &snapshot).or(body.stable_revision);
     let by_name = |set: &&ReplicaSetSeen| (set.meta.name.clone(), (*set).clone());
     let live = Live {
         workload: workload.clone(),
         path: stores.path(workload),
         resource_version: snapshot.seen.meta.resource_version.clone(),
         sets: snapshot.sets.iter().map(by_name).collect(),
+        revisions: snapshot.revisions.iter().map(|it| it.meta.name.clone()).collect(),
         object: snapshot.object,
     };
     Some(Found { live, body, pods: snapshot.pods })
+}
+
+/// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete the
+/// workload alone cannot tell it from a superseded one.
+fn stable_of_rollout(
+    stores: &Stores,
+    release: &Resource<BatchRelease>,
+    snapshot: &Snapshot<'_>,
+) -> Option<String> {
+    let status = stores.owner_of(release)?.status.as_ref()?;
+    let stable = &status.canary_status.as_ref()?.stable_revision;
+    // A Rollout names the revisions of a CloneSet by their hash alone.
+    let same = |label: &&str| label == stable || label.rsplit('-').next() == Some(stable);
+    snapshot.ran().find(same).map(str::to_owned)
 }
 
 /// Whose release the workload is; that of a release that is no more counts for nothing.

@@ -1,4 +1,4 @@
-//! ControllerRevisions of DaemonSets, native and advanced, whose status names no revision; of their content the fingerprint.
+//! ControllerRevisions of workloads, trimmed to their metadata and a fingerprint of the template.
 
 use api::batches::names::CONTROLLER_REVISION_HASH;
 use serde::Deserialize;

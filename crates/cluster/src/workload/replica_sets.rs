@@ -122,6 +122,14 @@ pub(crate) fn size(live: &Value, size: u32) -> Value {
     json!({"metadata": {"annotations": annotations}, "spec": {"replicas": size}})
 }
 
+/// The patch that gives a ReplicaSet all replicas without the Deployment controller calling it saturated.
+pub(crate) fn unsaturate(live: &Value) -> Value {
+    let replicas = number(&live["spec"]["replicas"], 1);
+    let mut patch = size(live, replicas);
+    patch["metadata"]["annotations"][DESIRED] = json!(replicas.saturating_add(1).to_string());
+    patch
+}
+
 /// What a ReplicaSet is sized for, in the words of the Deployment's own controller.
 fn sized(live: &Value) -> [(String, Value); 2] {
     let replicas = number(&live["spec"]["replicas"], 1);

@@ -58,6 +58,8 @@ pub struct Slot<'a> {
     pub overdue: bool,
     /// Whether it came back at the update revision though no step released it.
     pub leaked: bool,
+    /// Whether its Pod runs neither the stable nor the update revision.
+    pub superseded: bool,
 }
 
 impl Slot<'_> {
@@ -129,7 +131,8 @@ impl<'a> Account<'a> {
         Self { slots, target: inputs.limits.target, ordered }
     }
 
-    fn count(&self, which: impl Fn(&Slot<'a>) -> bool) -> u32 {
+    /// How many slots match.
+    pub(crate) fn count(&self, which: impl Fn(&Slot<'a>) -> bool) -> u32 {
         u32::try_from(self.slots.iter().filter(|slot| which(slot)).count()).unwrap_or(u32::MAX)
     }
 
@@ -277,6 +280,9 @@ fn slot<'a>(
         announced,
         overdue: pod.is_some_and(|pod| pod.deletion.is_some_and(|at| at < now)),
         leaked: false,
+        superseded: pod.zip(inputs.limits.stable).is_some_and(|(pod, stable)| {
+            pod.revision != stable && pod.revision != workload.update_revision
+        }),
     }
 }
 

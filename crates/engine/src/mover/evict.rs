@@ -1,7 +1,8 @@
 //! Eviction under `OnDelete`: whatever goes comes back at the update revision.
 //!
 //! Order: Pods at an old revision that are not ready (they cost the budget nothing), then those whose
-//! eviction was announced before a crash, then highest ordinal first; of a DaemonSet, those that never
+//! eviction was announced before a crash, then superseded ones, then
+//! highest ordinal first; of a DaemonSet, those that never
 //! started, then by deletion cost, then the newest. What was announced keeps its place in the target: it
 //! may be gone already, and not seen going.
 
@@ -34,7 +35,8 @@ where
         // broken ones has to come up first.
         let rank =
             if ordered && unready { i64::from(slot.ordinal) } else { -i64::from(slot.ordinal) };
-        (Reverse(unready), Reverse(slot.announced), own, rank)
+        let superseded = slot.superseded && !(ordered && unready);
+        (Reverse(unready), Reverse(slot.announced), Reverse(superseded), own, rank)
     });
     slots
 }

@@ -29,6 +29,11 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     if let Some(hold) = context.refusal() {
         return Move::Wait(hold);
     }
+    let superseded = account.slots.iter().any(|slot| slot.superseded && slot.movable());
+    if superseded && context.inputs.facts.traits.loses() && opens(account) == 0 {
+        // They cannot go back, so they go first. A partition would not let us choose.
+        return super::evict::advance(context);
+    }
     let (evict, delete, mut held) = match comes_back_updated(context.inputs) {
         true => sick(context),
         false => partition::strays(context),

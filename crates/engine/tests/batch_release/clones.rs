@@ -131,9 +131,9 @@ fn what_is_lost_comes_back_as_the_partition_says() {
     check(&clones(5).gone(4), "1 Upgrading: open 4 as 80%");
     let moved = clones(5).strategy(partition(4)).updated(&[0]);
     check(&moved.clone().gone(4), "1 Ready: -");
-    // Rolled back there is but one revision.
+    // The CloneSet has forgotten the stable revision, so the Pod would come back updated.
     let back = moved.gone(4).workload(|workload| workload.current_revision = "v2".into());
-    check(&back, "1 Ready: -");
+    check(&back, "1 Ready: restore web-v1");
 }
 
 #[test]
@@ -145,10 +145,10 @@ fn scaled_up_it_is_opened_further_and_scaled_down_drawn_back() {
     // Scaled from 10 to 5 in the second batch before it was worked off: 3 are wanted, 5 are open.
     let down = clones(5).at(1).strategy(partition(0)).updated(&[0, 1]);
     check(&down, "2 Upgrading: strategy partition 2");
-    // More than that have moved: none is turned back, and none follows.
+    // More than that have moved: none follows, and then the partition closes over the surplus.
     let more = clones(5).at(1).strategy(partition(0)).updated(&[0, 1, 2, 3]);
     check(&more, "2 Upgrading: strategy partition 1");
-    check(&more.strategy(partition(1)), "2 Ready: -");
+    check(&more.strategy(partition(1)), "2 Ready: strategy partition 2");
 }
 
 #[test]

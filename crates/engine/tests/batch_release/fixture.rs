@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use engine::front::batch_release::{
-    BatchState, Body, Control, Decision, Deployment, Marks, Mechanism, Phase, Release, Rolling,
-    Status, Target, World, decide,
+    Baseline, BatchState, Body, Control, Decision, Deployment, Marks, Mechanism, Phase, Release,
+    Rolling, Status, Target, World, decide,
 };
 use engine::health::Probation;
 use engine::quantity::IntOrPercent;
@@ -90,10 +90,12 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
             stable_revision: "v1".into(),
             observed_replicas: Some(replicas),
             plan_hash: "plan".into(),
+            baseline: Some(Baseline { replicas, approved: percent(0), reverts: true }),
             ..Status::default()
         },
         target: Target::Found(Box::new(body)),
         pods: (0..replicas).map(|number| pod(number, "v1")).collect(),
+        revisions: vec!["web-v1".into(), "web-v2".into()],
         marks: BTreeMap::new(),
         costs: BTreeMap::new(),
         budgets: Vec::new(),

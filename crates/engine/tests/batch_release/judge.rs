@@ -117,9 +117,9 @@ fn target(world: &World, body: &Body, decision: &Decision, action: &Action, dist
     let stands = strategy_after(body, action);
     let moved = moved(world, body, disturbed, stands);
     if !disturbed.is_empty() {
-        // Broken Pods that come back as they were bring it no further.
+        // Pods that come back at the stable revision bring it no further.
         let before = self::moved(world, body, &[], stands);
-        let no_further = moved == before && matches!(action, Action::Move(PodAction::Evict { .. }));
+        let no_further = moved <= before && matches!(action, Action::Move(PodAction::Evict { .. }));
         assert!(no_further || moved <= most, "{told} brings it to {moved} of {most}");
     } else if matches!(action, Action::Move(_)) {
         let before = self::moved(world, body, &[], body.workload.strategy);

@@ -46,7 +46,7 @@ fn a_batch_number_that_has_no_place_is_given_another() {
 fn surplus_pods_stay_without_a_label() {
     let more = named(set(10)).strategy(partition(7)).updated(&[9, 8, 7]);
     check(&more, "1 Upgrading: label 7=1 8=1");
-    check(&more.labelled("r1", &[(7, 1), (8, 1)]), "1 Ready: -");
+    check(&more.labelled("r1", &[(7, 1), (8, 1)]), "1 Ready: strategy partition 8");
 }
 
 #[test]

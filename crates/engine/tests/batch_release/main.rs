@@ -21,6 +21,7 @@ mod health;
 mod labels;
 mod pause;
 mod scaling;
+mod surplus;
 mod rollback;
 mod finish;
 mod degraded;

@@ -28,6 +28,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
     let number = |name: &str| name.trim_start_matches("web-").to_owned();
     let label = |label: &Label| match &label.mark {
         Mark::Batch { batch, .. } => format!(" {}={batch}", number(&label.name)),
+        Mark::Surplus => format!(" {}=surplus", number(&label.name)),
         Mark::NoNeedUpdate { .. } => format!(" {}=none", number(&label.name)),
     };
     match action {
@@ -49,6 +50,8 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
         Some(Action::Publish(it)) => format!("publish {} of {}", it.ready, it.expected),
+        Some(Action::Size(ReplicaSetWrite::Unsaturate { name })) => format!("unsaturate {name}"),
+        Some(Action::RestoreRevision { revision }) => format!("restore {revision}"),
         Some(Action::Label { pods }) => {
             format!("label{}", pods.iter().map(label).collect::<String>())
         }

@@ -19,7 +19,7 @@ fn a_scaling_keeps_the_share_of_the_batch() {
 }
 
 #[test]
-fn what_the_sets_controller_made_before_is_counted_and_not_turned_back() {
+fn pods_that_the_controller_created_first_are_counted_and_put_below_the_partition() {
     let mut made = scaled(set(5).strategy(partition(4)).updated(&[4]), 10);
     made.world.pods.extend((5..8).map(|number| pod(number, "v2")));
     let decision = check(&made, "1 Upgrading: strategy partition 10");
@@ -27,7 +27,7 @@ fn what_the_sets_controller_made_before_is_counted_and_not_turned_back() {
     names(&surplus.message, &["2 Pods more than the 2 of batch 1"]);
     let mut all = scaled(set(5).strategy(partition(4)).updated(&[4]), 10);
     all.world.pods.extend((5..10).map(|number| pod(number, "v2")));
-    let decision = check(&all, "1 Ready: -");
+    let decision = check(&all, "1 Ready: strategy partition 8");
     assert!(decision.status.condition(ConditionKind::Surplus).is_some());
 }
 

@@ -82,6 +82,10 @@ impl Kubernetes {
                     self.sets.push(ReplicaSet { available: 0, seen: false, ..set });
                 }
             }
+            ReplicaSetWrite::Unsaturate { name } => {
+                let size = ReplicaSetWrite::Size { name: name.clone(), size: replicas };
+                self.size(&size, revision, replicas + 1);
+            }
             ReplicaSetWrite::Size { name, size } => {
                 let mut sets = self.sets.iter_mut();
                 let set = sets.find(|set| set.name == *name).expect("a ReplicaSet that was seen");

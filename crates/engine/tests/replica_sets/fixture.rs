@@ -9,6 +9,7 @@ pub(crate) fn deployment() -> Deployment {
     Deployment {
         replicas: 10,
         target: 5,
+        approved: None,
         bounds: Bounds { surge: 2, unavailable: 2 },
         paused: false,
         new: None,
@@ -52,6 +53,7 @@ pub(crate) fn say(next: &Next) -> String {
     match next {
         Next::Write(ReplicaSetWrite::Create { size }) => format!("create {size}"),
         Next::Write(ReplicaSetWrite::Size { name, size }) => format!("{name} {size}"),
+        Next::Write(ReplicaSetWrite::Unsaturate { name }) => format!("unsaturate {name}"),
         Next::Wait(Wait::Paused) => "wait paused".to_owned(),
         Next::Wait(Wait::Unseen(name)) => format!("wait unseen {name}"),
         Next::Wait(Wait::Available { available, least }) => format!("wait {available}<={least}"),

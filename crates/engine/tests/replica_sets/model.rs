@@ -17,6 +17,8 @@ pub(crate) struct Model {
     pub(crate) percent: u32,
     pub(crate) bounds: Bounds,
     pub(crate) paused: bool,
+    /// Surplus and superseded Pods go back to the stable revision.
+    pub(crate) reverts: bool,
     /// Pods of the new revision never come up.
     pub(crate) broken: bool,
     /// Ticks that the controllers are behind.
@@ -40,6 +42,7 @@ impl Model {
             percent: 0,
             bounds,
             paused: false,
+            reverts: false,
             broken: false,
             lag: 0,
             blind: BTreeMap::new(),
@@ -67,6 +70,7 @@ impl Model {
         Deployment {
             replicas: self.replicas,
             target: self.target(),
+            approved: self.reverts.then(|| self.target()),
             bounds: self.bounds,
             paused: self.paused,
             new: new.into_iter().next(),
@@ -115,7 +119,9 @@ impl Model {
         self.kubernetes.size(write, &revision, self.replicas);
         let name = match write {
             ReplicaSetWrite::Create { .. } => format!("web-{revision}"),
-            ReplicaSetWrite::Size { name, .. } => name.clone(),
+            ReplicaSetWrite::Size { name, .. } | ReplicaSetWrite::Unsaturate { name } => {
+                name.clone()
+            }
         };
         self.blind.insert(name, self.lag);
     }

@@ -11,6 +11,7 @@ fn settle(deployment: &mut Deployment) -> Vec<(String, u32)> {
         let Next::Write(write) = next(deployment) else { break };
         let replicas = deployment.replicas;
         let (name, size) = match write {
+            ReplicaSetWrite::Unsaturate { .. } => panic!("nothing is reverted here"),
             ReplicaSetWrite::Create { size } => {
                 deployment.new = Some(set(9, 0));
                 ("v9".to_owned(), size)

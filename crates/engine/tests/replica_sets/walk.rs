@@ -33,6 +33,8 @@ pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
     let sets: Vec<ReplicaSet> = deployment.new.iter().chain(&deployment.old).cloned().collect();
     let (pods, available) = (sum(&sets, |set| set.size), sum(&sets, sound));
     let goal = if deployment.old.is_empty() { *replicas } else { *target };
+    let new_size = deployment.new.as_ref().map_or(0, |set| set.size);
+    let reverts = deployment.approved.is_some() && !deployment.paused;
     let (name, to) = match write {
         ReplicaSetWrite::Create { size } => {
             assert!(*size <= goal, "{size} created, above the target: {deployment:#?}");
@@ -41,6 +43,8 @@ pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
             return;
         }
         ReplicaSetWrite::Size { name, size } => (name, *size),
+        ReplicaSetWrite::Unsaturate { name } if new_size > *replicas => (name, *replicas),
+        ReplicaSetWrite::Unsaturate { .. } => return assert_eq!(new_size, *replicas),
     };
     let set = sets.iter().find(|set| set.name == *name).expect("a known one");
     let is_new = deployment.new.as_ref().is_some_and(|new| new.name == *name);
@@ -48,12 +52,15 @@ pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
     if to == set.size {
         assert_ne!(set.sized_for, *replicas, "a write that says nothing: {deployment:#?}");
     } else if to > set.size {
-        // The first new Pod may be one above it.
-        let most = if is_new && set.size == 0 { most.max(replicas + 1) } else { most };
+        // The first Pod of the new or the stable ReplicaSet may be one above it.
+        let most = if (is_new || reverts) && set.size == 0 { most.max(replicas + 1) } else { most };
         assert!(pods - set.size + to <= most, "{name} to {to}, above the surge: {deployment:#?}");
         if is_new {
             assert!(to <= goal, "{name} to {to}, above the target: {deployment:#?}");
             assert!(!deployment.paused, "{name} to {to} while paused");
+        } else if reverts {
+            assert_eq!(deployment.stable.as_ref(), Some(name), "a superseded one grows");
+            assert!(to <= replicas - target, "{name} to {to}: {deployment:#?}");
         } else {
             assert!(pods < *replicas, "{name} to {to}, none is missing: {deployment:#?}");
         }
@@ -65,8 +72,9 @@ pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
         assert!(sets.iter().all(|set| set.seen || set.size == 0), "{name} to {to} unseen");
         if is_new {
             let scaled_in = set.sized_for.max(set.size) > *replicas;
-            assert!(scaled_in, "{name} turned back to {to}: {deployment:#?}");
-        } else if healthy > 0 {
+            let surplus = deployment.approved.is_some_and(|approved| to >= approved);
+            assert!(scaled_in || surplus, "{name} turned back to {to}: {deployment:#?}");
+        } else if healthy > 0 && !(reverts && deployment.stable.as_ref() != Some(name)) {
             let others = deployment.old.iter().filter(|other| other.name != *name);
             for other in others.filter(|other| other.size > 0) {
                 assert_eq!(other.size, sound(other), "healthy before unhealthy: {deployment:#?}");
@@ -90,6 +98,10 @@ fn ends(model: &mut Model) {
     let old: u32 = deployment.old.iter().map(|set| set.size).sum();
     assert_eq!(new + old, deployment.replicas, "{deployment:#?}");
     assert!(new >= deployment.target, "{deployment:#?}");
+    if model.reverts {
+        assert_eq!(new, deployment.target, "a surplus stays: {deployment:#?}");
+        assert_eq!(deployment.old[0].size, old, "superseded Pods stay: {deployment:#?}");
+    }
     let mut sets = deployment.new.iter().chain(&deployment.old);
     assert!(sets.all(|set| set.size == 0 || set.sized_for == deployment.replicas));
 }
@@ -135,9 +147,11 @@ proptest! {
     fn every_write_keeps_the_promises_and_every_walk_ends(
         replicas in 0..20u32,
         bounds in bounds(),
+        reverts in any::<bool>(),
         steps in prop::collection::vec((events(), 0..8u32), 1..20),
     ) {
         let mut model = Model::new(replicas, bounds);
+        model.reverts = reverts;
         for (event, ticks) in steps {
             apply(&mut model, event);
             for _ in 0..ticks {
@@ -165,6 +179,7 @@ proptest! {
             new: new.map(|numbers| set((9, numbers))),
             old: (1..).zip(old).map(set).collect(),
             stable: None,
+            approved: None,
         };
         match next(&deployment) {
             Next::Write(write) => judge(&deployment, &write),

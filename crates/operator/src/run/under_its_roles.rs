@@ -180,6 +180,16 @@ impl Stage {
                 image["spec"]["paused"] = json!(true);
             }
             self.send("PATCH", &format!("{path}/{name}"), &image).await;
+            if kind != "DaemonSet" {
+                // Back from zero, the stable revision has to be restored.
+                self.until_it(&rollout, |it| it["status"]["currentStepState"] == "StepPaused")
+                    .await;
+                for replicas in [0, 3] {
+                    let scale = json!({"spec": {"replicas": replicas}});
+                    self.send("PATCH", &format!("{path}/{name}"), &scale).await;
+                    tokio::time::sleep(Duration::from_secs(20)).await;
+                }
+            }
             let succeeded = |it: &Value| {
                 let conditions = it["status"]["conditions"].as_array().into_iter().flatten();
                 let mut succeeded = conditions.filter(|one| one["type"] == "Succeeded");
@@ -345,7 +355,7 @@ fn steps(version: &str, kind: &str, name: &str) -> Value {
         "spec": {
             "workloadRef": {"apiVersion": version, "kind": kind, "name": name},
             "strategy": {"canary": {"steps": [
-                {"replicas": 1, "pause": {"duration": 1}}, {"replicas": "100%"},
+                {"replicas": 1, "pause": {"duration": 60}}, {"replicas": "100%"},
             ]}},
         },
     })

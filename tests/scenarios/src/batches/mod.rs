@@ -8,6 +8,7 @@ pub(crate) mod mishaps;
 pub(crate) mod protection;
 pub(crate) mod release;
 pub(crate) mod scaled;
+pub(crate) mod surplus;
 pub(crate) mod shapes;
 pub(crate) mod standstill;
 pub(crate) mod steps;

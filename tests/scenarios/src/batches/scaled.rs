@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::env::{Env, Kind, Outcome, RELEASES, ensure, same};
+use crate::env::{Env, Kind, Outcome, ensure, same};
 use crate::kinds;
 use crate::kit::{Steps, Workload, condition, steps};
 
-/// What a set's own controller made before anybody could see the scaling stays, and is told of; what it makes
-/// from then on is stable.
-pub(crate) async fn a_set_that_grows_in_a_step_turns_nothing_back(env: Env) -> Outcome {
+/// A set's controller creates updated Pods before anybody sees the scaling. The surplus goes back.
+pub(crate) async fn a_set_that_grows_in_a_step_reverts_the_surplus(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.grows_new) {
         grows(&env, kind).await?;
     }
@@ -21,26 +20,17 @@ async fn grows(env: &Env, kind: Kind) -> Outcome {
     let mut web = steps(env, kind, &json!(["20%", "60%", "100%"])).await?;
     web.change("app:v2").await?;
     web.stands(1, "app:v2", 1).await?;
-    let before = web.web.uids().await?;
     web.web.scale(10).await?;
-    web.web.all_ready(10).await?;
-    let updated = web.web.running("app:v2").await?.0;
-    ensure((2..=6).contains(&updated), || format!("{updated} of 10 are new, 20 % are 2"))?;
-    if updated > 2 {
-        let surplus = |it: &Value| condition(it, "Surplus").is_some();
-        env.until(RELEASES, "web", env.limit(60), "the surplus is said", surplus).await?;
-    }
-    let after = web.web.uids().await?;
-    ensure(before.is_subset(&after), || "a Pod was turned back".to_owned())?;
+    web.web.settles_at(&[("app:v1", 8), ("app:v2", 2)]).await?;
     same("a lost one is", env.lose("web-0").await?.image.as_str(), "app:v1")?;
-    // The next step takes them into account.
     web.approve().await?;
-    web.stands(2, "app:v2", 6).await?;
+    web.waits(2).await?;
+    web.web.settles_at(&[("app:v1", 4), ("app:v2", 6)]).await?;
     web.finishes("app:v2").await?;
     web.away().await
 }
 
-/// Where new Pods come one by one, the hold goes along with them: the share of 28 is never much passed.
+/// Where new Pods come one by one, the hold goes along with them.
 pub(crate) async fn an_ordered_set_that_grows_keeps_the_share(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.grows_new) {
         grows_in_order(&env, kind).await?;
@@ -55,9 +45,7 @@ async fn grows_in_order(env: &Env, kind: Kind) -> Outcome {
     web.change("app:v2").await?;
     web.stands(1, "app:v2", 1).await?;
     web.web.scale(8).await?;
-    web.web.all_ready(8).await?;
-    let updated = web.web.running("app:v2").await?.0;
-    ensure(updated <= 2, || format!("{updated} of 8 are new, 1 % is 1, and one was being made"))?;
+    web.web.settles_at(&[("app:v1", 7), ("app:v2", 1)]).await?;
     web.finishes("app:v2").await?;
     web.away().await
 }

@@ -117,6 +117,20 @@ impl Workload {
         }
     }
 
+    /// Waits until exactly so many Pods run each image, all of them ready.
+    pub(crate) async fn settles_at(&self, images: &[(&str, usize)]) -> Outcome {
+        let mut patience = self.env.patience(self.env.limit(180));
+        loop {
+            let pods = self.pods().await?;
+            let ready = |image| pods.iter().filter(|pod| pod.ready && pod.image == image).count();
+            let total: usize = images.iter().map(|(_, count)| count).sum();
+            if pods.len() == total && images.iter().all(|(image, count)| ready(*image) == *count) {
+                return Ok(());
+            }
+            patience.rest(|| format!("{:?} settles at {images:?}: {pods:?}", self.kind)).await?;
+        }
+    }
+
     /// UIDs of the Pods.
     pub(crate) async fn uids(&self) -> Result<BTreeSet<String>, Failure> {
         Ok(self.pods().await?.into_iter().map(|pod| pod.uid).collect())

@@ -103,7 +103,10 @@ fn bounds(what: &str, before: &Facts, after: &Facts) -> Vec<String> {
     let (surge, unavailable) = limits(after);
     // With only one ReplicaSet that has Pods, its own controller would keep it at all of them, paused or not:
     // the first new Pod comes before an old one goes.
-    let surge = surge.max(u32::from(before.moved() == 0 && after.moved() > 0));
+    // So does the first stable Pod on the way back.
+    let active =
+        |facts: &Facts| facts.sets.iter().filter(|set| set["spec"]["replicas"] != 0).count();
+    let surge = surge.max(u32::from(active(after) > active(before)));
     let (most, least) = (replicas + surge, replicas.saturating_sub(unavailable));
     if after.asked() > most && after.asked() > before.asked() {
         broken.push(format!("surge: {} Pods asked for, {most} may be, by {what}", after.asked()));

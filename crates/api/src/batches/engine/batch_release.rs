@@ -93,6 +93,14 @@ pub fn engine_release_status(status: &BatchReleaseStatus) -> inner::Status {
         last_eviction: status.last_eviction_time,
         last_progress: status.last_progress_time,
         progressed: narrow(status.progressed_replicas),
+        baseline: status.initial_replicas.and_then(|replicas| {
+            let approved = status.approved_replicas.as_ref()?.read().ok()?;
+            Some(inner::Baseline {
+                replicas: narrow(replicas),
+                approved,
+                reverts: status.reverts_to_stable,
+            })
+        }),
     }
 }
 
@@ -129,6 +137,9 @@ pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchR
         last_progress_time: status.last_progress,
         progressed_replicas: i64::from(status.progressed),
         notices: before.notices,
+        initial_replicas: status.baseline.map(|it| it.replicas.into()),
+        approved_replicas: status.baseline.map(|it| it.approved.into()),
+        reverts_to_stable: status.baseline.is_some_and(|it| it.reverts),
         rest: before.rest,
     }
 }
@@ -258,6 +269,11 @@ mod tests {
             last_eviction: Some(at("2026-01-01T00:00:03Z")),
             last_progress: Some(at("2026-01-01T00:00:04Z")),
             progressed: 9,
+            baseline: Some(inner::Baseline {
+                replicas: 10,
+                approved: IntOrPercent::Percent(20),
+                reverts: true,
+            }),
         }
     }
 

@@ -89,6 +89,7 @@ pub(super) fn wake(
         return early.min(slow);
     }
     match progress.remark.course {
+        Course::Rest if progress.surplus.as_ref().is_some_and(|it| it.is_pending()) => {}
         Course::Rest => return None,
         Course::Degraded => return slow,
         Course::On | Course::Held => {}

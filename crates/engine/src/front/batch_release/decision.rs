@@ -9,6 +9,9 @@ use crate::action::Action as PodAction;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::world::{Strategy, Uid};
 
+/// The `controller-revision-hash` of a Pod with [`Mark::Surplus`].
+pub const SURPLUS_REVISION: &str = "surplus";
+
 /// What comes out of one look at a [`World`](super::World).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision {
@@ -49,6 +52,12 @@ pub enum Action {
     Size(ReplicaSetWrite),
     /// Publish a ready batch's counts on the Deployment, for tools made for OpenKruise Rollouts.
     Publish(ExtraStatus),
+    /// Point the workload's `status.currentRevision` at the stable revision again, so that its controller
+    /// creates old Pods below the partition.
+    RestoreRevision {
+        /// Name of the ControllerRevision.
+        revision: String,
+    },
     /// Label Pods, one PATCH each.
     Label {
         /// In this order.
@@ -67,6 +76,7 @@ impl Action {
             Self::Move(action) => action.name(),
             Self::Size(_) => "size",
             Self::Publish(_) => "publish",
+            Self::RestoreRevision { .. } => "restore-revision",
             Self::Label { .. } => "label",
         }
     }
@@ -113,6 +123,9 @@ pub enum Mark {
         /// The batch, from 1.
         batch: u32,
     },
+    /// Stops a Pod that is about to be evicted from counting as updated. While all Pods do, the workload's
+    /// controller would undo [`Action::RestoreRevision`] at once.
+    Surplus,
     /// `rollouts.kruise.io/no-need-update`.
     NoNeedUpdate {
         /// The rollout id.

@@ -119,8 +119,8 @@ pub(super) fn conditions(
     if let Some(message) = lost(world).filter(|_| !over) {
         push(ConditionKind::StrategyLost, true, "AnnotationSpoilt", &message);
     }
-    if let Some(message) = &progress.surplus {
-        push(ConditionKind::Surplus, true, "MoreThanTheBatch", message);
+    if let Some(surplus) = &progress.surplus {
+        push(ConditionKind::Surplus, true, surplus.reason(), &surplus.to_string());
     }
     conditions
 }

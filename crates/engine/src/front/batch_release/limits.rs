@@ -2,7 +2,7 @@
 
 use jiff::SignedDuration;
 
-use super::status::Status;
+use super::status::{Phase, Status};
 use super::world::{Body, Mechanism, Release, World};
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
@@ -24,13 +24,42 @@ pub(super) fn planned(release: &Release, body: &Body, batch: u32) -> u32 {
 /// How many Pods ought to run the update revision in a batch: what needs no update does so already, and
 /// the batch is of the others.
 pub(super) fn target(release: &Release, status: &Status, body: &Body, batch: u32) -> u32 {
-    let replicas = body.workload.replicas;
-    let done = status.no_need_update.unwrap_or(0).min(replicas);
-    let rest = step(release, batch).map_or(0, |step| share(step, body, replicas - done));
-    done + rest
+    let step = step(release, batch).unwrap_or(IntOrPercent::Int(0));
+    pods_of(step, status, body)
 }
 
-fn share(step: IntOrPercent, body: &Body, pods: u32) -> u32 {
+/// The most Pods that may stay on the update revision. More than these were never approved.
+pub(super) fn approved(release: &Release, status: &Status, body: &Body) -> u32 {
+    let steps = unlocked(release).chain(status.baseline.map(|baseline| baseline.approved));
+    let current = target(release, status, body, status.current_batch);
+    steps.map(|step| pods_of(step, status, body)).fold(current, u32::max)
+}
+
+/// The batches that `batchPartition` allows.
+pub(super) fn unlocked(release: &Release) -> impl Iterator<Item = IntOrPercent> {
+    (0..=release.batch_partition.unwrap_or(0)).zip(&release.batches).map(|(_, step)| *step)
+}
+
+/// The stable revision, while surplus and superseded Pods should go back to it.
+pub(super) fn revert_to<'a>(status: &'a Status, body: &Body) -> Option<&'a str> {
+    let releasing = status.phase == Some(Phase::Progressing) && body.is_at(&status.update_revision);
+    let rolls_back = status.no_need_update.is_some();
+    (releasing && !rolls_back && status.baseline?.reverts).then_some(&status.stable_revision)
+}
+
+fn pods_of(step: IntOrPercent, status: &Status, body: &Body) -> u32 {
+    let replicas = body.workload.replicas;
+    if let Some(done) = status.no_need_update {
+        let done = done.min(replicas);
+        return done + share(step, body, replicas - done);
+    }
+    // A batch that left Pods on the stable revision at first still leaves one after a scale-down.
+    let partial = status.baseline.is_some_and(|it| share(step, body, it.replicas) < it.replicas);
+    share(step, body, replicas).min(replicas.saturating_sub(partial.into()))
+}
+
+/// The size of a batch out of `pods`, rounded as OpenKruise does for this kind.
+pub(super) fn share(step: IntOrPercent, body: &Body, pods: u32) -> u32 {
     match body.mechanism {
         Mechanism::Deployment(_) => step.of_deployment(pods),
         Mechanism::Pods { .. } => step.of(pods),
@@ -82,6 +111,7 @@ pub(super) fn inputs<'a>(
         all: false,
         held: rolling && traits.holds != Holds::Nothing,
         share: true,
+        stable: revert_to(status, body),
         unhealthy_pods: UnhealthyPods::Report,
         interval: SignedDuration::ZERO,
         unbudgeted: quota.max(1),

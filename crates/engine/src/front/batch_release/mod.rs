@@ -10,6 +10,7 @@ pub mod status;
 pub mod decision;
 mod begin;
 mod limits;
+mod baseline;
 mod count;
 mod labels;
 mod progress;
@@ -17,6 +18,7 @@ mod mover;
 mod take;
 mod prepare;
 mod advance;
+mod surplus;
 mod finish;
 mod clock;
 mod describe;
@@ -24,9 +26,8 @@ mod tell;
 
 use jiff::Timestamp;
 
-use crate::front::report::pods;
-pub use decision::{Action, Decision, HoldBy, Label, Mark, Original};
-pub use status::{BatchState, Change, Condition, ConditionKind, Phase, Status};
+pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
+pub use status::{Baseline, BatchState, Change, Condition, ConditionKind, Phase, Status};
 pub use take::{is_held, original};
 pub use tell::news;
 pub use world::{
@@ -39,7 +40,6 @@ use clock::{gate, run_clock, wake};
 use count::Count;
 use describe::{announce, conditions};
 use finish::{completed, finish};
-use limits::target;
 use mover::BatchMover;
 use prepare::prepare;
 use progress::{Progress, Remark};
@@ -163,8 +163,9 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
             return progress;
         }
     }
+    baseline::record(world, status, body);
     let progress = advance(world, status, body, count, now);
-    surplus(world, status, body, progress)
+    surplus::revert(world, status, body, progress, now)
 }
 
 /// The template is no longer the one that this is a release of: nothing of it moves, and whoever changed it
@@ -183,19 +184,5 @@ fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -
     status.batch_ready_time = None;
     let mut progress = Progress::new(Remark::held("TemplateChanged", message));
     progress.action = mover.freeze().map(|(_, action)| action);
-    progress
-}
-
-/// More Pods have moved than the batch asks for: they are counted, and none is turned back.
-fn surplus(world: &World, status: &Status, body: &Body, mut progress: Progress) -> Progress {
-    let target = target(&world.release, status, body, status.current_batch);
-    let more = status.updated.saturating_sub(target);
-    progress.surplus = (more > 0).then(|| {
-        format!(
-            "{} more than the {target} of batch {} run the new revision; none is turned back",
-            pods(more),
-            status.current_batch + 1
-        )
-    });
     progress
 }

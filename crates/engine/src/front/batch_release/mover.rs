@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use super::decision::Action;
-use super::limits::inputs;
+use super::limits::{approved, inputs, revert_to};
 use super::progress::Remark;
 use super::status::Status;
 use super::world::{Body, Deployment, Mechanism, World};
@@ -42,7 +42,9 @@ impl<'a> BatchMover<'a> {
         let traits = match &body.mechanism {
             Mechanism::Pods { traits, .. } => *traits,
             Mechanism::Deployment(deployment) => {
-                return Self::Sizes(sizes(deployment, body.workload.replicas, target));
+                let approved =
+                    revert_to(status, body).map(|_| approved(&world.release, status, body));
+                return Self::Sizes(sizes(deployment, body.workload.replicas, target, approved));
             }
         };
         let inputs = inputs(world, status, body, traits, target);
@@ -116,11 +118,17 @@ fn next(account: &Account<'_>, of: Move) -> Next {
     }
 }
 
-fn sizes(deployment: &Deployment, replicas: u32, target: u32) -> replica_sets::Deployment {
+fn sizes(
+    deployment: &Deployment,
+    replicas: u32,
+    target: u32,
+    approved: Option<u32>,
+) -> replica_sets::Deployment {
     let rolling = deployment.saved.or(deployment.rolling).unwrap_or_default();
     replica_sets::Deployment {
         replicas,
         target,
+        approved,
         bounds: Bounds::of(rolling.max_surge, rolling.max_unavailable, replicas),
         paused: false,
         new: deployment.new.clone(),
@@ -135,6 +143,9 @@ fn sized(deployment: &replica_sets::Deployment) -> Next {
             let message = match &write {
                 replica_sets::ReplicaSetWrite::Create { size } => {
                     format!("creating the new ReplicaSet with {}", pods(*size))
+                }
+                replica_sets::ReplicaSetWrite::Unsaturate { name } => {
+                    format!("preparing to scale down ReplicaSet {name}")
                 }
                 replica_sets::ReplicaSetWrite::Size { name, size } => {
                     format!("sizing ReplicaSet {name} to {}", pods(*size))

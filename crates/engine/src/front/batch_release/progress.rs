@@ -1,6 +1,7 @@
 //! Where a release stands after one look.
 
 use super::decision::Action;
+use super::surplus::Surplus;
 use crate::budget::Hold;
 
 /// Why it stands there: a word for conditions and events, and a sentence.
@@ -67,7 +68,7 @@ pub(super) struct Progress {
     /// Whether the status has to be seen as it is before it goes on.
     pub(super) again: bool,
     /// That more Pods have moved than are asked for.
-    pub(super) surplus: Option<String>,
+    pub(super) surplus: Option<Surplus>,
 }
 
 impl Progress {

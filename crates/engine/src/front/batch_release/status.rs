@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::world::Body;
 use crate::names::names;
+use crate::quantity::IntOrPercent;
 use crate::world::Uid;
 
 names!(
@@ -73,6 +74,19 @@ pub struct Status {
     pub last_progress: Option<Timestamp>,
     /// `progressedReplicas`: the progress that `lastProgressTime` speaks of.
     pub progressed: u32,
+    /// `None` before the first batch, and in a status that another operator wrote.
+    pub baseline: Option<Baseline>,
+}
+
+/// Where a release started, and how far it has been approved since.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Baseline {
+    /// `initialReplicas`: the size of the workload when the release began.
+    pub replicas: u32,
+    /// `approvedReplicas`: the largest batch allowed so far. A jump back does not lower it.
+    pub approved: IntOrPercent,
+    /// `revertsToStable`: whether the stable revision is known well enough to send Pods back to it.
+    pub reverts: bool,
 }
 
 impl Status {

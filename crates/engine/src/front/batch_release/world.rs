@@ -22,6 +22,8 @@ pub struct World {
     pub target: Target,
     /// The Pods of the workload, in any order; of a Deployment those of all its ReplicaSets.
     pub pods: Vec<Pod>,
+    /// Names of the workload's ControllerRevisions.
+    pub revisions: Vec<String>,
     /// What these Pods carry for a release. A Pod without an entry carries nothing.
     pub marks: BTreeMap<Uid, Marks>,
     /// The annotation `controller.kubernetes.io/pod-deletion-cost` of those Pods that have one.

@@ -37,6 +37,7 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         all: rollout.percent.is_all(),
         held: rollout.version_leak == VersionLeak::Prevent,
         share: false,
+        stable: None,
         unhealthy_pods: rollout.unhealthy_pods,
         interval: rollout.min_eviction_interval,
         unbudgeted: 1,

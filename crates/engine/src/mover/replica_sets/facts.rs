@@ -9,6 +9,9 @@ pub struct Deployment {
     pub replicas: u32,
     /// Pods that may run the new revision by now.
     pub target: u32,
+    /// The most Pods that may stay on the new revision. Any more, and those of superseded revisions, go back
+    /// to the stable ReplicaSet. `None` reverts nothing.
+    pub approved: Option<u32>,
     /// How many Pods there may be, and have to be available.
     pub bounds: Bounds,
     /// Nothing moves but by a change of `replicas`.
@@ -125,7 +128,32 @@ impl Deployment {
             let share = u32::try_from(share).expect("a share of a u32");
             share.max(self.replicas.saturating_sub(self.old_size()).min(set.size))
         });
-        kept.max(self.goal()).min(self.replicas)
+        let most = match self.revert_to().and(self.approved) {
+            // A pause replaces no Pod, but a scale-down may still choose which ones go.
+            Some(most) if self.paused => most.max(self.replicas.saturating_sub(self.old_size())),
+            most => most.unwrap_or(u32::MAX),
+        };
+        kept.min(most).max(self.goal()).min(self.replicas)
+    }
+
+    /// The stable ReplicaSet, if Pods go back to it.
+    pub(super) fn revert_to(&self) -> Option<&ReplicaSet> {
+        let stable = self.approved.and(self.stable.as_ref())?;
+        self.old.iter().find(|set| set.name == *stable)
+    }
+
+    /// The ReplicaSets to empty in favour of the stable one. The new one grows first, and replaces their
+    /// Pods as it does.
+    pub(super) fn superseded(&self) -> impl Iterator<Item = &ReplicaSet> {
+        let stable = self.revert_to().filter(|_| !self.paused && self.new_size() >= self.goal());
+        self.old
+            .iter()
+            .filter(move |set| set.size > 0 && stable.is_some_and(|it| it.name != set.name))
+    }
+
+    /// Old Pods that are not being replaced by stable ones.
+    pub(super) fn kept_old(&self) -> u32 {
+        self.superseded().fold(self.old_size(), |left, set| left.saturating_sub(set.size))
     }
 
     /// Pods that are to run old revisions.

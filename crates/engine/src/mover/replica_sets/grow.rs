@@ -31,9 +31,24 @@ fn goal(deployment: &Deployment) -> u32 {
     if alone { deployment.replicas } else { deployment.goal() }
 }
 
+/// Gives an empty stable ReplicaSet its first Pod before any other shrinks, even without a surge.
+///
+/// The Deployment controller scales a ReplicaSet to all replicas when no other has Pods, paused or not.
+pub(super) fn first_stable(deployment: &Deployment) -> Option<ReplicaSetWrite> {
+    let wanted = deployment.wanted_old() > deployment.kept_old();
+    let stable = deployment.revert_to().filter(|set| wanted && set.size == 0)?;
+    let all = deployment.replicas;
+    if let Some(new) = deployment.new.as_ref().filter(|set| set.size == all && set.sized_for == all)
+    {
+        return Some(ReplicaSetWrite::Unsaturate { name: new.name.clone() });
+    }
+    let fits = deployment.pods() < deployment.most().max(all.saturating_add(1));
+    fits.then(|| ReplicaSetWrite::Size { name: stable.name.clone(), size: 1 })
+}
+
 /// The stable ReplicaSet, where Pods are missing that are none of the new one's.
 pub(super) fn old(deployment: &Deployment) -> Option<ReplicaSetWrite> {
-    let missing = deployment.wanted_old().saturating_sub(deployment.old_size());
+    let missing = deployment.wanted_old().saturating_sub(deployment.kept_old());
     let room = deployment.most().saturating_sub(deployment.pods());
     let more = missing.min(room);
     let set = stable(deployment).filter(|_| more > 0)?;

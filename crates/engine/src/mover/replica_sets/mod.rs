@@ -3,8 +3,8 @@
 //!
 //! One write at a time: the new ReplicaSet grows to the target inside the surge, the old ones shrink
 //! as far as enough Pods are available, unhealthy Pods before healthy ones, the newest of the old
-//! revisions before those that came earlier. Nothing that has moved is turned back; a Deployment that
-//! is scaled keeps the share of the batch.
+//! revisions before those that came earlier. A Deployment that is scaled keeps the share of the
+//! batch; surplus and superseded Pods go back to the stable ReplicaSet within the same bounds.
 //!
 //! Each decision stands on sizes that were asked for and counts that cannot be too high, so that it
 //! may be made again on the sizes just written, before their effect is seen.
@@ -42,6 +42,12 @@ pub enum ReplicaSetWrite {
         /// Pods.
         size: u32,
     },
+    /// Size the new ReplicaSet to all replicas, with `desired-replicas` one higher. When both equal the
+    /// replicas, the Deployment controller calls the ReplicaSet saturated and empties all others.
+    Unsaturate {
+        /// Name.
+        name: String,
+    },
 }
 
 /// Why nothing can be written now.
@@ -77,7 +83,7 @@ pub enum Wait {
 /// The next write towards the target, or why there is none.
 pub fn next(deployment: &Deployment) -> Next {
     let shrunk = shrink::next(deployment);
-    if let Some(write) = grow::new(deployment) {
+    if let Some(write) = grow::new(deployment).or_else(|| grow::first_stable(deployment)) {
         return Next::Write(write);
     }
     if let Ok(Some(write)) = shrunk {

@@ -1,14 +1,14 @@
 //! Fewer Pods: unhealthy old ones first, then old ones from the newest revision down, and of the new
-//! revision only what scaling in leaves over.
+//! revision only the surplus.
 
 use super::facts::{Deployment, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};
 
 /// The next ReplicaSet to shrink; none where none has to; an error where one has to and may not.
 pub(super) fn next(deployment: &Deployment) -> Result<Option<ReplicaSetWrite>, Wait> {
-    let old = deployment.old_size().saturating_sub(deployment.wanted_old());
+    let old = deployment.kept_old().saturating_sub(deployment.wanted_old());
     let new = deployment.new_size().saturating_sub(deployment.wanted_new());
-    if old == 0 && new == 0 {
+    if old == 0 && new == 0 && deployment.superseded().next().is_none() {
         return Ok(None);
     }
     if deployment.paused && !deployment.scaled() {
@@ -19,7 +19,13 @@ pub(super) fn next(deployment: &Deployment) -> Result<Option<ReplicaSetWrite>, W
     }
     let (available, least) = (deployment.available(), deployment.least());
     let spare = available.saturating_sub(least);
-    unhealthy(deployment, old)
+    let superseded = |spare: u32| {
+        let fewer = |set: &ReplicaSet| shrink(set, revertible(deployment, set, spare));
+        deployment.superseded().find_map(fewer)
+    };
+    superseded(0)
+        .or_else(|| unhealthy(deployment, old))
+        .or_else(|| superseded(spare))
         .or_else(|| surplus(deployment, new, spare))
         .or_else(|| healthy(deployment, old.min(spare)))
         .map(Some)
@@ -41,10 +47,23 @@ fn unhealthy(deployment: &Deployment, most: u32) -> Option<ReplicaSetWrite> {
     shrink(set, set.unsound().min(most))
 }
 
-/// What scaling in leaves over of the new revision; of it too, those that are not available go first.
+/// Pods of the new revision beyond the batch, unavailable ones first.
 fn surplus(deployment: &Deployment, most: u32, spare: u32) -> Option<ReplicaSetWrite> {
     let set = deployment.new.as_ref()?;
-    shrink(set, most.min(set.unsound().saturating_add(spare)))
+    let by = most.min(revertible(deployment, set, spare));
+    if by > 0 && by < most && set.size - by == deployment.replicas {
+        return Some(ReplicaSetWrite::Unsaturate { name: set.name.clone() });
+    }
+    shrink(set, by)
+}
+
+/// How many Pods `set` can lose now: its unavailable ones, and `spare` more. While the stable ReplicaSet
+/// waits for its first Pod, only as many as make room for that one.
+fn revertible(deployment: &Deployment, set: &ReplicaSet, spare: u32) -> u32 {
+    let waits = deployment.revert_to().is_some_and(|stable| stable.size == 0)
+        && deployment.wanted_old() > deployment.kept_old();
+    let most = if waits { deployment.pods().saturating_sub(deployment.replicas) } else { u32::MAX };
+    set.unsound().saturating_add(spare).min(set.size).min(most)
 }
 
 /// In a release on top of one that was never finished, the Pods of that one go before the stable ones.

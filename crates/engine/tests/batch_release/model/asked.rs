@@ -57,6 +57,7 @@ impl Cluster {
             status: self.status.clone(),
             target: Target::Found(Box::new(body)),
             pods,
+            revisions: ["a", "b", "c", "bad", "z"].map(str::to_owned).into(),
             marks,
             costs: BTreeMap::new(),
             budgets: budget.into_iter().collect(),

@@ -1,7 +1,9 @@
 //! What an action does to the API server.
 
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, Control, HoldBy, Label, Mark, Mechanism, Original};
+use engine::front::batch_release::{
+    Action, Control, HoldBy, Label, Mark, Mechanism, Original, SURPLUS_REVISION,
+};
 
 use super::{Cluster, share};
 use crate::fixture::partition;
@@ -49,6 +51,9 @@ impl Cluster {
             Action::Size(write) => {
                 let replicas = self.body.workload.replicas;
                 self.kubernetes.size(write, &self.template, replicas);
+            }
+            Action::RestoreRevision { revision } => {
+                self.body.workload.current_revision.clone_from(revision)
             }
             Action::Label { pods } => self.label(pods, part),
         }
@@ -110,6 +115,11 @@ impl Cluster {
                 Mark::Batch { rollout_id, batch } => {
                     marks.rollout_id.clone_from(rollout_id);
                     marks.batch = Some(*batch);
+                }
+                Mark::Surplus => {
+                    for pod in self.kubernetes.pods.iter_mut().filter(|pod| pod.uid == label.uid) {
+                        SURPLUS_REVISION.clone_into(&mut pod.revision);
+                    }
                 }
                 Mark::NoNeedUpdate { rollout_id } => marks.no_need_update.clone_from(rollout_id),
             }

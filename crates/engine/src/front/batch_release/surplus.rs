@@ -1,0 +1,161 @@
+//! Pods that no batch asked for: too many on the update revision, or some on a superseded one.
+//!
+//! They are always reported, and go back to the stable revision where the kind can create old Pods. The
+//! batch does not wait for that, or a broken stable revision could hold up its own fix. A Deployment's Pods
+//! go back as part of sizing its ReplicaSets.
+
+use jiff::Timestamp;
+
+use super::decision::{Action, Label, Mark, SURPLUS_REVISION};
+use super::limits::{approved, revert_to, target};
+use super::mover::BatchMover;
+use super::progress::Progress;
+use super::status::Status;
+use super::world::{Body, World};
+use crate::action::Action as PodAction;
+use crate::budget::Hold;
+use crate::front::report::pods;
+use crate::mover::{self, Move, MoveContext};
+
+/// Pods beyond the current batch.
+#[derive(Clone, Debug)]
+pub(super) struct Surplus {
+    /// The current batch, from 1.
+    batch: u32,
+    target: u32,
+    /// Pods on the update revision beyond the target.
+    updated: u32,
+    superseded: u32,
+    outlook: Outlook,
+}
+
+/// What will happen to them.
+#[derive(Clone, Debug)]
+enum Outlook {
+    Reverting,
+    Blocked(Hold),
+    Paused,
+    /// An earlier approval covers them.
+    Approved,
+    /// The workload's controller only creates Pods from the newest template.
+    NoOldPods,
+    NoStableRevision,
+}
+
+/// Reports the surplus, and adds the next write against it if the batch has none of its own.
+pub(super) fn revert(
+    world: &World,
+    status: &Status,
+    body: &Body,
+    mut progress: Progress,
+    now: Timestamp,
+) -> Progress {
+    let target = target(&world.release, status, body, status.current_batch);
+    let approved = approved(&world.release, status, body);
+    let stable = revert_to(status, body);
+    let (mut updated, mut superseded) = (status.updated, 0);
+    for pod in world.pods.iter().filter(|pod| pod.deletion.is_none()) {
+        if pod.revision == SURPLUS_REVISION {
+            updated += 1;
+        } else if stable.is_some_and(|it| pod.revision != it) && !body.is_at(&pod.revision) {
+            superseded += 1;
+        }
+    }
+    let paused = world.release.paused || body.stopped;
+    let (mut outlook, action) = match (stable, BatchMover::new(world, status, body, target, now)) {
+        (Some(stable), BatchMover::Pods(inputs, account, _)) => {
+            let context = MoveContext { inputs: &inputs, account: &account, now };
+            by_eviction(world, &context, stable, approved, paused)
+        }
+        (Some(_), BatchMover::Sizes(deployment)) if deployment.stable.is_some() => {
+            (if paused { Outlook::Paused } else { Outlook::Reverting }, None)
+        }
+        _ => (Outlook::NoStableRevision, None),
+    };
+    if progress.action.is_none() && !progress.again {
+        progress.action = action;
+    }
+    if updated <= approved && superseded == 0 {
+        outlook = Outlook::Approved;
+    }
+    let (batch, updated) = (status.current_batch + 1, updated.saturating_sub(target));
+    let surplus = Surplus { batch, target, updated, superseded, outlook };
+    progress.surplus = (updated > 0 || superseded > 0).then_some(surplus);
+    progress
+}
+
+fn by_eviction(
+    world: &World,
+    context: &MoveContext<'_>,
+    stable: &str,
+    approved: u32,
+    paused: bool,
+) -> (Outlook, Option<Action>) {
+    if !mover::revert::is_possible(context.inputs) {
+        return (Outlook::NoOldPods, None);
+    }
+    let next = if paused { Move::Rest } else { mover::revert::next(context, approved) };
+    let (outlook, action) = match next {
+        _ if paused => (Outlook::Paused, None),
+        Move::Act(action) => (Outlook::Reverting, Some(action)),
+        Move::Wait(hold) if hold.reason.blocks() => (Outlook::Blocked(hold), None),
+        Move::Wait(_) | Move::Rest => (Outlook::Reverting, None),
+    };
+    if context.inputs.facts.workload.current_revision == stable {
+        return (outlook, action.map(Action::Move));
+    }
+    // At some point every Pod was updated, perhaps because there was one or none, and the workload's
+    // controller called the update finished. An evicted Pod would come back updated.
+    let suffix = format!("-{stable}");
+    let revision = world.revisions.iter().find(|name| *name == stable || name.ends_with(&suffix));
+    let Some(revision) = revision.cloned() else { return (Outlook::NoStableRevision, None) };
+    let action = match action {
+        _ if context.account.old() > 0 => Some(Action::RestoreRevision { revision }),
+        Some(PodAction::Evict { pods }) => {
+            let first = pods.into_iter().take(1);
+            let label =
+                first.map(|pod| Label { name: pod.name, uid: pod.uid, mark: Mark::Surplus });
+            Some(Action::Label { pods: label.collect() })
+        }
+        other => other.map(Action::Move),
+    };
+    (outlook, action)
+}
+
+impl Surplus {
+    /// The reason of the condition `Surplus`.
+    pub(super) fn reason(&self) -> &'static str {
+        if self.updated > 0 { "MoreThanTheBatch" } else { "SupersededPods" }
+    }
+
+    /// Whether Pods are still to go back, so that a ready batch has to be reconciled again.
+    pub(super) fn is_pending(&self) -> bool {
+        matches!(self.outlook, Outlook::Reverting | Outlook::Blocked(_))
+    }
+}
+
+impl std::fmt::Display for Surplus {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { batch, target, updated, superseded, .. } = *self;
+        if updated > 0 {
+            let pods = pods(updated);
+            write!(f, "{pods} more than the {target} of batch {batch} on the new revision; ")?;
+        }
+        if superseded > 0 {
+            write!(f, "{} on a superseded revision; ", pods(superseded))?;
+        }
+        f.write_str(match &self.outlook {
+            Outlook::Blocked(hold) => return write!(f, "cannot revert yet: {}", hold.message),
+            Outlook::Reverting => "reverting to the stable revision",
+            Outlook::Paused => "nothing is reverted until the release is resumed",
+            Outlook::Approved => "not reverted: approved earlier, or updated before this release",
+            Outlook::NoOldPods => {
+                "not reverted: this workload only creates Pods from its newest template; go on or roll back"
+            }
+            Outlook::NoStableRevision => {
+                "not reverted: the stable revision is unknown or has left the revision history; go on or \
+                 roll back"
+            }
+        })
+    }
+}
