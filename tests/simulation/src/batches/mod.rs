@@ -5,6 +5,7 @@ pub mod facts;
 pub mod script;
 pub mod judge;
 pub mod play;
+mod share;
 pub mod bench;
 
 pub use play::{play, play_script};

@@ -11,8 +11,9 @@ use super::facts::{Facts, image};
 use super::judge::judge;
 use super::kind::{Held, Kind};
 use super::script::{self, Script, Start, Step};
+use super::share::ApprovedSteps;
 use crate::harness::{Harness, send};
-use crate::pods::is_ready;
+use crate::pods::{is_ready, number};
 use crate::stage::{Report, Stage, Trouble};
 
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
@@ -20,6 +21,7 @@ const ROLLOUT: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollo
 const STATUS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts/web/status";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 const BUDGET: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/web";
+const WEBHOOKS: &str = "/apis/admissionregistration.k8s.io/v1";
 const PODS: &str = "/api/v1/namespaces/default/pods";
 
 /// Who answers the webhook just now.
@@ -35,6 +37,7 @@ struct Play {
     now: String,
     /// How many Pods may run it, by the steps that were allowed so far.
     allowed: u32,
+    approved: ApprovedSteps,
 }
 
 /// Plays the script of `seed` under `trouble`, with one of these kinds, from an empty cluster to its end.
@@ -56,6 +59,7 @@ pub async fn play_script(seed: u64, script: &Script, trouble: Trouble) -> Report
         before: first.clone(),
         now: first,
         allowed: u32::MAX,
+        approved: ApprovedSteps::default(),
     };
     answer_webhooks(&play.stage.harness, &play.answering).await;
     play.stage.begin();
@@ -77,6 +81,10 @@ pub async fn play_script(seed: u64, script: &Script, trouble: Trouble) -> Report
     }
     for step in &script.steps {
         play.step(step, script).await;
+        // One seed in four does not wait, so that the next step comes while Pods are going back.
+        if !seed.is_multiple_of(4) {
+            play.keeps_share().await;
+        }
     }
     let end = play.finish(script).await;
     play.stage.report(began, end)
@@ -103,12 +111,11 @@ pub(super) async fn answer_webhooks(harness: &Harness, answering: &Answering) {
         async move { answer }.boxed()
     }));
     let at = |path: &str| serde_json::json!({"url": format!("https://sluice.invalid{path}")});
-    let group = "/apis/admissionregistration.k8s.io/v1";
     for (plural, hooks) in [
         ("validatingwebhookconfigurations", hooks::validating(&at, None)),
         ("mutatingwebhookconfigurations", hooks::mutating(&at, None)),
     ] {
-        let path = format!("{group}/{plural}");
+        let path = format!("{WEBHOOKS}/{plural}");
         send(&harness.client(), "POST", &path, &hooks).await.expect("the webhooks are taken");
     }
 }
@@ -136,6 +143,7 @@ impl Play {
     /// What holds at any time: no more Pods run the template than any step allowed so far.
     fn look(&mut self) {
         let facts = self.facts();
+        self.approved.record(&facts);
         if !facts.is_in_release() || !facts.is_observed() || !self.stage.witness.calm() {
             return;
         }
@@ -146,6 +154,42 @@ impl Play {
             self.stage
                 .broken
                 .push(format!("{now} leak: {new} Pods run the template, {allowed} may ({reason})"));
+        }
+    }
+
+    /// Gives the operator ten minutes to bring every version within its step.
+    async fn keeps_share(&mut self) {
+        for _ in 0..600 {
+            if self.approved.violation(&self.facts()).is_none() {
+                return;
+            }
+            self.pass(Duration::from_secs(1)).await;
+        }
+        self.stage.broken.extend(self.approved.violation(&self.facts()));
+    }
+
+    /// A change that no webhook sees: the workload's controller runs ahead until the operator holds it.
+    async fn slip(&mut self, start: &Start, image: &str) {
+        self.stage.witness.chaos();
+        self.roll(start, image).await;
+    }
+
+    /// An approval must not take a step past Pods that keep crashing.
+    async fn crash_loop(&mut self, start: &Start, flaky: &str) {
+        self.roll(start, flaky).await;
+        self.pass(Duration::from_secs(90)).await;
+        let before = self.facts();
+        let mut new = before.pods.iter().filter(|pod| image(&pod["spec"]) == flaky);
+        let crashed =
+            new.all(|pod| number(&pod["status"]["containerStatuses"][0]["restartCount"]) > 1);
+        let step = usize::try_from(before.step()).unwrap_or(0).saturating_sub(1);
+        let pause = &before.rollout["spec"]["strategy"]["canary"]["steps"][step]["pause"];
+        if !before.is_in_release() || before.updated() == 0 || !crashed || *pause != json!({}) {
+            return;
+        }
+        self.approve().await;
+        if self.until(120, |facts| facts.step() > before.step()).await {
+            self.stage.broken.push(format!("health: {flaky} passed step {}", before.step()));
         }
     }
 
@@ -178,7 +222,7 @@ impl Play {
 
     async fn roll(&mut self, start: &Start, image: &str) {
         let before = std::mem::replace(&mut self.now, image.to_owned());
-        if before != image && !before.contains("broken") {
+        if before != image && !script::is_bad(&before) {
             self.before = before;
         }
         // What goes back finds Pods that are there already; what was just scaled makes them.
@@ -206,6 +250,23 @@ impl Play {
         let start = &script.start;
         match step {
             Step::Roll(image) => self.roll(start, image).await,
+            Step::RollUnlabelled(image) => {
+                let labels = json!({"rollouts.kruise.io/workload-type": null});
+                self.change(&json!({"metadata": {"labels": labels}})).await;
+                self.slip(start, image).await;
+            }
+            Step::RollWithoutWebhook(image) => {
+                for plural in ["validating", "mutating"] {
+                    let path = format!("{WEBHOOKS}/{plural}webhookconfigurations/sluice");
+                    self.stage.user("DELETE", &path, json!({})).await;
+                }
+                self.stage.again().await;
+                self.listen(true);
+                self.slip(start, image).await;
+                self.pass(Duration::from_secs(30)).await;
+                answer_webhooks(&self.stage.harness, &self.answering).await;
+            }
+            Step::CrashLoop(image) => self.crash_loop(start, image).await,
             Step::RollBack => {
                 let before = self.before.clone();
                 self.roll(start, &before).await;

@@ -35,6 +35,12 @@ pub struct Start {
 pub enum Step {
     /// A new image.
     Roll(String),
+    /// A new image, after somebody removed the label that the webhook selects by.
+    RollUnlabelled(String),
+    /// A new image, after the operator restarted without its webhook.
+    RollWithoutWebhook(String),
+    /// A new image whose Pods are ready for a moment and crash, again and again; somebody approves it.
+    CrashLoop(String),
     /// The step that waits is approved, if one does.
     Approve,
     /// On with this step.
@@ -97,8 +103,19 @@ impl Script {
             if !broken {
                 last_image.clone_from(&image);
             }
-            steps.push(Step::Roll(image));
+            if rng.u8(..10) == 0 {
+                steps.push(Step::CrashLoop(format!("app:flaky{number}")));
+            }
+            steps.push(match rng.u8(..10) {
+                0 => Step::RollUnlabelled(image),
+                1 => Step::RollWithoutWebhook(image),
+                _ => Step::Roll(image),
+            });
             steps.push(Step::Wait(if rng.bool() { rng.u32(..20) } else { rng.u32(20..100) }));
+            if rng.u8(..5) == 0 {
+                let night = Step::Scale(u32::from(rng.u8(..3) > 0));
+                steps.extend([night, Step::Wait(rng.u32(..40)), Step::Scale(last_replicas)]);
+            }
             for _ in 0..rng.u32(2..8) {
                 steps.push(match rng.u8(..20) {
                     0..=4 => Step::Approve,
@@ -285,11 +302,19 @@ fn bound(start: &Start) -> &'static str {
 
 /// What changes the image; with a rollout id of its own where there are ids.
 pub fn image(start: &Start, image: &str) -> Value {
-    let template = json!({"spec": {"containers": [{"name": "main", "image": image}]}});
+    let mut template = json!({"spec": {"containers": [{"name": "main", "image": image}]}});
+    let crashes = json!({"simcluster.sluice.dev/crash-after": "8s"});
+    let annotations = if image.contains("flaky") { crashes } else { Value::Null };
+    template["metadata"] = json!({"annotations": annotations});
     let mut patch = json!({"spec": {"template": template}});
     if start.rollout_id {
         let id = image.replace(':', "-");
         patch["metadata"] = json!({"labels": {"rollouts.kruise.io/rollout-id": id}});
     }
     patch
+}
+
+/// Whether Pods of this image never stay up.
+pub fn is_bad(image: &str) -> bool {
+    image.contains("broken") || image.contains("flaky")
 }
