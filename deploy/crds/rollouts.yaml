@@ -296,6 +296,20 @@ spec:
               currentStepState:
                 description: The state of canaryStatus, for `kubectl get`.
                 type: string
+              history:
+                description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                properties:
+                  attempted:
+                    description: The last new revision that was released, whether it finished or not.
+                    type: string
+                  finished:
+                    description: >-
+                      Revisions that reached all Pods and were not rolled back, newest first. The
+                      first is the stable one.
+                    items:
+                      type: string
+                    type: array
+                type: object
               message:
                 description: Why the Rollout is in this phase, for people.
                 type: string
@@ -625,6 +639,20 @@ spec:
                   - type
                   type: object
                 type: array
+              history:
+                description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                properties:
+                  attempted:
+                    description: The last new revision that was released, whether it finished or not.
+                    type: string
+                  finished:
+                    description: >-
+                      Revisions that reached all Pods and were not rolled back, newest first. The
+                      first is the stable one.
+                    items:
+                      type: string
+                    type: array
+                type: object
               message:
                 description: Why the Rollout is in this phase, for people.
                 type: string

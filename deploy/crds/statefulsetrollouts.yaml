@@ -701,6 +701,20 @@ spec:
                 items:
                   type: string
                 type: array
+              history:
+                description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                properties:
+                  attempted:
+                    description: The last new revision that was released, whether it finished or not.
+                    type: string
+                  finished:
+                    description: >-
+                      Revisions that reached all Pods and were not rolled back, newest first. The
+                      first is the stable one.
+                    items:
+                      type: string
+                    type: array
+                type: object
               lastCallbackStageId:
                 description: Stage of the last callback that was taken.
                 type: string

@@ -10,6 +10,7 @@ pub mod canonical;
 pub mod crds;
 pub mod finding;
 mod notice;
+pub mod history;
 pub mod parse;
 pub mod structural;
 

@@ -19,6 +19,7 @@ pub mod traits;
 pub mod inputs;
 pub mod account;
 pub mod budget;
+pub mod history;
 pub mod front;
 pub mod mover;
 pub mod admit;

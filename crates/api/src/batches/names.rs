@@ -76,6 +76,10 @@ pub const HELD_PARTITION: &str = "sluice.dev/held-partition";
 /// too.
 pub const PAUSED: &str = "sluice.dev/paused";
 
+/// Annotation of ours, of a workload that `sluice abort` handed back without the operator: the resourceVersion
+/// that this update replaced. It exempts that one update from the webhook. The operator removes it.
+pub const ABORTED: &str = "sluice.dev/aborted";
+
 /// Label of a RolloutHistory: the Rollout that it is of.
 pub const ROLLOUT_NAME: &str = "rollouts.kruise.io/rollout-name";
 

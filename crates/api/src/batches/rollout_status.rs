@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::schema;
+use crate::history::HistoryStatus;
 
 /// Where a release stands.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
@@ -20,6 +21,10 @@ pub struct RolloutStatus {
     /// The release itself; absent before the first.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub canary_status: Option<CanaryStatus>,
+
+    /// The revisions that finished rolling out; `sluice undo` chooses among them.
+    #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
+    pub history: HistoryStatus,
 
     /// Of a blue-green release; kept, but not served.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::schema;
+use crate::history::HistoryStatus;
 
 /// What the operator knows about a rollout.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
@@ -96,6 +97,10 @@ pub struct StatefulsetRolloutStatus {
     /// The revision that the set ran before.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub stable_revision: String,
+
+    /// The revisions that finished rolling out; `sluice undo` chooses among them.
+    #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
+    pub history: HistoryStatus,
 
     /// Pods that are wanted.
     pub replicas: i64,

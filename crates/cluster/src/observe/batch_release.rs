@@ -17,7 +17,7 @@ use crate::seen::meta::Meta;
 use crate::seen::{PodSeen, ReplicaSetSeen, Resource};
 use crate::subject::Workload;
 use crate::unseen::Unseen;
-use crate::workload::{Ownership, Snapshot, annotation, replica_sets};
+use crate::workload::{Ownership, Snapshot, annotation, hand_back, replica_sets};
 
 /// How long a batch may take without progress where its workload does not say.
 const DEADLINE: u32 = 600;
@@ -132,6 +132,8 @@ pub fn observe(
         outcome,
         unseen: !unseen.is_empty(),
         keep_paused: terms.keep_paused,
+        aborted: seen.meta.owner.is_some()
+            && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
         settings: *terms.settings,
     };
     Some(Observed {

@@ -30,6 +30,10 @@ pub struct Numbers {
     pub replicas: u32,
     /// Pods of the template.
     pub updated_replicas: u32,
+    /// Ready Pods, of all revisions.
+    pub ready_replicas: u32,
+    /// The same, of DaemonSets.
+    pub number_ready: u32,
     /// The revision of the template.
     pub update_revision: String,
     /// The revision before it, until every Pod has moved.

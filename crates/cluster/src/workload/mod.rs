@@ -18,6 +18,7 @@ mod cloneset;
 mod daemonset;
 mod deployment;
 mod draft;
+pub mod hand_back;
 mod partition;
 pub(crate) mod replica_sets;
 mod revisions;

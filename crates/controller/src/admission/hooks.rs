@@ -9,7 +9,7 @@
 //! Of a workload only those writes are asked about that could do that: another template, and in mid-release
 //! whatever lets go of it. Scaling, labels, status and everything else work while the operator is down.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
+use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
 use api::bedrock::OWNER_ANNOTATION;
 use cluster::Kind;
 use serde_json::{Value, json};
@@ -110,7 +110,10 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
         }]);
         hook["objectSelector"] =
             json!({"matchExpressions": [{"key": WORKLOAD_TYPE, "operator": "Exists"}]});
-        hook["matchConditions"] = json!([{"name": "moves-pods", "expression": condition(kind)}]);
+        hook["matchConditions"] = json!([
+            {"name": "moves-pods", "expression": condition(kind)},
+            {"name": "is-no-abort", "expression": format!("!({})", abort(kind))},
+        ]);
         hook["failurePolicy"] = json!("Fail");
         // Another webhook may change the template after ours.
         hook["reinvocationPolicy"] = json!("IfNeeded");
@@ -150,6 +153,24 @@ fn condition(kind: Kind) -> String {
         lost("annotations", &annotations),
         lost("labels", &labels),
     )
+}
+
+/// Recognises the update of [`cluster::workload::hand_back::abort`], as CEL. It has to pass while the operator
+/// is down. Its annotation names the resourceVersion that it replaces, so one that stays on the workload or is
+/// copied into a manifest exempts no later update.
+fn abort(kind: Kind) -> String {
+    let (new, old) = ("object.metadata.annotations", "oldObject.metadata.annotations");
+    let marks = list(&[&[IN_PROGRESSING, CONTROL_INFO], kind.beside().annotations].concat());
+    [
+        format!("has({new}) && '{ABORTED}' in {new}"),
+        format!("{new}['{ABORTED}'] == oldObject.metadata.resourceVersion"),
+        format!("has({old}) && '{IN_PROGRESSING}' in {old}"),
+        format!("!{marks}.exists(mark, mark in {new})"),
+        format!("has(object.metadata.labels) && '{WORKLOAD_TYPE}' in object.metadata.labels"),
+        // A Deployment that is resumed under Recreate loses all Pods at once.
+        "!(has(object.spec.strategy) && object.spec.strategy.type == 'Recreate')".to_owned(),
+    ]
+    .join(" && ")
 }
 
 fn list(names: &[&str]) -> String {

@@ -102,6 +102,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         outcome: Outcome::default(),
         unseen: false,
         keep_paused: false,
+        aborted: false,
         settings: Settings::default(),
     };
     Fixture { world, max_unavailable: None }

@@ -117,6 +117,8 @@ impl Led {
             rollout_id: None,
             labelled: self.labelled,
             updated_pods: UpdatedPods::default(),
+            aborted: false,
+            mostly_ready: true,
         };
         rollout::World {
             rollout: self.rollout.clone(),

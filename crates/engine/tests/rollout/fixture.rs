@@ -63,6 +63,8 @@ pub(crate) fn workload() -> Workload {
         rollout_id: None,
         labelled: true,
         updated_pods: UpdatedPods::default(),
+        aborted: false,
+        mostly_ready: true,
     }
 }
 
@@ -79,6 +81,7 @@ pub(crate) fn healthy() -> World {
         ..Canary::default()
     };
     let status = Status {
+        history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
         message: "workload deployment is completed".to_owned(),
@@ -137,6 +140,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
         ),
     };
     world.status = Status {
+        history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),
         conditions: vec![condition(Reason::InRolling, &message)],
@@ -289,4 +293,11 @@ fn settled(world: &World, decision: &Decision) {
 /// The reasons of the Events.
 pub(crate) fn told(decision: &Decision) -> Vec<String> {
     decision.told.iter().map(|notice| notice.reason.clone()).collect()
+}
+
+fn history(attempted: &str) -> engine::history::ReleaseHistory {
+    engine::history::ReleaseHistory {
+        finished: vec!["hash-v1".into()],
+        attempted: attempted.into(),
+    }
 }

@@ -369,6 +369,8 @@ fn project(work: &Work, rolls_back_in_batches: bool) -> Workload {
         held: work.held || work.controlled || work.stable.is_some(),
         labelled: work.labelled,
         updated_pods: UpdatedPods::default(),
+        aborted: false,
+        mostly_ready: true,
         rolls_back_in_batches,
         ..crate::fixture::workload()
     }

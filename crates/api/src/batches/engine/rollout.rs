@@ -93,6 +93,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         message: status.message.clone(),
         conditions: status.conditions.iter().filter_map(condition_in).collect(),
         canary: status.canary_status.as_ref().map(canary_in),
+        history: (&status.history).into(),
     }
 }
 
@@ -143,6 +144,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         observed_generation: status.observed_generation,
         canary_status: canary.map(|canary| canary_out(canary, kept.canary_status.as_ref())),
         blue_green_status: kept.blue_green_status,
+        history: (&status.history).into(),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),
         message: status.message.clone(),

@@ -84,6 +84,10 @@ fn full_status() -> inner::Status {
         }],
         update_revision: "web-2".into(),
         stable_revision: "web-1".into(),
+        history: engine::history::ReleaseHistory {
+            finished: vec!["web-1".into()],
+            attempted: "web-2".into(),
+        },
         replicas: 4,
         target_replicas: 1,
         updated_replicas: 1,

@@ -3,8 +3,6 @@
 //! RBAC: `patch` on `rollouts` and on the workloads, `create`, `patch` and `delete` on `batchreleases`; `get`
 //! on both before a Rollout is let go.
 
-mod give_back;
-
 use api::batches::engine::rollout as convert;
 use api::batches::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
 use engine::front::rollout::Action;
@@ -20,7 +18,7 @@ use crate::observe::rollout::{Live, Observed, marks};
 use crate::subject::{Front, Subject};
 use crate::unseen::Unseen;
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::{Hold, held, marked};
+use crate::workload::{Hold, hand_back, held, marked};
 
 /// How far an action got.
 #[derive(Debug, Default)]
@@ -102,7 +100,8 @@ impl Writer<'_> {
             Action::Delete(uid) => self.delete_release(uid).await,
             Action::Release { freeze } => {
                 let Some(live) = &seen.live else { return Ok(()) };
-                let patch = give_back::patch(live, *freeze);
+                let patch =
+                    hand_back::patch(live.workload.kind, &live.object, live.restore, *freeze);
                 self.patch_workload(live, patch).await
             }
         }

@@ -20,7 +20,8 @@ use crate::seen::meta::Meta;
 use crate::seen::{Resource, WorkloadSeen};
 use crate::subject::Workload;
 use crate::workload::{
-    Ownership, Snapshot, WorkloadCounts, annotation, held as is_still_held, leader, marked,
+    Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
+    marked,
 };
 
 /// A Rollout with everything that a decision looks at, and what it takes to carry one out.
@@ -202,6 +203,7 @@ fn made(
     let id = |all: &std::collections::BTreeMap<String, String>| {
         all.get(ROLLOUT_ID).filter(|id| !id.is_empty()).cloned()
     };
+    let ready = stands.status.ready_replicas.max(stands.status.number_ready);
     let stands_held = is_still_held(kind, &live.object);
     let recreates = kind.carried(&live.object) == Carried::Recreate && !marked && !stands_held;
     inner::Workload {
@@ -219,6 +221,8 @@ fn made(
         update_revision: counted.update,
         pod_template_hash: counted.hash,
         marked,
+        aborted: hand_back::is_aborted(&live.object),
+        mostly_ready: 2 * u64::from(ready) > u64::from(replicas),
         held: stands_held && !marks::of_another(held, seen, &live.object),
         rollout_id: id(&meta.labels).or_else(|| id(&meta.annotations)),
         labelled: meta.labels.contains_key(WORKLOAD_TYPE),
@@ -242,6 +246,8 @@ fn nothing(unsupported: String) -> inner::Workload {
         pod_template_hash: String::new(),
         in_rollback: false,
         marked: false,
+        aborted: false,
+        mostly_ready: false,
         held: false,
         rollout_id: None,
         labelled: false,

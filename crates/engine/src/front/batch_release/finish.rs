@@ -66,6 +66,25 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     Progress::act(Remark::on("GivingBack", message), action)
 }
 
+/// The workload has its own strategy again, so it is neither held nor restored. Once the Rollout ends the
+/// release, only the Pods that the workload's controller would not replace are evicted.
+pub(super) fn after_abort(
+    world: &World,
+    status: &mut Status,
+    body: &Body,
+    now: Timestamp,
+) -> Progress {
+    let release = &world.release;
+    let message =
+        format!("`sluice abort` has handed {} {} back", release.kind, release.workload_name);
+    if status.phase != Some(Phase::Finalizing) {
+        return Progress::new(Remark::on("GivingBack", message));
+    }
+    let own = Original::Strategy(body.workload.strategy);
+    let evicting = first(world, status, body, own, now).filter(|_| !release.deleted);
+    evicting.unwrap_or_else(|| completed(status, message))
+}
+
 /// The user's own strategy by which nobody moves a Pod.
 const ON_DELETE: Original = Original::Strategy(Strategy::OnDelete);
 

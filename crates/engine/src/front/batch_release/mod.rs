@@ -136,6 +136,9 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
         (status.updated, status.updated_ready) = (count.updated, count.ready);
         status.observed_replicas = Some(body.workload.replicas);
     }
+    if world.aborted {
+        return finish::after_abort(world, status, body, now);
+    }
     if phase == Phase::Finalizing {
         return finish(world, status, body, now);
     }

@@ -38,6 +38,8 @@ pub struct World {
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`: a release that ends before it is through leaves its
     /// workload held.
     pub keep_paused: bool,
+    /// `sluice abort` has handed the workload back, and the Rollout that owns this release has yet to end it.
+    pub aborted: bool,
     /// How the operator is set.
     pub settings: Settings,
 }

@@ -37,7 +37,7 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<
 }
 
 /// Back to the stable revision, at once.
-fn rolled_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     take(cx, workload);
     cx.tell("Progressing", false, "workload has been rollback, then rollout is canceled");
     let message = "The workload has been rolled back and the rollout process will be canceled";

@@ -42,7 +42,7 @@ pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
         return false;
     }
     let end = matches!(why, FinaliseCause::Succeeded | FinaliseCause::RolledBack);
-    if let Some(workload) = cx.led().filter(|it| it.marked || (it.held && !freeze))
+    if let Some(workload) = cx.led().filter(|it| it.marked || it.aborted || (it.held && !freeze))
         // A mark that another change has set already is not this release's.
         && !(end && change::changed(cx, workload))
     {

@@ -16,6 +16,8 @@ mod step;
 mod health;
 mod release;
 mod finalise;
+mod abort;
+mod history;
 mod stuck;
 mod held;
 mod tell;
@@ -57,6 +59,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
             break;
         }
     }
+    history::record(&mut cx);
     stuck::note(&mut cx);
     held::note(&mut cx);
     protection::report(&mut cx);

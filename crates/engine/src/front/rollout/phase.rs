@@ -2,7 +2,7 @@
 
 use super::status::{Canary, ConditionKind, Phase, Reason, StepState};
 use super::world::Workload;
-use super::{Action, Flow, Reconcile, change, finalise, progress, protection, release};
+use super::{Action, Flow, Reconcile, abort, change, finalise, progress, protection, release};
 
 /// The message while there is no workload.
 pub(super) const NOT_FOUND: &str = "Workload Not Found";
@@ -59,6 +59,9 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         let rolls = rolls.is_some_and(|it| matches!(it.reason, Reason::InRolling | Reason::Paused));
         let stop = rollout.paused && rolls && phase == Phase::Progressing;
         return if stop { release::pause(cx) } else { Flow::Rest };
+    }
+    if let Some(flow) = abort::follow(cx, workload) {
+        return flow;
     }
     match phase {
         Phase::Initial | Phase::Disabled => {

@@ -6,6 +6,7 @@
 use jiff::Timestamp;
 
 use crate::front::batch_release::Change;
+use crate::history::ReleaseHistory;
 use crate::names::names;
 
 /// What is remembered of a Rollout between two looks, and told.
@@ -21,6 +22,8 @@ pub struct Status {
     pub conditions: Vec<Condition>,
     /// The release; `None` before the workload was seen.
     pub canary: Option<Canary>,
+    /// `history`: the revisions that finished.
+    pub history: ReleaseHistory,
 }
 
 /// `status.canaryStatus`.

@@ -114,6 +114,10 @@ pub struct Workload {
     pub in_rollback: bool,
     /// Annotation `rollouts.kruise.io/in-progressing` is there: a change is held.
     pub marked: bool,
+    /// `sluice abort` has handed the workload back without the operator.
+    pub aborted: bool,
+    /// More than half of its Pods are ready.
+    pub mostly_ready: bool,
     /// Something stands on it that a release leaves and nobody else: the user's strategy put aside, the
     /// label of the stable revision, control-info. What a living BatchRelease of somebody else left does
     /// not count.

@@ -13,6 +13,7 @@ mod spec;
 mod advance;
 mod clock;
 mod describe;
+mod history;
 mod report;
 pub mod manual_edit;
 pub mod notice;
@@ -101,6 +102,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.phase = Some(assessment.phase);
     status.reason.clone_from(&assessment.hold.message);
     status.reason_code = Some(assessment.hold.reason);
+    history::record(&mut status, world);
     status.conditions = conditions(world, &status, &assessment.hold, now);
     let wake = wake(world, &status, account.as_ref(), &assessment, early, now);
     status.reconcile_after = wake;

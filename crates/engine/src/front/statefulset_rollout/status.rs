@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::Build;
 use crate::account::PodRow;
+use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
 use crate::world::{Applied, Uid};
@@ -76,6 +77,8 @@ pub struct Status {
     pub update_revision: String,
     /// `stableRevision`: what the Pods ran when this rollout began.
     pub stable_revision: String,
+    /// `history`: the revisions that finished.
+    pub history: ReleaseHistory,
     /// `replicas`.
     pub replicas: u32,
     /// `targetReplicas`.

@@ -64,6 +64,7 @@ impl Cluster {
             outcome: self.operator.outcome.clone(),
             unseen: self.unseen,
             keep_paused: false,
+            aborted: false,
             settings: Settings::default(),
         }
     }

@@ -1,0 +1,65 @@
+//! The one merge patch that hands a workload back: the user's own strategy restored, all marks removed.
+
+use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
+use engine::front::batch_release::{Control, Original, is_held, original};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{ExtraMetadata, Ownership, Snapshot, annotated, annotation, label, marked};
+use crate::kind::Kind;
+use crate::seen::WorkloadSeen;
+
+/// The operator's patch. `freeze` removes only the marks, so the Pods stay held.
+pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freeze: bool) -> Value {
+    let patcher = kind.adapter().patcher;
+    let mut patch = json!({});
+    if let Some(restore) = restore.filter(|_| !freeze) {
+        patch = patcher.release(object, Some(restore));
+    }
+    let beside = match freeze {
+        true => ExtraMetadata { annotations: &[], labels: &[] },
+        false => patcher.beside(),
+    };
+    let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED].iter().chain(beside.annotations);
+    for name in marks.filter(|name| annotation(object, name).is_some()) {
+        patch["metadata"]["annotations"][*name] = Value::Null;
+    }
+    for name in beside.labels.iter().filter(|name| label(object, name).is_some()) {
+        patch["metadata"]["labels"][*name] = Value::Null;
+    }
+    patch
+}
+
+/// The patch that aborts a release without the operator. It restores `template` in the same update that ends
+/// the hold: in any other order the workload's controller would roll out the aborted version.
+///
+/// # Errors
+/// `object` cannot be read as a workload.
+pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serde_json::Error> {
+    let seen = WorkloadSeen::deserialize(object)?;
+    // The strategy is saved on the workload itself, so nothing that it owns is needed.
+    let (pods, sets, revisions) = Default::default();
+    let snapshot = Snapshot { seen: &seen, object: object.clone(), pods, sets, revisions };
+    let ownership = Ownership { control: Control::Free, in_progressing: marked(object) };
+    let body = kind.adapter().reader.body(&snapshot, ownership);
+    let mut patch = patch(kind, object, is_held(&body).then(|| original(&body)), false);
+    let version = json!(seen.meta.resource_version);
+    patch["metadata"]["annotations"][ABORTED] = version.clone();
+    patch["metadata"]["resourceVersion"] = version;
+    patch["spec"]["template"] = replacement(&object["spec"]["template"], template);
+    Ok(patch)
+}
+
+/// Whether [`abort`] has handed the workload back, and nothing has held it since.
+pub(crate) fn is_aborted(object: &Value) -> bool {
+    annotated(object, &[ABORTED]) && !annotated(object, &[IN_PROGRESSING, CONTROL_INFO])
+}
+
+/// The merge patch that turns `old` into `new`.
+fn replacement(old: &Value, new: &Value) -> Value {
+    let (Some(before), Some(after)) = (old.as_object(), new.as_object()) else {
+        return new.clone();
+    };
+    let fields = before.keys().chain(after.keys());
+    Value::Object(fields.map(|key| (key.clone(), replacement(&old[key], &new[key]))).collect())
+}

@@ -1,0 +1,30 @@
+//! Keeps the [`ReleaseHistory`](crate::history::ReleaseHistory) of a Rollout.
+
+use super::Reconcile;
+use super::status::{ConditionKind, Phase, Status};
+
+/// Records the revision of the template. It has finished when its release succeeded, or when every Pod runs
+/// it outside a release.
+pub(super) fn record(cx: &mut Reconcile<'_>) {
+    let Some(workload) = cx.workload().filter(|workload| workload.seen()) else { return };
+    let succeeded =
+        |status: &Status| status.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
+    let (had_succeeded, has_succeeded) = (succeeded(&cx.world.status), succeeded(&cx.status));
+    let releasing = cx.status.phase == Some(Phase::Progressing);
+    let Status { canary: Some(canary), history, .. } = &mut cx.status else { return };
+    // A release that another operator began has no record.
+    if history.is_empty() && (releasing || has_succeeded) {
+        history.record(&canary.stable_revision, true);
+    }
+    // By now the template may be that of the next release.
+    if has_succeeded && !had_succeeded {
+        history.record(&canary.pod_template_hash, true);
+    }
+    // A Deployment's template has no hash until its ReplicaSet exists.
+    let revision = match workload.pod_template_hash.as_str() {
+        "" => &workload.update_revision,
+        hash => hash,
+    };
+    let finished = !releasing && !workload.marked && workload.promoted() && workload.mostly_ready;
+    history.record(revision, finished);
+}

@@ -1,0 +1,24 @@
+//! Keeps the [`ReleaseHistory`](crate::history::ReleaseHistory) of a StatefulsetRollout.
+
+use super::{Phase, Status, World};
+
+/// Records the update revision. It has finished when the rollout is done and every Pod runs it.
+pub(super) fn record(status: &mut Status, world: &World) {
+    let mostly_ready = |revision: &str| {
+        let pods = || world.pods.iter().filter(|pod| pod.revision == revision);
+        2 * pods().filter(|pod| pod.ready_since.is_some()).count() > pods().count()
+    };
+    let (before, update) = (&status.stable_revision, &status.update_revision);
+    // An adopted StatefulSet has no record, so its running Pods are the only evidence.
+    if status.history.is_empty() && mostly_ready(before) {
+        status.history.record(before, true);
+    }
+    let finished = status.phase == Some(Phase::Done)
+        && status.updated_replicas >= status.replicas
+        && mostly_ready(update);
+    status.history.record(update, finished);
+    if finished && status.history.attempted != *update {
+        // After a rollback, the revision that the Pods ran before is the rejected one.
+        status.stable_revision.clone_from(update);
+    }
+}
