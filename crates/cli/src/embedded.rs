@@ -178,6 +178,7 @@ fn ours(path: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

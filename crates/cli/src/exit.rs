@@ -4,6 +4,7 @@ use std::io;
 use std::process::ExitCode;
 
 use thiserror::Error;
+use verbs::VerbError;
 
 /// How a command ended, the same for every command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,24 +53,15 @@ pub(crate) enum Failure {
     /// It could not be done.
     #[error("{0}")]
     Failed(String),
-    /// Somebody else changed the object in between.
-    #[error("{0}")]
-    Conflict(String),
     /// The arguments contradict each other.
     #[error("{0}")]
     Usage(String),
     /// There is no such object.
     #[error("{0}")]
     NotFound(String),
-    /// The cluster does not know this kind of object.
-    #[error("{0}")]
-    NotServed(String),
-    /// The cluster does not let us.
-    #[error("{0}")]
-    Forbidden(String),
-    /// The cluster cannot be reached, or did not answer as one does.
-    #[error("{0}")]
-    Unreachable(String),
+    /// A verb failed.
+    #[error(transparent)]
+    Verb(#[from] VerbError),
     /// Nobody takes what we write.
     #[error("cannot write the output: {0}")]
     Output(#[from] io::Error),
@@ -81,11 +73,12 @@ impl Failure {
     pub(crate) fn exit(&self) -> Exit {
         match self {
             Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Done,
-            Self::Failed(_) | Self::Conflict(_) | Self::Unreachable(_) | Self::Output(_) => {
-                Exit::Failed
-            }
-            Self::Usage(_) => Exit::Usage,
-            Self::NotFound(_) | Self::NotServed(_) | Self::Forbidden(_) => Exit::Absent,
+            Self::Usage(_) | Self::Verb(VerbError::BadName(_)) => Exit::Usage,
+            Self::NotFound(_)
+            | Self::Verb(
+                VerbError::NotFound(_) | VerbError::NotServed(_) | VerbError::Forbidden(_),
+            ) => Exit::Absent,
+            Self::Failed(_) | Self::Verb(_) | Self::Output(_) => Exit::Failed,
         }
     }
 }
@@ -110,6 +103,7 @@ pub(crate) fn conclude(outcome: &Outcome) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]
@@ -129,12 +123,14 @@ mod tests {
         }
         let words = || "words".to_owned();
         check(&Failure::Failed(words()), 1);
-        check(&Failure::Conflict(words()), 1);
-        check(&Failure::Unreachable(words()), 1);
+        check(&VerbError::Conflict(words()).into(), 1);
+        check(&VerbError::Unreachable(words()).into(), 1);
+        check(&VerbError::BadName(words()).into(), 2);
+        check(&VerbError::NotFound(words()).into(), 5);
         check(&Failure::Usage(words()), 2);
         check(&Failure::NotFound(words()), 5);
-        check(&Failure::NotServed(words()), 5);
-        check(&Failure::Forbidden(words()), 5);
+        check(&VerbError::NotServed(words()).into(), 5);
+        check(&VerbError::Forbidden(words()).into(), 5);
         check(&io::Error::from(io::ErrorKind::StorageFull).into(), 1);
         check(&io::Error::from(io::ErrorKind::BrokenPipe).into(), 0);
     }

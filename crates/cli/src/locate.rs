@@ -142,6 +142,7 @@ fn is_end(event: &Event<'_>) -> bool {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     const FILE: &str = "\

@@ -1,23 +1,17 @@
 //! The `sluice` binary: flags → one command per file → exit code.
 
 mod command;
+mod connection;
 mod demo;
 mod embedded;
 mod exit;
-mod facts;
-#[cfg(test)]
-mod far_side;
-mod find;
 mod locate;
-mod look;
-mod name;
 mod out;
 mod screen;
-mod session;
 mod show;
-mod standing;
+#[cfg(test)]
+mod testing;
 mod webhook;
-mod writes;
 
 use std::process::ExitCode;
 

@@ -1,6 +1,7 @@
 //! Where a command writes: plain text or documents, in colours on a terminal alone.
 
-use std::io::{self, IsTerminal, Write};
+use std::io;
+use std::io::{IsTerminal, Write};
 
 use clap::ValueEnum;
 use serde::Serialize;

@@ -75,6 +75,7 @@ fn seen(line: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

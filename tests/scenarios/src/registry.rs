@@ -205,6 +205,9 @@ macro_rules! with_scenarios {
                 ending_a_release_early_is_warned_of,
                 deleting_a_hand_written_batch_release_is_warned_of,
             }
+            abort {
+                only_a_complete_abort_skips_the_webhook,
+            }
             scaled {
                 a_set_that_grows_in_a_step_reverts_the_surplus,
                 an_ordered_set_that_grows_keeps_the_share,
@@ -376,7 +379,7 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" | "protection" => &[true],
+            "admission" | "protection" | "abort" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" => &[false, true],
@@ -390,6 +393,7 @@ impl Scenario {
             self.theme,
             "scaled"
                 | "surplus"
+                | "abort"
                 | "standstill"
                 | "shapes"
                 | "health"

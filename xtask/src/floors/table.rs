@@ -43,6 +43,14 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &["std::net", "tokio::net", "std::env", "HashMap", "HashSet"],
     },
     Floor {
+        name: "verbs",
+        floor: 3,
+        holds: "what users do with rollouts: find, view, approve, pause, undo, abort",
+        must_not_reach: &["clap", "axum", "simcluster", "aws-lc-rs"],
+        must_not_name: &[],
+        must_not_say: &["println!", "print!", "std::io", "std::env", "std::process"],
+    },
+    Floor {
         name: "cluster",
         floor: 2,
         holds: "observe and act: watches, caches, evictions, events, lease",

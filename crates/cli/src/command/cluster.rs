@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use crate::embedded::{self, Embedded};
+use crate::embedded;
+use crate::embedded::Embedded;
 use crate::exit::{Exit, Outcome};
 use crate::out::{Format, Out, PlainFormat};
 

@@ -6,12 +6,14 @@ use clap::ValueEnum;
 use cluster::Clock;
 use serde::Serialize;
 use tokio::sync::oneshot;
+use verbs::Session;
 
+use crate::connection::Connection;
 use crate::demo::{batches, install, operator, percent};
-use crate::embedded::{self, Embedded};
+use crate::embedded;
+use crate::embedded::Embedded;
 use crate::exit::{Exit, Failure, Outcome};
 use crate::out::{Format, Out, PlainFormat};
-use crate::session::{Connection, Session};
 
 /// What is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -3,33 +3,39 @@
 mod events;
 
 use api::batches::BatchRelease;
-use cluster::Clock;
+use cluster::{Clock, Front};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::{Value, json};
+use verbs::facts::steps::StepsFacts;
+use verbs::facts::workload::WorkloadFacts;
+use verbs::facts::{PercentFacts, decoded};
+use verbs::find::{FoundRollout, find, workload};
+use verbs::name::RolloutName;
+use verbs::view::age::age;
+use verbs::view::batch::BatchSummary;
+use verbs::view::percent::PercentView;
+use verbs::view::plan::StepView;
+use verbs::view::steps::StepsView;
+use verbs::view::workload::RevisionView;
+use verbs::{Session, resource};
 
 use self::events::Event;
+use crate::connection::Connection;
 use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::workload::Workload;
-use crate::facts::{Facts, decoded, release};
-use crate::find::{Found, Front, find, workload};
-use crate::name::Named;
 use crate::out::{Out, PlainFormat};
-use crate::session::{Connection, Session};
 use crate::show;
-use crate::show::age::age;
 use crate::show::paint::{Paint, Tone};
-use crate::show::steps::{StepView, table};
+use crate::show::steps::table;
 use crate::show::table::{Cell, columns, toned};
 use crate::show::tree::{header, info, mark};
-use crate::show::view::{RevisionView, View};
 
 /// Show everything about a rollout: spec, steps, conditions, budgets, revisions, Pods, Events
 #[derive(clap::Args, Debug)]
 pub(crate) struct Flags {
     /// The rollout, as NAME or TYPE/NAME
-    #[arg(value_name = "NAME", value_parser = crate::name::object)]
-    name: Named,
+    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    name: RolloutName,
 
     /// How the result is written
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
@@ -78,9 +84,9 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
     let found = find(session, &flags.name).await?;
     let (paint, room, now) = (out.paint(), out.room(), clock.now());
     let described = match found.front {
-        Front::Percent => by_percent(session, &found, paint, room, now).await?,
-        Front::Steps => by_steps(session, &found, paint, room, now).await?,
-        Front::Release => of_release(session, &found, paint, room, now).await?,
+        Front::StatefulsetRollout => by_percent(session, &found, paint, room, now).await?,
+        Front::Rollout => by_steps(session, &found, paint, room, now).await?,
+        Front::BatchRelease => of_release(session, &found, paint, room, now).await?,
     };
     out.document(flags.output.into(), &described, |paint| text(&described, paint, now))?;
     Ok(Exit::Done)
@@ -88,13 +94,13 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
 
 async fn by_percent(
     session: &Session,
-    found: &Found,
+    found: &FoundRollout,
     paint: Paint,
     room: usize,
     now: Timestamp,
 ) -> Result<Described, Failure> {
-    let facts = Facts::around(session, found.raw.clone()).await?;
-    let view = View::of(&facts);
+    let facts = PercentFacts::around(session, found.raw.clone()).await?;
+    let view = PercentView::of(&facts);
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("statefulset");
@@ -116,13 +122,13 @@ async fn by_percent(
 
 async fn by_steps(
     session: &Session,
-    found: &Found,
+    found: &FoundRollout,
     paint: Paint,
     room: usize,
     now: Timestamp,
 ) -> Result<Described, Failure> {
-    let facts = release::Facts::around(session, found.raw.clone()).await?;
-    let view = show::release::View::of(&facts);
+    let facts = StepsFacts::around(session, found.raw.clone()).await?;
+    let view = StepsView::of(&facts);
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(canary) = spec.get_mut("canary").and_then(Value::as_object_mut) {
         canary.remove("steps");
@@ -130,7 +136,11 @@ async fn by_steps(
     if let Some(strategy) = spec.as_object_mut() {
         strategy.retain(|_, value| *value != json!({}));
     }
-    let path = format!("{}/{}", release::releases_path(Some(&found.namespace)), found.name);
+    let path = format!(
+        "{}/{}",
+        resource::collection(Front::BatchRelease, Some(&found.namespace)),
+        found.name
+    );
     let title = format!("batchrelease {}/{}", found.namespace, found.name);
     let batches = session.find(&path, &title).await?;
     let said = batches.as_ref().map_or(Value::Null, |raw| {
@@ -155,7 +165,7 @@ async fn by_steps(
         events: events::read(session, &uids(found, facts.workload.as_ref(), batches.as_ref()))
             .await?,
         parts: Parts {
-            header: show::release::header(&view, paint, room, now),
+            header: show::rollout::header(&view, paint, room, now),
             steps: view.steps,
             revisions: view.revisions,
         },
@@ -164,7 +174,7 @@ async fn by_steps(
 
 async fn of_release(
     session: &Session,
-    found: &Found,
+    found: &FoundRollout,
     paint: Paint,
     room: usize,
     now: Timestamp,
@@ -172,7 +182,7 @@ async fn of_release(
     let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let reference = seen.spec.workload_ref.clone().unwrap_or_default();
     let workload = workload(session, &found.namespace, &reference).await?;
-    let all = show::batch::Summary::of(&seen, workload.as_ref());
+    let all = BatchSummary::of(&seen, workload.as_ref());
     let mut spec = found.raw["spec"]["releasePlan"].clone();
     if let Some(plan) = spec.as_object_mut() {
         plan.remove("batches");
@@ -190,8 +200,8 @@ async fn of_release(
 
 /// Namespace, and UIDs of the rollout and of what is around it.
 fn uids<'a>(
-    found: &'a Found,
-    workload: Option<&'a Workload>,
+    found: &'a FoundRollout,
+    workload: Option<&'a WorkloadFacts>,
     another: Option<&'a Value>,
 ) -> (&'a str, Vec<&'a str>) {
     let uid = |raw: &'a Value| raw["metadata"]["uid"].as_str();
@@ -292,13 +302,16 @@ fn pods(revisions: &[RevisionView], paint: Paint, now: Timestamp) -> String {
 
 #[cfg(test)]
 mod tests {
+
+    use fakeapi::{FakeApi, noon};
+
     use super::*;
-    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
+    use crate::testing::{OutputBuffer, flags};
 
     #[tokio::test(start_paused = true)]
     async fn everything_is_described() {
         let buffer = OutputBuffer::default();
-        let session = FarSide::rolling_out().session();
+        let session = FakeApi::rolling_out().session();
         show(&session, &flags(&["tester"]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         insta::assert_snapshot!(buffer.text());
     }
@@ -306,7 +319,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_rollout_by_steps_is_described_with_its_batch_release() {
         let buffer = OutputBuffer::default();
-        let session = FarSide::in_steps().session();
+        let session = FakeApi::in_steps().session();
         show(&session, &flags(&["web"]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         insta::assert_snapshot!(buffer.text());
     }

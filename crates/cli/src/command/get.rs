@@ -2,27 +2,27 @@
 
 use std::time::Duration;
 
-use api::batches::BatchRelease;
 use cluster::Clock;
 use jiff::Timestamp;
-use serde::Serialize;
+use verbs::find::{FoundRollout, find};
+use verbs::name::RolloutName;
+use verbs::view::RolloutView;
+use verbs::{Session, VerbError};
 
-use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::{Facts, decoded, release};
-use crate::find::{Found, Front, find, workload};
-use crate::name::Named;
+use crate::connection::Connection;
+use crate::exit::{Exit, Outcome};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
-use crate::session::{Connection, Session};
+use crate::show;
 use crate::show::paint::Paint;
-use crate::show::{self, tree, view};
+use crate::show::tree;
 
 /// Show a rollout with its workload, steps, revisions and Pods
 #[derive(clap::Args, Debug)]
 pub(crate) struct Flags {
     /// The rollout, as NAME or TYPE/NAME
-    #[arg(value_name = "NAME", value_parser = crate::name::object)]
-    name: Named,
+    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    name: RolloutName,
 
     /// Follow it: redrawn in place on a terminal, written again at each change elsewhere
     #[arg(short, long)]
@@ -44,63 +44,35 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
-/// Whichever it is.
-#[derive(Clone, PartialEq, Serialize)]
-#[serde(untagged)]
-enum View {
-    Percent(view::View),
-    Steps(Box<show::release::View>),
-    Release(show::batch::Summary),
-}
-
-impl View {
-    async fn of(session: &Session, found: &Found) -> Result<Self, Failure> {
-        let raw = found.raw.clone();
-        Ok(match found.front {
-            Front::Percent => Self::Percent(view::View::of(&Facts::around(session, raw).await?)),
-            Front::Steps => {
-                let facts = release::Facts::around(session, raw).await?;
-                Self::Steps(Box::new(show::release::View::of(&facts)))
-            }
-            Front::Release => {
-                let seen: BatchRelease = decoded(&raw, "batchrelease")?;
-                let reference = seen.spec.workload_ref.clone().unwrap_or_default();
-                let workload = workload(session, &found.namespace, &reference).await?;
-                Self::Release(show::batch::Summary::of(&seen, workload.as_ref()))
-            }
-        })
-    }
-
-    fn text(&self, paint: Paint, room: usize, now: Timestamp, wide: bool) -> String {
-        match self {
-            Self::Percent(view) => tree::tree(view, paint, room, now, wide),
-            Self::Steps(view) => show::release::tree(view, paint, room, now, wide),
-            Self::Release(view) => show::batch::text(view, paint, room, now),
-        }
+fn render(view: &RolloutView, paint: Paint, room: usize, now: Timestamp, wide: bool) -> String {
+    match view {
+        RolloutView::Percent(view) => tree::tree(view, paint, room, now, wide),
+        RolloutView::Steps(view) => show::rollout::tree(view, paint, room, now, wide),
+        RolloutView::Batch(view) => show::batch::text(view, paint, room, now),
     }
 }
 
 async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
     let wide = flags.output == Format::Wide;
     let mut found = find(session, &flags.name).await?;
-    let mut view = View::of(session, &found).await?;
+    let mut view = RolloutView::read(session, &found).await?;
     if !flags.watch {
         let (room, now) = (out.room(), clock.now());
-        out.document(flags.output, &view, |paint| view.text(paint, room, now, wide))?;
+        out.document(flags.output, &view, |paint| render(&view, paint, room, now, wide))?;
         return Ok(Exit::Done);
     }
     let mut screen = Screen::default();
-    let mut shown: Option<View> = None;
+    let mut shown: Option<RolloutView> = None;
     loop {
         let text = matches!(flags.output, Format::Text | Format::Wide);
         if text && out.is_terminal() {
-            let text = view.text(out.paint(), out.room(), clock.now(), wide);
+            let text = render(&view, out.paint(), out.room(), clock.now(), wide);
             screen.draw(out, &text)?;
         } else if shown.as_ref() != Some(&view) {
             out.change(flags.output, &view)?;
             if text {
                 let gap = if shown.is_some() { "\n" } else { "" };
-                let text = view.text(out.paint(), out.room(), clock.now(), wide);
+                let text = render(&view, out.paint(), out.room(), clock.now(), wide);
                 out.text(&format!("{gap}{text}"))?;
             }
             shown = Some(view.clone());
@@ -108,26 +80,29 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
         tokio::time::sleep(EVERY).await;
         let again = async {
             let found = found.again(session).await?;
-            let view = View::of(session, &found).await?;
-            Ok::<(Found, View), Failure>((found, view))
+            let view = RolloutView::read(session, &found).await?;
+            Ok::<(FoundRollout, RolloutView), VerbError>((found, view))
         };
         match again.await {
             Ok(now) => (found, view) = now,
             // A server that is away for a while comes back; the last view stays.
-            Err(Failure::Unreachable(_)) => {}
-            Err(failure) => return Err(failure),
+            Err(VerbError::Unreachable(_)) => {}
+            Err(failure) => return Err(failure.into()),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+
+    use fakeapi::{FakeApi, noon};
+
     use super::*;
-    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
+    use crate::testing::{OutputBuffer, flags};
 
     async fn shown(arguments: &[&str]) -> String {
         let buffer = OutputBuffer::default();
-        let session = FarSide::rolling_out().session();
+        let session = FakeApi::rolling_out().session();
         let flags = flags(arguments);
         show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         buffer.text()
@@ -147,7 +122,7 @@ mod tests {
 
     async fn by_steps(arguments: &[&str]) -> String {
         let buffer = OutputBuffer::default();
-        let session = FarSide::in_steps().session();
+        let session = FakeApi::in_steps().session();
         let flags = flags(arguments);
         show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         buffer.text()
@@ -169,10 +144,18 @@ mod tests {
     async fn a_batch_release_of_ones_own_is_shown_with_its_batches() {
         let buffer = OutputBuffer::default();
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
-        let own = crate::far_side::web::release_of_ones_own();
-        let session = FarSide::in_steps().with(path, &own).session();
+        let own = fakeapi::web::release_of_ones_own();
+        let session = FakeApi::in_steps().with(path, &own).session();
         let out = &mut Out::to(buffer.clone());
         show(&session, &flags(&["br/own"]), out, &noon()).await.unwrap();
         insta::assert_snapshot!(buffer.text());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn warnings_are_shown() {
+        crate::testing::check_warnings(async |session, out| {
+            show(session, &flags(&["web"]), out, &noon()).await
+        })
+        .await;
     }
 }

@@ -5,11 +5,11 @@ mod uninstall;
 use std::path::PathBuf;
 
 use operator::manifests::{IMAGE, Install, NAMESPACE};
+use verbs::name;
 
+use crate::connection::Connection;
 use crate::exit::{Exit, Outcome};
-use crate::name;
 use crate::out::{Format, Out, PlainFormat};
-use crate::session::Connection;
 
 /// Print all manifests for a cluster
 #[derive(clap::Args, Debug)]
@@ -101,6 +101,7 @@ impl Flags {
 
 #[cfg(test)]
 mod tests {
+
     use clap::Parser;
 
     use super::*;

@@ -3,23 +3,21 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api::batches::{BatchRelease, Rollout, WorkloadRef};
 use cluster::Clock;
-use cluster::Kind;
 use jiff::Timestamp;
-use serde_json::Value;
+use verbs::facts::require_namespace;
+use verbs::view::RolloutSummary;
+use verbs::view::age::age;
+use verbs::warning::Warning;
+use verbs::{Session, VerbError};
 
-use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::{decoded, kind, require_namespace, stored};
-use crate::find::{Front, all, writer};
+use crate::connection::Connection;
+use crate::exit::{Exit, Outcome};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
-use crate::session::{Connection, Session};
-use crate::show::age::age;
-use crate::show::brief::{Brief, Row};
 use crate::show::paint::{Paint, Tone};
+use crate::show::row::Row;
 use crate::show::table::{Cell, columns, toned};
-use crate::show::{batch, release};
 
 /// List rollouts, by percent and by steps, and BatchReleases that no Rollout wrote
 #[derive(clap::Args, Debug)]
@@ -49,7 +47,8 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
 }
 
 async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
-    let mut rows = read(session, flags).await?;
+    let namespace = (!flags.all_namespaces).then_some(session.namespace.as_str());
+    let mut rows = verbs::list::list(session, namespace).await?;
     if !flags.watch {
         if rows.is_empty() && !flags.all_namespaces {
             require_namespace(session).await?;
@@ -58,7 +57,7 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
         return Ok(Exit::Done);
     }
     let mut screen = Screen::default();
-    let mut shown: Option<Vec<Row>> = None;
+    let mut shown: Option<Vec<RolloutSummary>> = None;
     loop {
         let text = matches!(flags.output, Format::Text | Format::Wide);
         if text && out.is_terminal() {
@@ -66,94 +65,22 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
             screen.draw(out, &text)?;
         } else if shown.as_ref() != Some(&rows) {
             let before = shown.take().unwrap_or_default();
-            let changed: Vec<Row> =
+            let changed: Vec<RolloutSummary> =
                 rows.iter().filter(|row| !before.contains(row)).cloned().collect();
             write_changes(&changed, flags, out, clock.now())?;
             shown = Some(rows);
         }
         tokio::time::sleep(EVERY).await;
-        rows = match read(session, flags).await {
+        rows = match verbs::list::list(session, namespace).await {
             Ok(rows) => rows,
-            Err(Failure::Unreachable(_)) => shown.clone().unwrap_or_default(),
-            Err(failure) => return Err(failure),
+            Err(VerbError::Unreachable(_)) => shown.clone().unwrap_or_default(),
+            Err(failure) => return Err(failure.into()),
         };
     }
-}
-
-async fn read(session: &Session, flags: &Flags) -> Result<Vec<Row>, Failure> {
-    let namespace = (!flags.all_namespaces).then_some(session.namespace.as_str());
-    let words = "statefulsetrollouts";
-    let percent = session.list(&Front::Percent.collection(namespace), words).await;
-    let steps = all(session, Front::Steps, namespace).await?;
-    let mut releases = all(session, Front::Release, namespace).await?;
-    releases.retain(|release| writer(release).is_none());
-    let percent = match percent {
-        // One of the two resources is enough.
-        Err(Failure::NotServed(_)) if !(steps.is_empty() && releases.is_empty()) => Vec::new(),
-        other => other?,
-    };
-    let led: Vec<&Value> = steps.iter().chain(&releases).collect();
-    let workloads = workloads(session, &led, namespace).await?;
-    let mut rows = Vec::new();
-    for raw in &percent {
-        rows.push(Row::of(&decoded(raw, words)?));
-    }
-    for raw in &steps {
-        let rollout: Rollout = decoded(raw, "rollout")?;
-        let workload = workloads.get(&key(raw, &rollout.spec.workload_ref));
-        rows.push(release::row(&rollout, workload));
-    }
-    for raw in &releases {
-        let release: BatchRelease = decoded(raw, "batchrelease")?;
-        let reference = release.spec.workload_ref.clone().unwrap_or_default();
-        rows.push(batch::row(&release, workloads.get(&key(raw, &reference))));
-    }
-    rows.sort_by(|a, b| place(&a.brief).cmp(&place(&b.brief)));
-    Ok(rows)
-}
-
-fn place(brief: &Brief) -> (&str, &str, &str) {
-    (&brief.namespace, &brief.name, brief.kind)
-}
-
-/// Namespace, kind and name of a workload.
-type Key = (String, Option<Kind>, String);
-
-fn key(raw: &Value, reference: &WorkloadRef) -> Key {
-    let namespace = raw["metadata"]["namespace"].as_str().unwrap_or_default().to_owned();
-    (namespace, kind::of(reference), reference.name.clone())
-}
-
-/// The workloads of some Rollouts and BatchReleases, a list for each kind. Who may not see them sees the rest.
-async fn workloads(
-    session: &Session,
-    rollouts: &[&Value],
-    namespace: Option<&str>,
-) -> Result<BTreeMap<Key, Value>, Failure> {
-    let mut found = BTreeMap::new();
-    for kind in Kind::ALL {
-        let is_led = |raw: &&Value| {
-            let reference = raw["spec"]["workloadRef"].clone();
-            serde_json::from_value(reference).is_ok_and(|it| kind::of(&it) == Some(kind))
-        };
-        if !rollouts.iter().any(is_led) {
-            continue;
-        }
-        let items = match stored::list(session, kind, namespace).await {
-            Err(Failure::Forbidden(_)) => Vec::new(),
-            other => other?,
-        };
-        for item in items {
-            let text =
-                |field: &str| item["metadata"][field].as_str().unwrap_or_default().to_owned();
-            found.insert((text("namespace"), Some(kind), text("name")), item);
-        }
-    }
-    Ok(found)
 }
 
 fn write_changes(
-    rows: &[Row],
+    rows: &[RolloutSummary],
     flags: &Flags,
     out: &mut Out,
     now: Timestamp,
@@ -167,7 +94,7 @@ fn write_changes(
     Ok(())
 }
 
-fn table(rows: &[Row], flags: &Flags, paint: Paint, now: Timestamp) -> String {
+fn table(rows: &[RolloutSummary], flags: &Flags, paint: Paint, now: Timestamp) -> String {
     if rows.is_empty() {
         return "no rollouts\n".to_owned();
     }
@@ -180,14 +107,40 @@ fn table(rows: &[Row], flags: &Flags, paint: Paint, now: Timestamp) -> String {
     if wide {
         heading.extend(["WORKLOAD", "IDENTITY", "LEAKED", "GENERATION"]);
     }
+    let footer = warnings(rows, paint, now);
+    let rows: Vec<Row> = rows.iter().map(Row::of).collect();
     // Where there are several kinds, names alone do not say what is meant.
-    let mixed = rows.iter().any(|row| row.brief.kind != rows[0].brief.kind);
-    let rows: Vec<Vec<Cell>> =
-        rows.iter().map(|row| cells(&row.brief, flags, mixed, now)).collect();
-    columns(paint, &heading, &rows)
+    let mixed = rows.iter().any(|row| row.kind != rows[0].kind);
+    let rows: Vec<Vec<Cell>> = rows.iter().map(|row| cells(row, flags, mixed, now)).collect();
+    columns(paint, &heading, &rows) + &footer
 }
 
-fn cells(row: &Brief, flags: &Flags, mixed: bool, now: Timestamp) -> Vec<Cell> {
+/// One line for each reason, so that a missing webhook is not repeated for 200 rollouts.
+fn warnings(rows: &[RolloutSummary], paint: Paint, now: Timestamp) -> String {
+    let mut by_reason: BTreeMap<&str, (&Warning, Vec<String>)> = BTreeMap::new();
+    for row in rows {
+        for warning in row.warnings() {
+            let (_, titles) = by_reason.entry(&warning.reason).or_insert((warning, Vec::new()));
+            titles.push(Row::of(row).title());
+        }
+    }
+    let mut text = String::new();
+    for (first, titles) in by_reason.values() {
+        let others = match &titles[1..] {
+            [] => String::new(),
+            few if few.len() <= 5 => format!(" (also {})", few.join(", ")),
+            many => format!(" (also {} other rollouts)", many.len()),
+        };
+        let line = match first.silent_since {
+            Some(_) => first.text(now),
+            None => format!("{}: {}{others}", titles[0], first.text(now)),
+        };
+        text.push_str(&format!("{}: {line}\n", paint.text(Tone::Bad, "warning")));
+    }
+    text
+}
+
+fn cells(row: &Row, flags: &Flags, mixed: bool, now: Timestamp) -> Vec<Cell> {
     let (mark, tone) = row.mark;
     let reason = row.blocked.as_ref().unwrap_or(&row.reason);
     let tone_reason = if row.blocked.is_some() { Tone::Bad } else { Tone::Plain };
@@ -224,13 +177,18 @@ fn cells(row: &Brief, flags: &Flags, mixed: bool, now: Timestamp) -> Vec<Cell> {
 
 #[cfg(test)]
 mod tests {
+
+    use cluster::Front;
+    use fakeapi::{FakeApi, noon};
+    use verbs::resource;
+
     use super::*;
-    use crate::far_side::{FarSide, OutputBuffer, flags, noon};
+    use crate::testing::{OutputBuffer, flags};
 
     #[tokio::test(start_paused = true)]
     async fn rollouts_are_listed_with_where_they_are_and_why() {
         let buffer = OutputBuffer::default();
-        let session = FarSide::rolling_out().session();
+        let session = FakeApi::rolling_out().session();
         let flags = flags(&["-o", "wide"]);
         show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         insta::assert_snapshot!(buffer.text());
@@ -239,11 +197,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_namespace_that_does_not_exist_is_no_empty_list() {
         let none = serde_json::json!({"items": []});
-        let far_side = FarSide::default()
-            .with(&Front::Percent.collection(Some("default")), &none)
-            .with(&Front::Steps.collection(Some("default")), &none);
+        let api = FakeApi::default()
+            .with(&resource::collection(Front::StatefulsetRollout, Some("default")), &none)
+            .with(&resource::collection(Front::Rollout, Some("default")), &none);
         let failure =
-            show(&far_side.session(), &flags(&[]), &mut Out::nowhere(), &noon()).await.unwrap_err();
+            show(&api.session(), &flags(&[]), &mut Out::nowhere(), &noon()).await.unwrap_err();
         assert_eq!(failure.exit(), Exit::Absent);
         assert!(failure.to_string().contains("namespace default does not exist"), "{failure}");
     }
@@ -251,11 +209,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn rollouts_by_percent_and_by_steps_are_in_one_list() {
         let buffer = OutputBuffer::default();
-        let percent = crate::facts::rollouts_path(Some("default"));
-        let list = serde_json::json!({"items": [crate::far_side::rollout()]});
-        let releases = Front::Release.collection(Some("default"));
-        let own = serde_json::json!({"items": [crate::far_side::web::release_of_ones_own()]});
-        let session = FarSide::in_steps().with(&percent, &list).with(&releases, &own).session();
+        let percent = resource::collection(Front::StatefulsetRollout, Some("default"));
+        let list = serde_json::json!({"items": [fakeapi::rollout()]});
+        let releases = resource::collection(Front::BatchRelease, Some("default"));
+        let own = serde_json::json!({"items": [fakeapi::web::release_of_ones_own()]});
+        let session = FakeApi::in_steps().with(&percent, &list).with(&releases, &own).session();
         let flags = flags(&["-o", "wide"]);
         show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         insta::assert_snapshot!(buffer.text());
@@ -265,10 +223,18 @@ mod tests {
     async fn one_of_the_two_resources_is_enough() {
         let path_unknown = serde_json::json!({"kind": "Status", "apiVersion": "v1",
             "status": "Failure", "code": 404, "reason": "NotFound", "message": "no such path"});
-        let percent = crate::facts::rollouts_path(Some("default"));
+        let percent = resource::collection(Front::StatefulsetRollout, Some("default"));
         let buffer = OutputBuffer::default();
-        let session = FarSide::in_steps().with(&percent, &path_unknown).session();
+        let session = FakeApi::in_steps().with(&percent, &path_unknown).session();
         show(&session, &flags(&[]), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
         assert!(buffer.text().contains("\nweb "), "{}", buffer.text());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn warnings_are_shown() {
+        crate::testing::check_warnings(async |session, out| {
+            show(session, &flags(&[]), out, &noon()).await
+        })
+        .await;
     }
 }

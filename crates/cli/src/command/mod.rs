@@ -18,10 +18,8 @@ mod plan;
 mod restart;
 mod resume;
 mod retry;
-mod rollback;
 mod status;
 mod undo;
-pub(crate) mod verdict;
 
 use clap::{Parser, Subcommand};
 
@@ -99,6 +97,7 @@ impl Line {
 
 #[cfg(test)]
 mod tests {
+
     use clap::CommandFactory;
 
     use super::*;

@@ -1,17 +1,11 @@
 //! `sluice resume`: a paused rollout goes on.
 
-use api::batches::Rollout;
-use api::bedrock::StatefulsetRollout;
-use serde_json::json;
+use verbs::Session;
+use verbs::change::RolloutVerb;
 
-use super::change::{self, Change, spec};
-use crate::exit::{Failure, Outcome};
-use crate::facts::decoded;
-use crate::find::{Found, Front};
+use super::change;
+use crate::exit::Outcome;
 use crate::out::Out;
-use crate::session::Session;
-use crate::standing::RolloutState;
-use crate::writes;
 
 /// Let a paused rollout go on
 #[derive(clap::Args, Debug)]
@@ -26,70 +20,27 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
     resume(&flags.change.connection.open().await?, flags, out).await
 }
 
-pub(super) async fn resume(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
-    change::make(session, &flags.change, "resume", out, async |found: &Found| decide(found)).await
-}
-
-fn decide(found: &Found) -> Result<Change, Failure> {
-    match found.front {
-        Front::Percent => by_percent(found),
-        Front::Steps => by_steps(found),
-        Front::Release if writes::is_held(found) => {
-            Ok(Change::by(writes::hold(found, false), "goes on"))
-        }
-        Front::Release => Ok(Change::none(format!(
-            "is not paused; where it waits for its next batch, `sluice approve {}` begins that",
-            found.argument()
-        ))),
-    }
-}
-
-fn by_percent(found: &Found) -> Result<Change, Failure> {
-    let rollout: StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
-    if rollout.spec.pause_requested() {
-        return Ok(spec(found, &json!({"pauseRequested": false}), "goes on"));
-    }
-    let paused = rollout.status.as_ref().is_some_and(|status| status.paused);
-    if !paused {
-        return Ok(Change::none("is not paused"));
-    }
-    // It paused itself: a leak, or a hold that was lost. Nothing in the spec asks for it.
-    let name = &found.name;
-    Ok(Change::none(format!(
-        "was not paused by pauseRequested, so there is nothing to take back; see `sluice describe \
-         {name}`, and go on all the same with `sluice retry {name}`"
-    )))
-}
-
-fn by_steps(found: &Found) -> Result<Change, Failure> {
-    let rollout: Rollout = decoded(&found.raw, "rollout")?;
-    if rollout.spec.strategy.paused == Some(true) {
-        return Ok(Change::by(writes::pause(found, false), "goes on"));
-    }
-    let name = found.argument();
-    Ok(Change::none(match RolloutState::of(&rollout, None) {
-        RolloutState::Approval(step) | RolloutState::Clock(step, _) => format!(
-            "is not paused as a whole: it is step {step} that waits; go on with `sluice approve {name}`"
-        ),
-        _ => "is not paused".to_owned(),
-    }))
+async fn resume(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+    change::run(session, &flags.change, RolloutVerb::Resume, out).await
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
+
+    use fakeapi::FakeApi;
+    use fakeapi::web::{deployment, rollout};
+    use serde_json::{Value, json};
 
     use super::*;
-    use crate::far_side::web::{deployment, rollout};
-    use crate::far_side::{FarSide, OutputBuffer, flags};
+    use crate::testing::{OutputBuffer, flags};
 
     async fn check(rollout: &Value, says: &str, writes: &[Value]) {
-        let far_side = FarSide::in_steps_with(rollout, &deployment("v2"));
+        let api = FakeApi::in_steps_with(rollout, &deployment("v2"));
         let buffer = OutputBuffer::default();
         let out = &mut Out::to(buffer.clone());
-        resume(&far_side.session(), &flags(&["web"]), out).await.unwrap();
+        resume(&api.session(), &flags(&["web"]), out).await.unwrap();
         assert!(buffer.text().contains(says), "{}", buffer.text());
-        assert_eq!(far_side.patches(), writes);
+        assert_eq!(api.patches(), writes);
     }
 
     #[tokio::test(start_paused = true)]

@@ -2,18 +2,23 @@
 
 use std::time::Duration;
 
+use cluster::Front;
+use jiff::Timestamp;
 use serde::Serialize;
 use tokio::time::Instant;
+use verbs::find::{FoundRollout, find};
+use verbs::name::RolloutName;
+use verbs::observe::{Direction, Observation};
+use verbs::view::RolloutSummary;
+use verbs::wait::{Goal, WaitState};
+use verbs::warning::Warning;
+use verbs::{Session, VerbError};
 
-use super::verdict::{Goal, Verdict};
+use crate::connection::Connection;
 use crate::exit::{Exit, Failure, Outcome};
-use crate::find::{Found, Front, find};
-use crate::look::{Observation, Way};
-use crate::name::Named;
 use crate::out::{Format, Out, PlainFormat, complain};
-use crate::session::{Connection, Session};
-use crate::show::brief::Row;
 use crate::show::line::line;
+use crate::show::row::Row;
 
 /// Wait for a rollout
 ///
@@ -22,8 +27,8 @@ use crate::show::line::line;
 #[derive(clap::Args, Debug)]
 pub(crate) struct Flags {
     /// The rollout, as NAME or TYPE/NAME
-    #[arg(value_name = "NAME", value_parser = crate::name::object)]
-    name: Named,
+    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    name: RolloutName,
 
     /// What to wait for: done, paused (by steps: or waiting for an approval), percent=N (N percent of
     /// the Pods updated and available), or step=N (the Pods of that step updated and ready); several:
@@ -72,7 +77,7 @@ struct End {
     exit_code: u8,
     message: String,
     #[serde(flatten)]
-    rollout: Row,
+    rollout: RolloutSummary,
 }
 
 /// Runs it.
@@ -84,44 +89,47 @@ async fn wait(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
     let mut watch = Watch::new(flags);
     let mut found = find(session, &flags.name).await?;
     let by_step = flags.goals.iter().any(|goal| matches!(goal, Goal::Step(_)));
-    if by_step && found.front == Front::Percent {
+    if by_step && found.front == Front::StatefulsetRollout {
         return Err(Failure::Usage(format!("{} has no steps: wait for percent=N", found.title())));
     }
-    let mut seen = look(session, flags, &found).await?;
+    let mut seen = Observation::at(session, &found, &flags.goals).await?;
     loop {
         watch.tell(&seen, out)?;
+        watch.warn(seen.summary.warnings(), session.now(), out)?;
         if let Some((exit, message)) = watch.judge(&seen) {
-            return end(flags, exit, message, seen.row, out);
+            return end(flags, exit, message, seen.summary, out);
         }
         tokio::time::sleep(watch.pause()).await;
         let again = async {
             let found = found.again(session).await?;
-            let seen = look(session, flags, &found).await?;
-            Ok::<(Found, Observation), Failure>((found, seen))
+            let seen = Observation::at(session, &found, &flags.goals).await?;
+            Ok::<(FoundRollout, Observation), VerbError>((found, seen))
         };
         match again.await {
             Ok(now) => {
                 watch.lost = None;
                 (found, seen) = now;
             }
-            Err(Failure::Unreachable(why)) => watch.lost(&why),
-            Err(failure) => return Err(failure),
+            Err(VerbError::Unreachable(why)) => watch.lost(&why),
+            Err(failure) => return Err(failure.into()),
         }
     }
 }
 
-async fn look(session: &Session, flags: &Flags, found: &Found) -> Result<Observation, Failure> {
-    Observation::at(session, found, &flags.goals).await
-}
-
-fn end(flags: &Flags, exit: Exit, message: String, rollout: Row, out: &mut Out) -> Outcome {
+fn end(
+    flags: &Flags,
+    exit: Exit,
+    message: String,
+    rollout: RolloutSummary,
+    out: &mut Out,
+) -> Outcome {
     let result = match exit {
         Exit::Done => "reached",
         Exit::Blocked => "blocked",
         Exit::TimedOut => "timeout",
         Exit::Failed | Exit::Usage | Exit::Absent => "failed",
     };
-    let text = format!("{}: {message}", rollout.brief.title());
+    let text = format!("{}: {message}", Row::of(&rollout).title());
     let end = End { result, exit_code: exit.code(), message, rollout };
     match Format::from(flags.output) {
         Format::Text | Format::Wide if exit == Exit::Done => out.line(&text)?,
@@ -136,6 +144,8 @@ struct Watch<'a> {
     flags: &'a Flags,
     began: Instant,
     told: Option<Row>,
+    /// The warnings that are printed already.
+    warned: Vec<Warning>,
     /// A release by steps was seen to go forward.
     forward: bool,
     uid: Option<String>,
@@ -154,6 +164,7 @@ impl<'a> Watch<'a> {
             flags,
             began: Instant::now(),
             told: None,
+            warned: Vec::new(),
             forward: false,
             uid: None,
             blocked_since: None,
@@ -173,17 +184,28 @@ impl<'a> Watch<'a> {
             complain("the rollout was deleted and created again; waiting for the new one");
             self.blocked_since = None;
         }
-        let all = &seen.row.brief;
+        let all = &Row::of(&seen.summary);
         match &all.unseen {
             None => {
                 (self.unseen_since, self.unseen_told) = (None, false);
-                if self.told.as_ref().is_none_or(|told| told.brief != *all) && text {
+                if self.told.as_ref().is_none_or(|told| told != all) && text {
                     out.line(&line(all, out.paint()))?;
                 }
             }
             Some(unseen) => self.tell_unseen(unseen, out)?,
         }
-        self.told = Some(seen.row.clone());
+        self.told = Some(all.clone());
+        Ok(())
+    }
+
+    /// Prints each warning when it appears.
+    fn warn(&mut self, warnings: &[Warning], now: Timestamp, out: &mut Out) -> std::io::Result<()> {
+        if self.flags.output == PlainFormat::Text {
+            for warning in warnings.iter().filter(|it| !self.warned.contains(it)) {
+                out.line(&format!("warning: {}", warning.text(now)))?;
+            }
+        }
+        warnings.clone_into(&mut self.warned);
         Ok(())
     }
 
@@ -208,19 +230,19 @@ impl<'a> Watch<'a> {
     /// Whether the wait is over, how and why.
     fn judge(&mut self, seen: &Observation) -> Option<(Exit, String)> {
         let verdict = seen.verdict.clone();
-        self.forward |= seen.way == Way::Forward;
-        if self.forward && seen.way == Way::Back {
+        self.forward |= seen.direction == Direction::Forward;
+        if self.forward && seen.direction == Direction::Back {
             return Some((Exit::Failed, "the release was rolled back".to_owned()));
         }
-        let blocked = matches!(verdict, Verdict::Blocked { .. });
+        let blocked = matches!(verdict, WaitState::Blocked { .. });
         self.blocked_since = blocked.then(|| self.blocked_since.unwrap_or_else(Instant::now));
         let blocked_for = self.blocked_since.map(|since| since.elapsed());
         let timeout = self.flags.timeout;
         let over = !timeout.is_zero() && self.began.elapsed() >= timeout;
         match verdict {
-            Verdict::Reached(message) => Some((Exit::Done, message)),
-            Verdict::Failed(message) => Some((Exit::Failed, message)),
-            Verdict::Blocked { message, lasting } => {
+            WaitState::Reached(message) => Some((Exit::Done, message)),
+            WaitState::Failed(message) => Some((Exit::Failed, message)),
+            WaitState::Blocked { message, lasting } => {
                 let patience = if lasting {
                     self.flags.blocked_after.min(LASTING)
                 } else {
@@ -229,7 +251,7 @@ impl<'a> Watch<'a> {
                 let stuck = !self.flags.keep_waiting && blocked_for >= Some(patience);
                 (stuck || over).then_some((Exit::Blocked, format!("blocked: {message}")))
             }
-            Verdict::Waiting(message) => over.then(|| {
+            WaitState::Waiting(message) => over.then(|| {
                 let why = self.lost.clone().unwrap_or(message);
                 let message = format!("not there after {timeout:?}: {why}");
                 (Exit::TimedOut, message)

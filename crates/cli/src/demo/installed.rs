@@ -1,11 +1,12 @@
 //! What has to be there before a story begins: the custom resources, and the answer of the webhook.
 
+use cluster::Front;
 use serde_json::Value;
 use tokio::time::Instant;
+use verbs::{Session, VerbError, resource};
 
 use super::{EVERY, PATIENCE};
 use crate::exit::Failure;
-use crate::session::Session;
 
 /// Makes the kinds known that the operator serves.
 pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
@@ -17,17 +18,19 @@ pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
         session.create(path, &body, &format!("customresourcedefinition {name}")).await?;
     }
     // A kind is served a moment after its definition is taken.
-    let (percent, steps) =
-        (crate::facts::rollouts_path(None), crate::facts::release::rollouts_path(None));
+    let (percent, steps) = (
+        resource::collection(Front::StatefulsetRollout, None),
+        resource::collection(Front::Rollout, None),
+    );
     for (path, kind) in [(percent, "statefulsetrollouts"), (steps, "rollouts")] {
         let began = Instant::now();
         loop {
             match session.list(&path, kind).await {
                 Ok(_) => break,
-                Err(Failure::NotServed(_)) if began.elapsed() < PATIENCE => {
+                Err(VerbError::NotServed(_)) if began.elapsed() < PATIENCE => {
                     tokio::time::sleep(EVERY).await;
                 }
-                Err(failure) => return Err(failure),
+                Err(failure) => return Err(failure.into()),
             }
         }
     }

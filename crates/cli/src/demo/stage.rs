@@ -5,13 +5,13 @@ use std::io;
 use cluster::Clock;
 use jiff::Timestamp;
 use tokio::time::Instant;
+use verbs::view::age::span;
+use verbs::wait::WaitState;
 
 use super::{EVERY, PATIENCE};
-use crate::command::verdict::Verdict;
 use crate::exit::{Exit, Failure, Outcome};
 use crate::out::{Out, size};
 use crate::screen::Screen;
-use crate::show::age::span;
 use crate::show::paint::{Paint, Tone};
 
 /// Something to show.
@@ -52,17 +52,17 @@ impl Stage {
         &mut self,
         out: &mut Out,
         clock: &Clock,
-        look: impl AsyncFn() -> Result<(Verdict, S), Failure>,
+        look: impl AsyncFn() -> Result<(WaitState, S), Failure>,
     ) -> Outcome {
         let began = Instant::now();
         loop {
             let (verdict, scene) = look().await?;
             self.show(out, &scene, clock.now())?;
             let exit = match verdict {
-                Verdict::Reached(_) => Some(Exit::Done),
-                Verdict::Failed(_) => Some(Exit::Failed),
-                Verdict::Blocked { lasting: true, .. } => Some(Exit::Blocked),
-                Verdict::Blocked { .. } | Verdict::Waiting(_) => {
+                WaitState::Reached(_) => Some(Exit::Done),
+                WaitState::Failed(_) => Some(Exit::Failed),
+                WaitState::Blocked { lasting: true, .. } => Some(Exit::Blocked),
+                WaitState::Blocked { .. } | WaitState::Waiting(_) => {
                     (began.elapsed() >= PATIENCE).then_some(Exit::TimedOut)
                 }
             };

@@ -1,7 +1,8 @@
 //! What both stories say in the same words.
 
+use verbs::view::workload::RevisionView;
+
 use crate::show::fold::fold;
-use crate::show::view::RevisionView;
 
 /// A sentence on two lines at least, whether they are needed or not, so that what stands below does not jump.
 pub(super) fn on_two_lines(sentence: &str, width: usize) -> String {

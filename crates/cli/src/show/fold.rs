@@ -30,6 +30,7 @@ pub(crate) fn fold(text: &str, width: usize) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

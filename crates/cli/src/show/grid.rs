@@ -1,7 +1,9 @@
 //! Pods as a grid, one character each, so that a thousand fit on a screen.
 
+use verbs::view::percent::PercentView;
+use verbs::view::workload::{PodView, ordinal};
+
 use super::paint::{Paint, Tone};
-use super::view::{PodView, View};
 
 /// What the characters mean.
 pub(crate) fn legend(paint: Paint) -> String {
@@ -19,21 +21,21 @@ pub(crate) fn legend(paint: Paint) -> String {
 
 /// The Pods by ordinal, ten to a group, at most `width` characters a line. Where a Pod is missing
 /// stands a dot.
-pub(crate) fn grid(view: &View, paint: Paint, width: usize) -> String {
+pub(crate) fn grid(view: &PercentView, paint: Paint, width: usize) -> String {
     let pods = view.pods();
     let groups = (width.max(12) / 11).clamp(1, 10);
-    let first = pods.first().map_or(0, |(pod, _)| super::view::ordinal(&pod.name));
+    let first = pods.first().map_or(0, |(pod, _)| ordinal(&pod.name));
     let replicas = u32::try_from(view.summary.replicas).unwrap_or(0);
-    let end = pods.last().map_or(0, |(pod, _)| super::view::ordinal(&pod.name) + 1);
+    let end = pods.last().map_or(0, |(pod, _)| ordinal(&pod.name) + 1);
     let mut next = pods.iter().peekable();
     let mut text = String::new();
-    for (place, ordinal) in (first..end.max(first + replicas)).enumerate() {
+    for (place, expected) in (first..end.max(first + replicas)).enumerate() {
         if place > 0 && place % (groups * 10) == 0 {
             text.push('\n');
         } else if place > 0 && place % 10 == 0 {
             text.push(' ');
         }
-        let found = next.next_if(|(pod, _)| super::view::ordinal(&pod.name) == ordinal);
+        let found = next.next_if(|(pod, _)| ordinal(&pod.name) == expected);
         let (mark, tone) = found.map_or(("·", Tone::Faint), |(pod, updated)| mark(pod, *updated));
         text.push_str(&paint.text(tone, mark));
     }
@@ -54,7 +56,7 @@ pub(crate) fn mark(pod: &PodView, updated: bool) -> (&'static str, Tone) {
 }
 
 /// A bar of what is done, as [`share_bar`] draws it.
-pub(crate) fn bar(view: &View, paint: Paint, width: usize) -> String {
+pub(crate) fn bar(view: &PercentView, paint: Paint, width: usize) -> String {
     let all = &view.summary;
     let pods = |count: i64| u32::try_from(count.max(0)).unwrap_or(u32::MAX);
     let (done, target) = (pods(all.updated_replicas), pods(all.target_replicas));
@@ -82,6 +84,7 @@ pub(crate) fn share_bar(
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

@@ -1,105 +1,9 @@
 //! The steps of a release as a table: what was asked for, what it means now, and where it stands.
 
-use api::batches::{Plan, StepPause};
-use engine::front::rollout::StepState;
-use serde::Serialize;
+use verbs::view::plan::StepView;
 
-use super::age::span;
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};
-use cluster::Kind;
-
-use crate::standing::RolloutState;
-
-/// One step.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub(crate) struct StepView {
-    /// From 1.
-    pub(crate) step: u32,
-    /// As it was asked for: a number or a percentage.
-    pub(crate) replicas: String,
-    /// Updated Pods at its end, of the replicas of now; `None` where these are not known.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) pods: Option<u32>,
-    /// How many of them it adds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) adds: Option<u32>,
-    /// `approval`, `30s`, or `none`.
-    pub(crate) pause: String,
-    /// Where it stands, in words; empty where nothing is released.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub(crate) state: String,
-}
-
-/// Updated Pods at the end of each step; never fewer than at the step before.
-pub(crate) fn targets(plan: &Plan, kind: Option<Kind>, replicas: u32) -> Vec<u32> {
-    let mut most = 0;
-    let sizes = plan.steps.iter().map(|step| match kind {
-        Some(Kind::Deployment) => step.replicas.of_deployment(replicas),
-        _ => step.replicas.of(replicas),
-    });
-    sizes
-        .map(|size| {
-            most = most.max(size);
-            most
-        })
-        .collect()
-}
-
-/// What is waited for at the end of step `index`, from 0.
-pub(crate) fn pause(plan: &Plan, index: usize) -> String {
-    match plan.steps.get(index).map(|step| step.pause) {
-        _ if plan.is_end(index) => "none".to_owned(),
-        None | Some(StepPause::Seconds(0)) => "none".to_owned(),
-        Some(StepPause::Approval) => "approval".to_owned(),
-        Some(StepPause::Seconds(seconds)) => span(i64::from(seconds)),
-    }
-}
-
-/// All of a plan.
-pub(crate) fn steps(
-    plan: &Plan,
-    kind: Option<Kind>,
-    replicas: Option<u32>,
-    standing: Option<&RolloutState>,
-) -> Vec<StepView> {
-    let targets = replicas.map(|replicas| targets(plan, kind, replicas));
-    let mut before = 0;
-    let view = |(index, asked): (usize, &api::batches::PlanStep)| {
-        let pods = targets.as_ref().and_then(|targets| targets.get(index).copied());
-        let adds = pods.map(|pods| pods - before);
-        before = pods.unwrap_or(before);
-        StepView {
-            step: u32::try_from(index + 1).unwrap_or(u32::MAX),
-            replicas: asked.replicas.to_string(),
-            pods,
-            adds,
-            pause: pause(plan, index),
-            state: standing.map_or(String::new(), |standing| state(standing, index)),
-        }
-    };
-    plan.steps.iter().enumerate().map(view).collect()
-}
-
-/// Where step `index`, from 0, stands.
-fn state(standing: &RolloutState, index: usize) -> String {
-    let own = i64::try_from(index + 1).unwrap_or(i64::MAX);
-    let (current, word) = match standing {
-        RolloutState::Updating(step) => (*step, "updating"),
-        RolloutState::Approval(step) => (*step, "waits for approval"),
-        RolloutState::Clock(step, _) => (*step, "pauses"),
-        RolloutState::Approved(step) => (*step, "approved"),
-        RolloutState::Paused(step) => (*step, "paused"),
-        RolloutState::Held | RolloutState::Beginning => return String::new(),
-        RolloutState::Ending => return "done".to_owned(),
-        _ => return String::new(),
-    };
-    match own.cmp(&current) {
-        std::cmp::Ordering::Less => "done".to_owned(),
-        std::cmp::Ordering::Equal => word.to_owned(),
-        std::cmp::Ordering::Greater => String::new(),
-    }
-}
 
 /// The table.
 pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
@@ -124,16 +28,17 @@ pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
     columns(paint, &["STEP", "REPLICAS", "PODS", "ADDS", "PAUSE", "STATE"], &rows)
 }
 
-/// The state of a step as the status has it, or the empty word.
-pub(crate) fn known(state: &str) -> &'static str {
-    StepState::of(state).map_or("", StepState::name)
-}
-
 #[cfg(test)]
 mod tests {
+
     use serde_json::json;
 
     use super::*;
+
+    use api::batches::Plan;
+    use cluster::Kind;
+    use verbs::state::RolloutState;
+    use verbs::view::plan::{steps, targets};
 
     fn plan(sizes: &serde_json::Value) -> Plan {
         let steps: Vec<_> = sizes
@@ -165,8 +70,8 @@ mod tests {
     fn the_table_says_what_each_step_means_and_where_it_stands() {
         let plan = plan(&json!([1, "50%", "100%"]));
         let kind = Some(Kind::Deployment);
-        let text = |standing: &RolloutState| {
-            table(&steps(&plan, kind, Some(5), Some(standing)), Paint { on: false })
+        let text = |state: &RolloutState| {
+            table(&steps(&plan, kind, Some(5), Some(state)), Paint { on: false })
         };
         insta::assert_snapshot!(text(&RolloutState::Clock(2, None)), @r"
         STEP  REPLICAS  PODS  ADDS  PAUSE  STATE

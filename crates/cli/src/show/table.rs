@@ -75,6 +75,7 @@ pub(crate) fn pairs(paint: Paint, room: usize, pairs: &[(&str, Cell)]) -> String
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

@@ -1,14 +1,23 @@
 //! A rollout as a tree: a header, then StatefulSet → revisions → Pods.
 
 use jiff::Timestamp;
+use verbs::view::Blocked;
+use verbs::view::age::age;
+use verbs::view::percent::{PercentView, counts};
+use verbs::view::workload::{BudgetView, PodView, RevisionView};
+use verbs::warning::Warning;
 
-use super::age::age;
 use super::paint::{Paint, Tone, phase};
 use super::table::{Cell, columns, pairs, toned};
-use super::view::{Blocked, BudgetView, PodView, RevisionView, Summary, View};
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
-pub(crate) fn tree(view: &View, paint: Paint, room: usize, now: Timestamp, wide: bool) -> String {
+pub(crate) fn tree(
+    view: &PercentView,
+    paint: Paint,
+    room: usize,
+    now: Timestamp,
+    wide: bool,
+) -> String {
     let trunk = view.statefulset.as_ref().map(|set| ("StatefulSet", set.as_str()));
     let all = &view.summary;
     let (mark, tone) = phase(&all.phase);
@@ -64,7 +73,7 @@ pub(super) fn branches(
 }
 
 /// The lines above the tree.
-pub(crate) fn header(view: &View, paint: Paint, room: usize, now: Timestamp) -> String {
+pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timestamp) -> String {
     let all = &view.summary;
     let (mark, tone) = phase(&all.phase);
     let state = if all.current {
@@ -92,19 +101,24 @@ pub(crate) fn header(view: &View, paint: Paint, room: usize, now: Timestamp) -> 
     if view.budgets.is_empty() && view.statefulset.is_some() {
         lines.push(("Budget", toned(Tone::Faint, "none: one Pod at a time")));
     }
-    lines.extend(last_lines(all.blocked.as_ref(), all.created, now));
+    lines.extend(last_lines(all.blocked.as_ref(), &all.warnings, all.created, now));
     pairs(paint, room, &lines)
 }
 
 /// What blocks a rollout, and since when there is one.
 pub(super) fn last_lines(
     blocked: Option<&Blocked>,
+    warnings: &[Warning],
     created: Option<Timestamp>,
     now: Timestamp,
 ) -> impl Iterator<Item = (&'static str, Cell)> {
     let words = |it: &Blocked| toned(Tone::Bad, format!("{}: {}", it.reason, it.message));
     let blocked = blocked.map(|it| ("Blocked", words(it)));
-    blocked.into_iter().chain(created.map(|created| ("Age", age(created, now).into())))
+    let warnings = warnings.iter().map(move |it| ("Warning", toned(Tone::Bad, it.text(now))));
+    blocked
+        .into_iter()
+        .chain(warnings)
+        .chain(created.map(|created| ("Age", age(created, now).into())))
 }
 
 /// `v1 (3) → v2 (1)`.
@@ -113,22 +127,6 @@ pub(super) fn versions(revisions: &[RevisionView]) -> String {
     let versions: Vec<String> =
         named.map(|revision| format!("{} ({})", revision.version, revision.pods.len())).collect();
     versions.join(" → ")
-}
-
-/// `5 updated of 5 to be, 20 in all; 18 ready, 18 available`.
-pub(crate) fn counts(all: &Summary) -> String {
-    let leaked = match all.leaked_replicas {
-        0 => String::new(),
-        leaked => format!(", {leaked} leaked"),
-    };
-    format!(
-        "{} updated (target {}) of {}; {} ready, {} available{leaked}",
-        all.updated_replicas,
-        all.target_replicas,
-        all.replicas,
-        all.ready_replicas,
-        all.available_replicas
-    )
 }
 
 /// What a budget allows now.

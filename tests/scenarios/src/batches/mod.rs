@@ -1,5 +1,6 @@
 //! Scenarios of the group `rollouts.kruise.io`, one file a theme.
 
+pub(crate) mod abort;
 pub(crate) mod changes;
 pub(crate) mod health;
 pub(crate) mod kruise;

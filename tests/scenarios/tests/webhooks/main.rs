@@ -3,9 +3,12 @@
 //!
 //! Beside the registry, as a cluster of one's own is needed to take the webhook away.
 
+mod abort;
 mod conversion;
 mod gone;
 mod held;
 mod refused;
 mod stage;
 mod unlabelled;
+mod undo;
+mod user;

@@ -1,27 +1,28 @@
+use fakeapi::FakeApi;
+use fakeapi::web::{deployment, healthy, release_of_ones_own, rollout_at};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::far_side::web::{deployment, healthy, release_of_ones_own, rollout_at};
-use crate::far_side::{FarSide, OutputBuffer, flags};
+use crate::testing::{OutputBuffer, flags};
 
-async fn approved(far_side: &FarSide, arguments: &[&str]) -> Result<String, String> {
+async fn approved(api: &FakeApi, arguments: &[&str]) -> Result<String, String> {
     let buffer = OutputBuffer::default();
     let out = &mut Out::to(buffer.clone());
-    let outcome = approve(&far_side.session(), &flags(arguments), out).await;
+    let outcome = approve(&api.session(), &flags(arguments), out).await;
     outcome.map(|_| buffer.text()).map_err(|failure| format!("{:?}: {failure}", failure.exit()))
 }
 
 /// What is said of a Rollout like this, and the one write, if there is one.
 async fn check(rollout: &Value, arguments: &[&str], says: &str, write: Option<Value>) {
-    let far_side = FarSide::in_steps_with(rollout, &deployment("v2"));
-    let said = approved(&far_side, arguments).await;
+    let api = FakeApi::in_steps_with(rollout, &deployment("v2"));
+    let said = approved(&api, arguments).await;
     let (Ok(text) | Err(text)) = &said;
     assert!(text.contains(says), "{arguments:?}: {text}");
     assert_eq!(said.is_ok(), write.is_some(), "{text}");
     let written = write.map(
         |canary| json!({"metadata": {"resourceVersion": "88"}, "status": {"canaryStatus": canary}}),
     );
-    assert_eq!(far_side.patches(), Vec::from_iter(written), "{text}");
+    assert_eq!(api.patches(), Vec::from_iter(written), "{text}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -33,10 +34,10 @@ async fn a_step_that_waits_is_approved_in_the_status_under_the_version_that_was_
         check(&waits, &[name], says, ready.clone()).await;
     }
     check(&waits, &["web", "--step=3"], says, ready.clone()).await;
-    let far_side = FarSide::in_steps();
-    approved(&far_side, &["web"]).await.unwrap();
+    let api = FakeApi::in_steps();
+    approved(&api, &["web"]).await.unwrap();
     let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts/web/status";
-    assert_eq!(far_side.patched(), [path]);
+    assert_eq!(api.patched(), [path]);
     let mut paused = waits;
     paused["spec"]["strategy"]["paused"] = json!(true);
     check(&paused, &["web"], "it is paused, and goes on after `sluice resume rollout/web`", ready)
@@ -98,24 +99,24 @@ async fn a_conflict_is_looked_at_again_and_refused_where_nothing_waits_any_more(
     let waits = rollout_at(&json!({}), &json!({}));
     let mut later = waits.clone();
     later["metadata"]["resourceVersion"] = json!("89");
-    let far_side = FarSide::in_steps()
+    let api = FakeApi::in_steps()
         .with_each(path, &[waits.clone(), later])
         .with_each(&format!("{path}/status"), &[conflict.clone(), waits.clone()]);
-    approved(&far_side, &["rollout/web"]).await.unwrap();
+    approved(&api, &["rollout/web"]).await.unwrap();
     let versions: Vec<Value> =
-        far_side.patches().iter().map(|body| body["metadata"]["resourceVersion"].clone()).collect();
+        api.patches().iter().map(|body| body["metadata"]["resourceVersion"].clone()).collect();
     assert_eq!(versions, ["88", "89"]);
     let gone_on = rollout_at(&json!({}), &json!({"currentStepState": "StepUpgrade"}));
-    let far_side = FarSide::in_steps()
+    let api = FakeApi::in_steps()
         .with_each(path, &[waits, gone_on])
         .with_each(&format!("{path}/status"), &[conflict]);
-    let words = approved(&far_side, &["rollout/web"]).await.unwrap_err();
+    let words = approved(&api, &["rollout/web"]).await.unwrap_err();
     assert!(words.contains("has no step that waits"), "{words}");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_rollout_by_percent_has_nothing_to_approve() {
-    let words = approved(&FarSide::rolling_out(), &["tester"]).await.unwrap_err();
+    let words = approved(&FakeApi::rolling_out(), &["tester"]).await.unwrap_err();
     assert!(words.contains("statefulsetrollout default/tester has no steps"), "{words}");
     assert!(words.contains("raise spec.percent"), "{words}");
 }
@@ -124,12 +125,12 @@ async fn a_rollout_by_percent_has_nothing_to_approve() {
 async fn a_batch_release_of_ones_own_goes_on_by_its_partition() {
     async fn check(release: Value, arguments: &[&str], expect: Result<Value, &str>) {
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
-        let far_side = FarSide::default().with(path, &release);
-        let said = approved(&far_side, &[&["batchrelease/own"], arguments].concat()).await;
+        let api = FakeApi::default().with(path, &release);
+        let said = approved(&api, &[&["batchrelease/own"], arguments].concat()).await;
         match expect {
             Ok(partition) => {
                 said.unwrap();
-                let written = &far_side.patches()[0]["spec"]["releasePlan"];
+                let written = &api.patches()[0]["spec"]["releasePlan"];
                 assert_eq!(written, &json!({"batchPartition": partition}));
             }
             Err(says) => assert!(said.as_ref().is_err_and(|it| it.contains(says)), "{said:?}"),

@@ -3,10 +3,11 @@
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
+use verbs::session::escaped;
+use verbs::view::age::age;
+use verbs::{Session, VerbError};
 
 use crate::exit::Failure;
-use crate::session::{Session, escaped};
-use crate::show::age::age;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, toned};
 
@@ -33,8 +34,8 @@ pub(super) async fn read(session: &Session, of: &(&str, Vec<&str>)) -> Result<Ve
         match session.list(&path, &format!("events in {namespace}")).await {
             Ok(items) => events.extend(items.iter().map(event)),
             // All else can be shown to somebody who may not see Events.
-            Err(Failure::Forbidden(_)) => {}
-            Err(failure) => return Err(failure),
+            Err(VerbError::Forbidden(_)) => {}
+            Err(failure) => return Err(failure.into()),
         }
     }
     events.sort_by_key(|event| event.last_seen);

@@ -9,11 +9,11 @@ use cluster::Kind;
 use operator::manifests::Install;
 use serde::Serialize;
 use serde_json::Value;
+use verbs::facts::{kind, stored};
+use verbs::{Session, VerbError};
 
 use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::{kind, stored};
 use crate::out::{Format, Out};
-use crate::session::Session;
 
 const GROUP: &str = "rollouts.kruise.io";
 
@@ -50,16 +50,16 @@ struct Step {
 
 /// What a plan is made of.
 #[derive(Debug, Default)]
-pub(super) struct Found {
+pub(super) struct Inventory {
     workloads: Vec<(Kind, Value)>,
     rollouts: Vec<Value>,
     releases: Vec<Value>,
 }
 
 /// Reads what there is; in one namespace, or in all.
-pub(super) async fn look(session: &Session, only: Option<&str>) -> Result<Found, Failure> {
+pub(super) async fn look(session: &Session, only: Option<&str>) -> Result<Inventory, Failure> {
     let place = only.map(|name| format!("namespaces/{name}/")).unwrap_or_default();
-    let mut found = Found::default();
+    let mut found = Inventory::default();
     for kind in Kind::ALL {
         let all = stored::list(session, kind, only).await?;
         found.workloads.extend(all.into_iter().map(|one| (kind, one)));
@@ -70,8 +70,8 @@ pub(super) async fn look(session: &Session, only: Option<&str>) -> Result<Found,
         match session.list(&format!("/apis/{GROUP}/v1beta1/{place}{plural}"), plural).await {
             Ok(all) => *into = all,
             // Without its definition there is none.
-            Err(Failure::NotServed(_) | Failure::NotFound(_)) => {}
-            Err(failure) => return Err(failure),
+            Err(VerbError::NotServed(_) | VerbError::NotFound(_)) => {}
+            Err(failure) => return Err(failure.into()),
         }
     }
     Ok(found)
@@ -88,7 +88,7 @@ pub(super) fn print(plan: &Plan, json: bool, out: &mut Out) -> Outcome {
 }
 
 impl Plan {
-    pub(super) fn new(found: &Found, install: &Install) -> Self {
+    pub(super) fn new(found: &Inventory, install: &Install) -> Self {
         let held: Vec<HeldWorkload> = found
             .workloads
             .iter()
@@ -123,7 +123,7 @@ impl Plan {
 }
 
 impl HeldWorkload {
-    fn of(of: Kind, workload: &Value, found: &Found) -> Option<Self> {
+    fn of(of: Kind, workload: &Value, found: &Inventory) -> Option<Self> {
         let annotation = |name: &str| workload["metadata"]["annotations"][name].as_str();
         let (mark, control) = (annotation(IN_PROGRESSING), annotation(CONTROL_INFO));
         if mark.is_none() && control.is_none() {
@@ -149,7 +149,7 @@ impl HeldWorkload {
     }
 }
 
-fn steps(held: &[HeldWorkload], found: &Found, install: &Install) -> Vec<Step> {
+fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Step> {
     let mut steps = give_back(held, found, install);
     let everywhere = match &install.only {
         Some(only) => format!("-n {only}"),
@@ -207,7 +207,7 @@ fn steps(held: &[HeldWorkload], found: &Found, install: &Install) -> Vec<Step> {
 }
 
 /// What the operator has to run for.
-fn give_back(held: &[HeldWorkload], found: &Found, install: &Install) -> Vec<Step> {
+fn give_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Step> {
     let mut steps = Vec::new();
     let disable = |it: &Value| {
         let (namespace, name) = (namespace(it), name(it));
@@ -274,6 +274,7 @@ fn namespace(object: &Value) -> &str {
 
 #[cfg(test)]
 mod tests {
+
     use serde_json::json;
 
     use super::*;
@@ -306,7 +307,7 @@ mod tests {
     }
 
     /// The plan's text says these, in this order.
-    fn check(found: &Found, install: &Install, says: &[&str]) -> String {
+    fn check(found: &Inventory, install: &Install, says: &[&str]) -> String {
         let text = Plan::new(found, install).text();
         let mut rest = text.as_str();
         for says in says {
@@ -319,7 +320,7 @@ mod tests {
     #[test]
     fn a_held_workload_is_given_back_before_the_operator_goes() {
         let (web, api) = (workload("web", true), workload("api", false));
-        let found = Found {
+        let found = Inventory {
             workloads: vec![(Kind::Deployment, web), (Kind::Deployment, api)],
             rollouts: vec![rollout("web", false), rollout("api", true)],
             releases: Vec::new(),
@@ -352,7 +353,7 @@ mod tests {
             "2. Take the webhooks away",
             "3. If nobody else",
         ];
-        let text = check(&Found::default(), &install(None), &says);
+        let text = check(&Inventory::default(), &install(None), &says);
         assert!(!text.contains("disabled"), "{text}");
     }
 
@@ -366,7 +367,7 @@ mod tests {
             (Kind::AdvancedDaemonSet, "patch daemonset.apps.kruise.io web"),
         ] {
             let workloads = vec![(kind, workload("web", true))];
-            let found = Found { workloads, ..Found::default() };
+            let found = Inventory { workloads, ..Inventory::default() };
             let says = ["by nobody any more", "Give back by hand", says];
             check(&found, &install(None), &says);
         }
@@ -378,7 +379,7 @@ mod tests {
             "1. Remove the operator",
             "sluice install --namespace-only=shop | kubectl delete -f -",
         ];
-        let text = check(&Found::default(), &install(Some("shop")), &says);
+        let text = check(&Inventory::default(), &install(Some("shop")), &says);
         assert!(!text.contains("webhook") && !text.contains("crds"), "{text}");
     }
 }

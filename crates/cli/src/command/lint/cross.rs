@@ -6,11 +6,10 @@ use cluster::Kind;
 use cluster::seen::BudgetSeen;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
-
-use crate::facts::kind;
-use crate::facts::release::plan;
-use crate::facts::workload::replicas;
-use crate::show::steps::targets;
+use verbs::facts::kind;
+use verbs::facts::steps::plan;
+use verbs::facts::workload::replicas;
+use verbs::view::plan::targets;
 
 const STEPS: &str = "spec.strategy.canary.steps";
 

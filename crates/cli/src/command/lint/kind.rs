@@ -2,9 +2,8 @@
 
 use api::batches::Version;
 use api::batches::names::GROUP;
+use cluster::Front;
 use serde_json::Value;
-
-use crate::find::Front;
 
 /// What an object is.
 pub(super) enum Kind {
@@ -61,9 +60,9 @@ fn batches(version: &str, kind: &str) -> Kind {
 /// Which rollout an object is, if it is one.
 pub(in crate::command) fn front(object: &Value) -> Option<Front> {
     match kind(object) {
-        Kind::Percent => Some(Front::Percent),
-        Kind::Batches if object["kind"] == "Rollout" => Some(Front::Steps),
-        Kind::Batches => Some(Front::Release),
+        Kind::Percent => Some(Front::StatefulsetRollout),
+        Kind::Batches if object["kind"] == "Rollout" => Some(Front::Rollout),
+        Kind::Batches => Some(Front::BatchRelease),
         _ => None,
     }
 }

@@ -6,14 +6,13 @@ pub(super) mod kind;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use api::ParseError;
-use api::batches::{self, Claim};
+use api::batches::Claim;
 use api::bedrock::{Capabilities, denies, validate};
+use api::{ParseError, batches};
 use serde::Serialize;
 use serde_json::Value;
 
 use self::kind::{Kind, kind};
-
 use crate::exit::{Exit, Failure, Outcome};
 use crate::locate;
 use crate::out::{Out, PlainFormat};
@@ -212,6 +211,7 @@ fn words(report: &Report, paint: Paint) -> String {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     fn report(text: &str) -> String {

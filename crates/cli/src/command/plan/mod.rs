@@ -8,14 +8,16 @@ mod steps;
 
 use std::path::{Path, PathBuf};
 
+use cluster::Front;
 use serde_json::Value;
+use verbs::RefusalReason;
+use verbs::facts::steps::StepsFacts;
+use verbs::find::find;
+use verbs::name::RolloutName;
 
+use crate::connection::Connection;
 use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::release;
-use crate::find::{Front, find};
-use crate::name::Named;
 use crate::out::{Out, PlainFormat};
-use crate::session::Connection;
 
 /// Show what a rollout would do from here, and do nothing
 ///
@@ -24,8 +26,8 @@ use crate::session::Connection;
 #[command(group(clap::ArgGroup::new("what").required(true).args(["name", "filename"])))]
 pub(crate) struct Flags {
     /// A rollout in the cluster, as NAME or TYPE/NAME
-    #[arg(value_name = "NAME", value_parser = crate::name::object)]
-    name: Option<Named>,
+    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    name: Option<RolloutName>,
 
     /// A manifest as it would be applied; - is standard input
     #[arg(short, long, value_name = "FILE")]
@@ -52,28 +54,29 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
     }
 }
 
-async fn of_name(flags: &Flags, name: &Named, out: &mut Out) -> Outcome {
+async fn of_name(flags: &Flags, name: &RolloutName, out: &mut Out) -> Outcome {
     let session = flags.connection.open().await?;
     let found = find(&session, name).await?;
     match found.front {
-        Front::Percent => {
+        Front::StatefulsetRollout => {
             no_replicas(flags)?;
             // Everything is read once here for the sake of clear failures.
-            let facts = crate::facts::Facts::around(&session, found.raw).await?;
+            let facts = verbs::facts::PercentFacts::around(&session, found.raw).await?;
             say_percent(flags, &percent::planned(&session, &facts.raw).await?, out)
         }
-        Front::Steps => {
-            let facts = release::Facts::around(&session, found.raw.clone()).await?;
+        Front::Rollout => {
+            let facts = StepsFacts::around(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
-            let standing = crate::standing::RolloutState::of(&facts.rollout, workload);
+            let state = verbs::state::RolloutState::of(&facts.rollout, workload);
             let source = steps::Source { workload, replicas: flags.replicas };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
-            let planned = steps::planned(&found.raw, &source, Some(&standing), budgets)?;
+            let planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
             say_steps(flags, &planned, out)
         }
-        Front::Release => found.refuse(
+        Front::BatchRelease => Ok(found.refuse(
+            RefusalReason::Unsupported,
             "is a BatchRelease: plan the Rollout that is to replace it, or see `sluice get`",
-        ),
+        )?),
     }
 }
 
@@ -82,7 +85,8 @@ async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
     let objects = api::parse(&super::lint::read(path)?)
         .map_err(|error| Failure::Failed(format!("{file}: {error}")))?;
     let front = |object: &Value| super::lint::kind::front(object);
-    let is_planned = |one: &&Value| matches!(front(one), Some(Front::Percent | Front::Steps));
+    let is_planned =
+        |one: &&Value| matches!(front(one), Some(Front::StatefulsetRollout | Front::Rollout));
     let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
     let [rollout] = rollouts.as_slice() else {
         let name = |one: &&Value| one["metadata"]["name"].as_str().unwrap_or("?").to_owned();
@@ -93,7 +97,7 @@ async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
         )));
     };
     let rollout: &Value = rollout;
-    if front(rollout) == Some(Front::Percent) {
+    if front(rollout) == Some(Front::StatefulsetRollout) {
         no_replicas(flags)?;
         percent::check(&file.to_string(), rollout)?;
         let mut session = flags.connection.open().await?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::bedrock::{Capabilities, Desired, denies, drift, immutable_changes, validate};
-use cluster::{Caches, Clock, Key};
+use cluster::{Caches, Clock, Front, Key};
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan};
 use engine::reason::Reason;
@@ -12,10 +12,10 @@ use engine::world::Settings;
 use futures::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};
+use verbs::facts::require_namespace;
+use verbs::{Session, resource};
 
 use crate::exit::Failure;
-use crate::facts::{require_namespace, rollouts_path};
-use crate::session::Session;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
@@ -92,7 +92,10 @@ pub(super) fn check(file: &str, rollout: &Value) -> Result<(), Failure> {
 pub(super) async fn grafted(session: &Session, mut manifest: Value) -> Result<Value, Failure> {
     require_namespace(session).await?;
     let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-    let path = format!("{}/{name}", rollouts_path(Some(&session.namespace)));
+    let path = format!(
+        "{}/{name}",
+        resource::collection(Front::StatefulsetRollout, Some(&session.namespace))
+    );
     let object = format!("statefulsetrollout {}/{name}", session.namespace);
     manifest["metadata"]["namespace"] = json!(session.namespace);
     match session.find(&path, &object).await? {
@@ -133,12 +136,12 @@ async fn filled(session: &Session) -> Result<Arc<Caches>, Failure> {
     };
     tokio::select! { biased;
         () = ready => Ok(caches.clone()),
-        () = tokio::time::sleep(PATIENCE) => Err(Failure::Unreachable(format!(
+        () = tokio::time::sleep(PATIENCE) => Err(Failure::Failed(format!(
             "cannot list everything in namespace {}: still waiting for {}",
             session.namespace,
             caches.waiting_for().join(", ")
         ))),
-        _ = watching => Err(Failure::Unreachable("the watches ended".to_owned())),
+        _ = watching => Err(Failure::Failed("the watches ended".to_owned())),
     }
 }
 
@@ -276,6 +279,7 @@ pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

@@ -5,24 +5,22 @@ use std::ops::Range;
 
 use api::batches::{Context, Plan, Rollout, WorkloadRef, to_stored, validate};
 use api::{Finding, Severity};
+use cluster::Kind;
 use cluster::seen::BudgetSeen;
 use serde::Serialize;
 use serde_json::Value;
+use verbs::Session;
+use verbs::facts::steps::plan;
+use verbs::facts::workload::replicas;
+use verbs::facts::{decoded, kind};
+use verbs::state::RolloutState;
+use verbs::view::plan::{StepView, steps};
 
 use super::pace::{bounds, order, tolerates};
-use cluster::Kind;
-
 use crate::command::lint::cross;
 use crate::exit::Failure;
-use crate::facts::decoded;
-use crate::facts::kind;
-use crate::facts::release::plan;
-use crate::facts::workload::replicas;
-use crate::session::Session;
 use crate::show::paint::{Paint, Tone};
-use crate::show::steps::{StepView, steps};
 use crate::show::table::{Cell, columns, pairs, toned};
-use crate::standing::RolloutState;
 
 /// Where the replicas come from.
 pub(super) struct Source<'a> {
@@ -91,7 +89,7 @@ pub(super) async fn in_cluster(
     rollout: &Value,
 ) -> Result<Option<Value>, Failure> {
     let reference = reference(rollout)?;
-    let found = crate::find::workload(session, &session.namespace, &reference).await?;
+    let found = verbs::find::workload(session, &session.namespace, &reference).await?;
     if found.is_none() {
         let (kind, name) = (kind::named(&reference), &reference.name);
         return Err(Failure::NotFound(format!(
@@ -111,7 +109,7 @@ fn reference(rollout: &Value) -> Result<WorkloadRef, Failure> {
 pub(super) fn planned(
     rollout: &Value,
     source: &Source<'_>,
-    standing: Option<&RolloutState>,
+    state: Option<&RolloutState>,
     budgets: &[BudgetSeen],
 ) -> Result<Planned, Failure> {
     let seen: Rollout = decoded(rollout, "rollout")?;
@@ -139,7 +137,7 @@ pub(super) fn planned(
     };
     let nothing = Value::Null;
     let workload = source.workload.unwrap_or(&nothing);
-    let views = steps(&asked, kind, Some(replicas), standing);
+    let views = steps(&asked, kind, Some(replicas), state);
     let notes = cross::steps(&asked, kind, replicas).into_iter().map(|note| note.message);
     Ok(Planned {
         workload: kind::argument(reference),
@@ -148,7 +146,7 @@ pub(super) fn planned(
         bounds: bounds(kind, workload, replicas, budgets),
         tolerates: tolerates(&asked, kind, workload),
         end: end(&asked, replicas, kind),
-        now: standing.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
+        now: state.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
         notes: notes.collect(),
         namespace,
         name,
@@ -186,12 +184,12 @@ fn which(
 
 fn end(plan: &Plan, replicas: u32, kind: Option<Kind>) -> String {
     let last = plan.steps.len() - 1;
-    let all = crate::show::steps::targets(plan, kind, replicas).last() == Some(&replicas);
+    let all = verbs::view::plan::targets(plan, kind, replicas).last() == Some(&replicas);
     match (plan.is_end(last), all) {
         (true, _) => "after the last step, without a pause".to_owned(),
         (false, true) => "after the last step and its pause".to_owned(),
         (false, false) => {
-            let rest = replicas - crate::show::steps::targets(plan, kind, replicas)[last];
+            let rest = replicas - verbs::view::plan::targets(plan, kind, replicas)[last];
             format!(
                 "after the last step and its pause, when the other {rest} Pods are updated at once"
             )
@@ -254,6 +252,7 @@ pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
 
 #[cfg(test)]
 mod tests {
+
     use api::batches::names::DEPLOYMENT_STRATEGY;
     use serde_json::json;
 

@@ -1,9 +1,10 @@
 mod steps;
 
+use fakeapi::{FakeApi, rollout};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::far_side::{FarSide, OutputBuffer, flags, rollout};
+use crate::testing::{OutputBuffer, flags};
 
 const PATH: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
@@ -26,7 +27,7 @@ fn blocked(reason: &str) -> Value {
 /// Waits while the rollout goes through these states; answers with code and output.
 async fn waited(arguments: &[&str], states: &[Value]) -> (u8, String) {
     let buffer = OutputBuffer::default();
-    let session = FarSide::default().with_each(PATH, states).session();
+    let session = FakeApi::default().with_each(PATH, states).session();
     let arguments = [&["tester"], arguments].concat();
     let outcome = wait(&session, &flags(&arguments), &mut Out::to(buffer.clone())).await;
     let exit = outcome.unwrap_or_else(|failure| failure.exit());
@@ -82,4 +83,12 @@ async fn the_end_is_one_json_document() {
         waited(&["-o", "json"], &[at("RolloutInProgress", 3), at("RolloutDone", 3)]).await;
     let value: Value = serde_json::from_str(&text).unwrap();
     assert_eq!((&value["result"], &value["exitCode"]), (&json!("reached"), &json!(0)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn warnings_are_shown() {
+    crate::testing::check_warnings(async |session, out| {
+        wait(session, &flags(&["web", "--timeout=3s"]), out).await
+    })
+    .await;
 }

@@ -1,25 +1,27 @@
 mod steps;
 
-use super::*;
-use crate::far_side::{FarSide, OutputBuffer, flags};
+use fakeapi::FakeApi;
 
-async fn undone(arguments: &[&str]) -> (Result<Exit, String>, String, FarSide) {
-    let (buffer, far_side) = (OutputBuffer::default(), FarSide::rolling_out());
+use super::*;
+use crate::testing::{OutputBuffer, flags};
+
+async fn undone(arguments: &[&str]) -> (Result<Exit, String>, String, FakeApi) {
+    let (buffer, api) = (OutputBuffer::default(), FakeApi::rolling_out());
     let flags = flags(arguments);
-    let outcome = undo(&far_side.session(), &flags, &mut Out::to(buffer.clone())).await;
-    (outcome.map_err(|failure| format!("{:?} {failure}", failure.exit())), buffer.text(), far_side)
+    let outcome = undo(&api.session(), &flags, &mut Out::to(buffer.clone())).await;
+    (outcome.map_err(|failure| format!("{:?} {failure}", failure.exit())), buffer.text(), api)
 }
 
 #[tokio::test(start_paused = true)]
 async fn the_template_before_this_rollout_comes_back_at_all_pods() {
-    let (outcome, text, far_side) = undone(&["tester"]).await;
+    let (outcome, text, api) = undone(&["tester"]).await;
     assert_eq!(outcome, Ok(Exit::Done));
     assert_eq!(
         text,
         "statefulsetrollout default/tester rolls back from v2 to revision 1 (v1, tester:v1) at 100%; \
          3 of 4 Pods move\n"
     );
-    let patches = far_side.patches();
+    let patches = api.patches();
     assert_eq!(patches.len(), 1);
     assert_eq!(
         patches[0][0]["value"], "77",
@@ -35,19 +37,20 @@ async fn the_template_before_this_rollout_comes_back_at_all_pods() {
 
 #[tokio::test(start_paused = true)]
 async fn a_dry_run_writes_nothing() {
-    let (outcome, text, far_side) = undone(&["tester", "--dry-run"]).await;
+    let (outcome, text, api) = undone(&["tester", "--dry-run"]).await;
     assert_eq!(outcome, Ok(Exit::Done));
     assert!(text.contains("would roll back"), "{text}");
-    assert_eq!(far_side.patches().len(), 0);
+    assert_eq!(api.patches().len(), 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_revision_that_is_not_there_is_not_found() {
-    let (outcome, _, far_side) = undone(&["tester", "--to-revision=9"]).await;
+    let (outcome, _, api) = undone(&["tester", "--to-revision=9"]).await;
     let words = outcome.unwrap_err();
     assert!(
-        words.starts_with("Absent") && words.contains("no revision 9; there are 2, 1"),
+        words.starts_with("Absent")
+            && words.contains("no revision 9. Its revisions:\n  revision 2 (v2"),
         "{words}"
     );
-    assert_eq!(far_side.patches().len(), 0);
+    assert_eq!(api.patches().len(), 0);
 }

@@ -3,23 +3,21 @@
 mod view;
 
 use api::batches::names::IN_PROGRESSING;
-use cluster::Clock;
+use cluster::{Clock, Front};
 use serde_json::{Value, json};
-use tokio::time::Instant;
+use verbs::change::RolloutVerb;
+use verbs::facts::steps::StepsFacts;
+use verbs::find::find;
+use verbs::name::{NamedKind, RolloutName};
+use verbs::observe::Observation;
+use verbs::view::steps::StepsView;
+use verbs::wait::Goal;
+use verbs::{Session, resource};
 
-use super::PATIENCE;
 use super::installed::asked;
 use super::stage::Stage;
-use crate::command::verdict::Goal;
 use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::release::{Facts, rollouts_path};
-use crate::find::{Found, find};
-use crate::look::Observation;
-use crate::name::{Kind, Named};
 use crate::out::Out;
-use crate::session::Session;
-use crate::show::release::View;
-use crate::writes;
 
 /// The Rollout of the demo, and its Deployment.
 pub(crate) const NAME: &str = "web";
@@ -52,7 +50,7 @@ pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Out
     for (index, (title, approved)) in APPROVALS.into_iter().enumerate() {
         stage.step(out, title)?;
         stage.say(out, &format!("$ sluice approve rollout/{NAME}   ({approved})"), clock.now())?;
-        approve(session).await?;
+        verbs::change::apply(session, &name(), RolloutVerb::Approve { step: None }).await?;
         let is_last = index + 1 == APPROVALS.len();
         let goal = if is_last { Goal::Done } else { Goal::Paused };
         let exit = watched(session, &mut stage, out, clock, goal).await?;
@@ -64,12 +62,12 @@ pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Out
 }
 
 /// The Rollout as it is now, with everything around it.
-pub(crate) async fn view(session: &Session) -> Result<View, Failure> {
-    Ok(View::of(&Facts::around(session, rollout(session).await?.raw).await?))
+pub(crate) async fn view(session: &Session) -> Result<StepsView, Failure> {
+    Ok(StepsView::of(&StepsFacts::around(session, find(session, &name()).await?.raw).await?))
 }
 
-async fn rollout(session: &Session) -> Result<Found, Failure> {
-    find(session, &Named { kind: Some(Kind::Rollout), name: NAME.to_owned() }).await
+fn name() -> RolloutName {
+    RolloutName { kind: Some(NamedKind::Rollout), name: NAME.to_owned() }
 }
 
 async fn apply(session: &Session) -> Result<(), Failure> {
@@ -78,7 +76,7 @@ async fn apply(session: &Session) -> Result<(), Failure> {
     for object in objects {
         let (path, kind) = match object["kind"].as_str() {
             Some("Deployment") => (deployments(namespace), "deployment"),
-            _ => (rollouts_path(Some(namespace)), "rollout"),
+            _ => (resource::collection(Front::Rollout, Some(namespace)), "rollout"),
         };
         session.create(&path, &object, &format!("{kind} {namespace}/{NAME}")).await?;
     }
@@ -107,19 +105,6 @@ fn is_held(deployment: &Value) -> bool {
         && deployment["spec"]["paused"] == true
 }
 
-/// What `sluice approve` writes.
-async fn approve(session: &Session) -> Result<(), Failure> {
-    let began = Instant::now();
-    loop {
-        match writes::approve(&rollout(session).await?).send(session).await {
-            Ok(_) => return Ok(()),
-            // The operator was faster with a status of its own.
-            Err(Failure::Conflict(_)) if began.elapsed() < PATIENCE => {}
-            Err(failure) => return Err(failure),
-        }
-    }
-}
-
 /// Shows the Rollout until it is where it is wanted, or cannot be.
 async fn watched(
     session: &Session,
@@ -129,15 +114,16 @@ async fn watched(
     goal: Goal,
 ) -> Outcome {
     let look = async || {
-        let found = rollout(session).await?;
+        let found = find(session, &name()).await?;
         let look = Observation::at(session, &found, &[goal]).await?;
-        Ok((look.verdict, View::of(&Facts::around(session, found.raw).await?)))
+        Ok((look.verdict, StepsView::of(&StepsFacts::around(session, found.raw).await?)))
     };
     stage.watch(out, clock, look).await
 }
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

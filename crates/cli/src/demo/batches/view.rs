@@ -1,18 +1,19 @@
 //! What the demo of a release by steps shows.
 
+use verbs::state::RolloutState;
+use verbs::view::steps::StepsView;
+use verbs::view::workload::{PodView, RevisionView};
+
 use crate::demo::stage::Scene;
 use crate::demo::words::{on_two_lines, ready, ready_by_version};
 use crate::show::grid::{legend, mark, share_bar};
 use crate::show::paint::{Paint, Tone};
-use crate::show::release::View;
 use crate::show::steps::table;
-use crate::show::view::{PodView, RevisionView};
-use crate::standing::RolloutState;
 
 /// Pods of a Deployment that are shown beside each other.
 const GROUP: usize = 10;
 
-impl Scene for View {
+impl Scene for StepsView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         let all = &self.summary;
         let updated = u32::try_from(all.updated_replicas).unwrap_or(0);
@@ -40,16 +41,16 @@ impl Scene for View {
 }
 
 /// Phase and step.
-fn state(view: &View, paint: Paint) -> String {
+fn state(view: &StepsView, paint: Paint) -> String {
     let all = &view.summary;
     if is_behind(view) {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }
-    if all.standing == RolloutState::Held {
+    if all.state == RolloutState::Held {
         return paint.text(Tone::Busy, "‖ held");
     }
-    let (mark, tone) = all.mark();
-    let step = if all.standing.is_under_way() && all.step > 0 {
+    let (mark, tone) = crate::show::rollout::mark(all);
+    let step = if all.state.is_in_progress() && all.step > 0 {
         format!(", step {} of {}", all.step, all.steps)
     } else {
         String::new()
@@ -57,19 +58,19 @@ fn state(view: &View, paint: Paint) -> String {
     paint.text(tone, &format!("{mark} {}{step}", all.phase))
 }
 
-fn waits(view: &View) -> String {
+fn waits(view: &StepsView) -> String {
     if is_behind(view) { "its next look".to_owned() } else { view.summary.waits_for.clone() }
 }
 
 /// What is shown is of the step before. In the midst of a release the operator's own writes are
 /// unseen for a moment, and say nothing.
-fn is_behind(view: &View) -> bool {
+fn is_behind(view: &StepsView) -> bool {
     let all = &view.summary;
-    !all.current && matches!(all.standing, RolloutState::Unseen | RolloutState::Healthy)
+    !all.current && matches!(all.state, RolloutState::Unseen | RolloutState::Healthy)
 }
 
 /// The Pods of the template first, ten to a group, at most `width` characters a line.
-fn pods(view: &View, paint: Paint, width: usize) -> String {
+fn pods(view: &StepsView, paint: Paint, width: usize) -> String {
     let of = |revision: &RevisionView| revision.roles.contains(&"update");
     let mut pods: Vec<(&PodView, bool)> = view
         .revisions

@@ -2,16 +2,18 @@
 
 mod view;
 
-use cluster::Clock;
+use cluster::{Clock, Front};
 use serde_json::{Value, json};
+use verbs::facts::PercentFacts;
+use verbs::find::find;
+use verbs::name::{NamedKind, RolloutName};
+use verbs::view::percent::PercentView;
+use verbs::wait::{Goal, judge};
+use verbs::{Session, VerbError, resource};
 
 use super::stage::Stage;
-use crate::command::verdict::{Goal, judge};
 use crate::exit::{Exit, Failure, Outcome};
-use crate::facts::{Facts, rollouts_path};
 use crate::out::Out;
-use crate::session::Session;
-use crate::show::view::View;
 
 /// The rollout of the demo.
 pub(crate) const NAME: &str = "bedrock-tester-sts-dev";
@@ -48,8 +50,13 @@ pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Out
 }
 
 /// The rollout as it is now, with everything around it.
-pub(crate) async fn view(session: &Session) -> Result<View, Failure> {
-    Ok(View::of(&Facts::read(session, NAME).await?))
+pub(crate) async fn view(session: &Session) -> Result<PercentView, Failure> {
+    Ok(PercentView::of(&read(session).await?))
+}
+
+async fn read(session: &Session) -> Result<PercentFacts, VerbError> {
+    let name = RolloutName { kind: Some(NamedKind::StatefulsetRollout), name: NAME.to_owned() };
+    PercentFacts::around(session, find(session, &name).await?.raw).await
 }
 
 async fn apply(session: &Session) -> Result<(), Failure> {
@@ -61,7 +68,10 @@ async fn apply(session: &Session) -> Result<(), Failure> {
                 format!("/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets"),
                 "poddisruptionbudget",
             ),
-            _ => (rollouts_path(Some(namespace)), "statefulsetrollout"),
+            _ => (
+                resource::collection(Front::StatefulsetRollout, Some(namespace)),
+                "statefulsetrollout",
+            ),
         };
         session.create(&path, &object, &format!("{kind} {namespace}/{NAME}")).await?;
     }
@@ -69,7 +79,10 @@ async fn apply(session: &Session) -> Result<(), Failure> {
 }
 
 async fn change(session: &Session, patch: &Value) -> Result<(), Failure> {
-    let path = format!("{}/{NAME}", rollouts_path(Some(&session.namespace)));
+    let path = format!(
+        "{}/{NAME}",
+        resource::collection(Front::StatefulsetRollout, Some(&session.namespace))
+    );
     session
         .patch(&path, patch, &format!("statefulsetrollout {}/{NAME}", session.namespace))
         .await?;
@@ -79,14 +92,15 @@ async fn change(session: &Session, patch: &Value) -> Result<(), Failure> {
 /// Shows the rollout until it is done, or cannot be.
 async fn watched(session: &Session, stage: &mut Stage, out: &mut Out, clock: &Clock) -> Outcome {
     let look = async || {
-        let facts = Facts::read(session, NAME).await?;
-        Ok((judge(&facts.rollout, &[Goal::Done]), View::of(&facts)))
+        let facts = read(session).await?;
+        Ok((judge(&facts.rollout, &[Goal::Done]), PercentView::of(&facts)))
     };
     stage.watch(out, clock, look).await
 }
 
 #[cfg(test)]
 mod tests {
+
     use super::*;
 
     #[test]

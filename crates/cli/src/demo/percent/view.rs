@@ -1,14 +1,16 @@
 //! What the demo of a rollout by percent shows.
 
+use verbs::view::percent::PercentView;
+use verbs::view::workload::RevisionView;
+
 use crate::demo::stage::Scene;
 use crate::demo::words::{on_two_lines, ready, ready_by_version};
 use crate::show::fold::fold;
 use crate::show::grid::{bar, grid, legend};
 use crate::show::paint::{Paint, Tone, phase};
 use crate::show::tree::budget_words;
-use crate::show::view::{RevisionView, View};
 
-impl Scene for View {
+impl Scene for PercentView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         picture(self, paint, width)
     }
@@ -23,7 +25,7 @@ impl Scene for View {
 }
 
 /// Some lines for a terminal.
-fn picture(view: &View, paint: Paint, width: usize) -> String {
+fn picture(view: &PercentView, paint: Paint, width: usize) -> String {
     let all = &view.summary;
     let mut text =
         format!("{} {:>3}%  {}\n", bar(view, paint, 40), all.percent, state(view, paint),);
@@ -44,7 +46,7 @@ fn picture(view: &View, paint: Paint, width: usize) -> String {
 }
 
 /// One line for a log.
-fn sentence(view: &View, paint: Paint) -> String {
+fn sentence(view: &PercentView, paint: Paint) -> String {
     let budget = view
         .budgets
         .iter()
@@ -59,7 +61,7 @@ fn sentence(view: &View, paint: Paint) -> String {
 }
 
 /// The phase, once it is that of the step that is shown.
-fn state(view: &View, paint: Paint) -> String {
+fn state(view: &PercentView, paint: Paint) -> String {
     if !view.summary.current {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }

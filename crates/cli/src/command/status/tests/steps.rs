@@ -1,7 +1,8 @@
 //! Waits for a Rollout.
 
+use fakeapi::web::{deployment, deployment_done, healthy, rollout_at};
+
 use super::*;
-use crate::far_side::web::{deployment, deployment_done, healthy, rollout_at};
 
 const PATH: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts/web";
 const WORKLOAD: &str = "/apis/apps/v1/namespaces/default/deployments/web";
@@ -10,11 +11,11 @@ const WORKLOAD: &str = "/apis/apps/v1/namespaces/default/deployments/web";
 async fn waited(arguments: &[&str], looks: &[(Value, Value)]) -> (u8, String) {
     let (rollouts, deployments): (Vec<Value>, Vec<Value>) = looks.iter().cloned().unzip();
     // It is found first, and that look counts.
-    let far_side = FarSide::in_steps().with_each(PATH, &rollouts).with_each(WORKLOAD, &deployments);
+    let api = FakeApi::in_steps().with_each(PATH, &rollouts).with_each(WORKLOAD, &deployments);
     let buffer = OutputBuffer::default();
     let out = &mut Out::to(buffer.clone());
     let arguments = [&["rollout/web"], arguments].concat();
-    let outcome = wait(&far_side.session(), &flags(&arguments), out).await;
+    let outcome = wait(&api.session(), &flags(&arguments), out).await;
     let exit = outcome.unwrap_or_else(|failure| failure.exit());
     (exit.code(), buffer.text())
 }
@@ -99,7 +100,7 @@ async fn a_release_that_is_rolled_back_meanwhile_has_failed() {
 #[tokio::test(start_paused = true)]
 async fn a_rollout_by_percent_has_no_steps_to_wait_for() {
     let buffer = OutputBuffer::default();
-    let session = FarSide::rolling_out().session();
+    let session = FakeApi::rolling_out().session();
     let out = &mut Out::to(buffer.clone());
     let failure = wait(&session, &flags(&["tester", "--for=step=1"]), out).await.unwrap_err();
     assert_eq!(failure.exit().code(), 2, "{failure}");

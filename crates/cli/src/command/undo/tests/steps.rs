@@ -1,17 +1,17 @@
 //! Undo of a Rollout.
 
+use fakeapi::FakeApi;
+use fakeapi::embedded::{embedded, path, release, rollout, workload};
+use fakeapi::web::{deployment_done, healthy, rollout_at};
 use serde_json::{Value, json};
+use verbs::facts::workload::WorkloadFacts;
 
-use super::super::*;
-use crate::far_side::embedded::{embedded, path, release, rollout, workload};
-use crate::far_side::web::{deployment_done, healthy, rollout_at};
-use crate::far_side::{FarSide, OutputBuffer, flags};
-use crate::session::Session;
+use super::*;
 
-async fn undone(far_side: &FarSide, arguments: &[&str]) -> String {
+async fn undone(api: &FakeApi, arguments: &[&str]) -> String {
     let buffer = OutputBuffer::default();
     let out = &mut Out::to(buffer.clone());
-    match undo(&far_side.session(), &flags(arguments), out).await {
+    match undo(&api.session(), &flags(arguments), out).await {
         Ok(_) => buffer.text(),
         Err(failure) => format!("{:?}: {failure}", failure.exit()),
     }
@@ -19,14 +19,14 @@ async fn undone(far_side: &FarSide, arguments: &[&str]) -> String {
 
 #[tokio::test(start_paused = true)]
 async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once() {
-    let far_side = FarSide::in_steps();
-    let text = undone(&far_side, &["web"]).await;
+    let api = FakeApi::in_steps();
+    let text = undone(&api, &["web"]).await;
     assert_eq!(
         text,
         "rollout default/web rolls back from v2 to revision 1 (v1, web:v1) at once; 3 of 5 Pods move\n"
     );
-    assert_eq!(far_side.patched(), ["/apis/apps/v1/namespaces/default/deployments/web"]);
-    let patch = &far_side.patches()[0];
+    assert_eq!(api.patched(), ["/apis/apps/v1/namespaces/default/deployments/web"]);
+    let patch = &api.patches()[0];
     assert_eq!(patch[0]["value"], "99");
     let template = json!({
         "metadata": {"labels": {"app": "web"}},
@@ -38,22 +38,26 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
 
 #[tokio::test(start_paused = true)]
 async fn afterwards_an_earlier_revision_goes_through_the_steps() {
-    let far_side = FarSide::in_steps_with(&healthy("True"), &deployment_done());
-    let text = undone(&far_side, &["web"]).await;
+    let api = FakeApi::in_steps_with(&healthy("True"), &deployment_done());
+    let text = undone(&api, &["web"]).await;
     assert!(text.contains("revision 1 (v1, web:v1) through the steps"), "{text}");
-    let text = undone(&far_side, &["web", "--to-revision=2"]).await;
+    let text = undone(&api, &["web", "--to-revision=2"]).await;
     assert!(text.contains("deployment default/web asks for revision 2 already"), "{text}");
-    let text = undone(&far_side, &["web", "--to-revision=7"]).await;
-    assert!(text.starts_with("Absent") && text.contains("no revision 7; there are 2, 1"), "{text}");
+    let text = undone(&api, &["web", "--to-revision=7"]).await;
+    assert!(
+        text.starts_with("Absent")
+            && text.contains("no revision 7. Its revisions:\n  revision 2 (v2"),
+        "{text}"
+    );
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_disabled_rollout_is_told_to_hold_nothing() {
     let disabled = rollout_at(&json!({"phase": "Disabled"}), &json!({}));
-    let far_side = FarSide::in_steps_with(&disabled, &deployment_done());
-    let text = undone(&far_side, &["web", "--dry-run"]).await;
+    let api = FakeApi::in_steps_with(&disabled, &deployment_done());
+    let text = undone(&api, &["web", "--dry-run"]).await;
     assert!(text.contains("would roll back") && text.contains("the Rollout is disabled"), "{text}");
-    assert_eq!(far_side.patches().len(), 0);
+    assert_eq!(api.patches().len(), 0);
 }
 
 /// What `kubectl kruise rollout undo` sends for a workload: its own reading of the revision of v1.
@@ -88,8 +92,11 @@ async fn check(kind: &str) {
         workload(&session, kind).await;
         let workload = format!("{}/web", path(kind));
         let before = session.get(&workload, "web").await.unwrap();
+        let of = cluster::Kind::of("apps", kind).unwrap();
+        let stable =
+            WorkloadFacts::read(&session, of, "default", "web").await.unwrap().unwrap().update;
         release(&session, kind, "web:v2").await;
-        rollout(&session, kind, &json!({}), &json!({"stableRevision": ""})).await;
+        rollout(&session, kind, &json!({}), &json!({"stableRevision": stable})).await;
         if ours {
             undo(&session, &flags(&["rollout/web"]), &mut Out::nowhere()).await.unwrap();
         } else {
@@ -98,7 +105,7 @@ async fn check(kind: &str) {
         let after = session.get(&workload, "web").await.unwrap();
         assert_eq!(after["spec"]["template"], before["spec"]["template"], "{kind}");
         // As a whole `kubectl kruise` would take it away from a Deployment.
-        assert!(crate::facts::workload::is_marked(&after), "{kind}");
+        assert!(verbs::facts::workload::is_marked(&after), "{kind}");
         templates.push(after["spec"].clone());
     }
     assert_eq!(templates[0], templates[1], "{kind}");
@@ -115,14 +122,14 @@ async fn each_kind_is_given_back_the_template_that_kubectl_kruise_gives_back() {
 async fn a_status_write_in_between_is_looked_past() {
     let conflict = json!({"kind": "Status", "apiVersion": "v1", "status": "Failure",
         "code": 409, "reason": "Conflict", "message": "modified", "details": {"name": "web"}});
-    let seen = crate::far_side::web::deployment("v2");
+    let seen = fakeapi::web::deployment("v2");
     let mut later = seen.clone();
     later["metadata"]["resourceVersion"] = json!("100");
     let path = "/apis/apps/v1/namespaces/default/deployments/web";
-    let far_side = FarSide::in_steps().with_each(path, &[seen, conflict, later]);
-    let text = undone(&far_side, &["rollout/web"]).await;
+    let api = FakeApi::in_steps().with_each(path, &[seen, conflict, later]);
+    let text = undone(&api, &["rollout/web"]).await;
     assert!(text.contains("rolls back from v2"), "{text}");
     let versions: Vec<Value> =
-        far_side.patches().iter().map(|patch| patch[0]["value"].clone()).collect();
+        api.patches().iter().map(|patch| patch[0]["value"].clone()).collect();
     assert_eq!(versions, ["99", "100"]);
 }

@@ -1,0 +1,117 @@
+//! A Rollout as commands show it and as `-o json` gives it.
+
+use cluster::Front;
+use jiff::Timestamp;
+use verbs::resource;
+use verbs::state::RolloutState;
+use verbs::view::steps::{StepsSummary, StepsView};
+
+use super::paint::{Paint, Tone, phase};
+use super::steps::table;
+use super::table::{Cell, pairs, toned};
+use super::tree::{Root, branches, budget_words, last_lines, versions};
+use crate::show::row::Row;
+
+/// A Rollout in a row.
+pub(crate) fn row(all: &StepsSummary) -> Row {
+    let reason = match &all.blocked {
+        Some(blocked) => blocked.message.clone(),
+        None => format!("waits for {}", all.waits_for),
+    };
+    Row {
+        kind: resource::word(Front::Rollout),
+        namespace: all.namespace.clone(),
+        name: all.name.clone(),
+        workload: all.workload.clone(),
+        phase: all.phase_word().to_owned(),
+        mark: mark(all),
+        progress: all.progress(),
+        updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),
+        ready: all.ready_replicas.to_string(),
+        counts: all.counts(),
+        version: all.version.clone(),
+        reason,
+        blocked: all.blocked.as_ref().map(|blocked| blocked.message.clone()),
+        unseen: all.unseen(),
+        id: all.rollout_id.clone(),
+        leaked: String::new(),
+        generation: all.generation,
+        observed_generation: all.observed_generation,
+        created: all.created,
+    }
+}
+
+/// The whole picture; sentences are folded to `room` characters, columns are not.
+pub(crate) fn tree(
+    view: &StepsView,
+    paint: Paint,
+    room: usize,
+    now: Timestamp,
+    wide: bool,
+) -> String {
+    let all = &view.summary;
+    let (mark, tone) = mark(all);
+    let root = Root {
+        name: &all.name,
+        state: toned(tone, format!("{mark} {}", all.phase_word())),
+        ready: format!("{}/{}", all.ready_replicas, all.replicas),
+        created: all.created,
+        progress: all.progress(),
+    };
+    let trunk = view.workload_name.as_ref().map(|(kind, name)| (*kind, name.as_str()));
+    let branches = branches(root, trunk, &view.revisions, paint, now, wide);
+    let head = header(view, paint, room, now);
+    let steps = if view.steps.is_empty() {
+        String::new()
+    } else {
+        format!("\n{}", table(&view.steps, paint))
+    };
+    format!("{head}{steps}\n{branches}")
+}
+
+/// The lines above the tree.
+pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp) -> String {
+    let all = &view.summary;
+    let (mark, tone) = mark(all);
+    let mut state = format!("{mark} {}", all.phase_word());
+    if all.observed_generation < all.generation && !all.phase.is_empty() {
+        state.push_str(&format!(
+            " (of generation {}, not yet of {})",
+            all.observed_generation, all.generation
+        ));
+    }
+    let step = match all.step_state {
+        "" => String::new(),
+        _ if !all.state.is_in_progress() => String::new(),
+        word => format!("{} of {}: {word}", all.step, all.steps),
+    };
+    let blocked = all.blocked.as_ref();
+    let message = if blocked.is_some() { "" } else { all.message.as_str() };
+    let mut lines: Vec<(&str, Cell)> = vec![
+        ("Name", all.name.as_str().into()),
+        ("Namespace", all.namespace.as_str().into()),
+        ("Workload", all.workload.as_str().into()),
+        ("Phase", toned(tone, state)),
+        ("Step", step.into()),
+        ("Message", message.into()),
+        ("Waits for", all.waits_for.as_str().into()),
+        ("Next", toned(Tone::Strong, all.remedy.clone().unwrap_or_default())),
+        ("Pods", all.counts().into()),
+        ("Versions", versions(&view.revisions).into()),
+        ("Release", all.rollout_id.as_str().into()),
+    ];
+    for budget in &view.budgets {
+        lines.push(("Budget", budget_words(budget).into()));
+    }
+    lines.extend(last_lines(blocked, &all.warnings, all.created, now));
+    pairs(paint, room, &lines)
+}
+
+/// Mark and tone.
+pub(crate) fn mark(all: &StepsSummary) -> (&'static str, Tone) {
+    match &all.state {
+        RolloutState::Approval(_) | RolloutState::Paused(_) => ("‖", Tone::Busy),
+        RolloutState::Blocked(..) => ("✖", Tone::Bad),
+        _ => phase(&all.phase),
+    }
+}

@@ -1,0 +1,57 @@
+//! Helpers for the tests of commands.
+
+use std::io;
+use std::sync::{Arc, Mutex};
+
+use clap::{Args, Command};
+use fakeapi::FakeApi;
+use verbs::Session;
+
+use crate::exit::Outcome;
+use crate::out::Out;
+
+/// Flags as clap reads them.
+pub(crate) fn flags<F: Args>(arguments: &[&str]) -> F {
+    let command = F::augment_args(Command::new("sluice").no_binary_name(true));
+    F::from_arg_matches(&command.try_get_matches_from(arguments).unwrap()).unwrap()
+}
+
+/// Something to write on and to read afterwards.
+#[derive(Clone, Default)]
+pub(crate) struct OutputBuffer(Arc<Mutex<Vec<u8>>>);
+
+impl OutputBuffer {
+    /// What is on it.
+    pub(crate) fn text(&self) -> String {
+        String::from_utf8(self.0.lock().unwrap().clone()).unwrap()
+    }
+}
+
+impl io::Write for OutputBuffer {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.lock().unwrap().extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Checks that a command prints each warning once, and none about an operator that is alive.
+pub(crate) async fn check_warnings(command: impl AsyncFn(&Session, &mut Out) -> Outcome) {
+    for (renewed, silent) in [("2026-11-29T11:56:00Z", 1), ("2026-11-29T11:59:58Z", 0)] {
+        let buffer = OutputBuffer::default();
+        let session = FakeApi::with_warnings(renewed).session();
+        command(&session, &mut Out::to(buffer.clone())).await.unwrap();
+        let text = buffer.text();
+        for (warning, times) in [
+            ("NoWebhook: turn it on", 1),
+            ("MoreThanTheBatch: 2 Pods", 1),
+            ("the operator has been silent for 4m: ", silent),
+            ("`kubectl -n ops get pods`", silent),
+        ] {
+            assert_eq!(text.matches(warning).count(), times, "{warning} in {text}");
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! `abort`: back to the stable revision at once, also while paused or while the operator is down.
+
+use api::batches::names::ROLLBACK_IN_BATCH;
+use cluster::Front;
+use serde_json::{Value, json};
+
+use super::Edit;
+use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
+use crate::facts::PercentFacts;
+use crate::facts::revision::Revision;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::{WorkloadFacts, is_marked};
+use crate::find::FoundRollout;
+use crate::state::RolloutState;
+use crate::{RefusalReason, Session, VerbError, patch};
+
+const ALREADY: &str = "is already rolling back to the stable revision";
+
+pub(super) async fn decide(
+    session: &Session,
+    found: &FoundRollout,
+    operator_down: bool,
+) -> Result<Edit, VerbError> {
+    let raw = found.raw.clone();
+    match found.front {
+        Front::StatefulsetRollout => by_percent(found, &PercentFacts::around(session, raw).await?),
+        Front::Rollout => by_steps(found, &StepsFacts::around(session, raw).await?, operator_down),
+        Front::BatchRelease => unsupported(found),
+    }
+}
+
+fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbError> {
+    let Some(workload) = &facts.workload else { return no_workload(found) };
+    let Some(to) = facts.stable() else { return no_stable(found, workload) };
+    let spec = &facts.rollout.spec;
+    if facts.current() == Some(to) {
+        if workload.pods.iter().all(|pod| pod.revision == to.hash) {
+            return no_release(found, "every Pod runs the stable revision");
+        }
+        if spec.percent() == 100 && !spec.pause_requested() {
+            return Ok(Edit::none(ALREADY));
+        }
+    }
+    let fields = [
+        ("/spec/statefulset/spec/template", to.template.clone()),
+        ("/spec/percent", json!(100)),
+        ("/spec/pauseRequested", json!(false)),
+    ];
+    Ok(Edit::by(patch::replace(found, &fields), going_back(workload, to)))
+}
+
+fn by_steps(
+    found: &FoundRollout,
+    facts: &StepsFacts,
+    operator_down: bool,
+) -> Result<Edit, VerbError> {
+    let Some(workload) = &facts.workload else { return no_workload(found) };
+    let state = RolloutState::of(&facts.rollout, Some(&workload.raw));
+    // Without an operator the status is stale, and only the workload says whether it is held.
+    let direct = operator_down && is_marked(&workload.raw);
+    if !(direct || state.is_in_progress() || state == RolloutState::RollingBack) {
+        return no_release(found, &format!("it waits for {}", state.waits_for()));
+    }
+    // Until the operator sees a held change, the status describes the release before it.
+    let before = facts.before_release().filter(|_| state != RolloutState::Held);
+    let Some(to) = facts.stable().or(before) else { return no_stable(found, workload) };
+    let mut message = going_back(workload, to);
+    if direct {
+        let request = patch::abort(workload, &to.template)?;
+        message.push_str(&format!(
+            ". The operator does not answer, so {} is handed back to its own controller{}",
+            workload.title(),
+            left_behind(workload, to, request.body())
+        ));
+        return Ok(Edit::by(request, message));
+    }
+    if workload.revision_of(workload.template()) == Some(to) {
+        return Ok(Edit::none(ALREADY));
+    }
+    let mut writes = Vec::new();
+    if in_batches(found, workload) {
+        // Before the template, which would otherwise go through the steps.
+        writes.push(patch::merge(
+            found,
+            json!({"metadata": {"annotations": {ROLLBACK_IN_BATCH: null}}}),
+        ));
+        message.push_str(&format!("; its annotation {ROLLBACK_IN_BATCH} is removed"));
+    }
+    writes.push(patch::template(workload, &to.template));
+    Ok(Edit { writes, message })
+}
+
+/// Advice on Pods that the workload's controller may not replace after `patch`: all under OnDelete, and
+/// unready ones of a StatefulSet, which waits for them.
+fn left_behind(workload: &WorkloadFacts, to: &Revision, patch: &Value) -> String {
+    let strategy = "/spec/updateStrategy/type";
+    let strategy = patch.pointer(strategy).or(workload.raw.pointer(strategy));
+    let on_delete = strategy.is_some_and(|it| it == "OnDelete");
+    let aborted =
+        workload.pods.iter().filter(|pod| pod.revision != to.hash && pod.deletion.is_none());
+    let (ready, unready): (Vec<_>, Vec<_>) = aborted.partition(|pod| pod.ready_since.is_some());
+    let mut advice = String::new();
+    if on_delete && !ready.is_empty() {
+        advice.push_str(". Under OnDelete, ready Pods keep the aborted version until the operator is back or you delete them");
+    }
+    if !unready.is_empty() && (on_delete || workload.kind.name() == "StatefulSet") {
+        let names: Vec<&str> = unready.iter().map(|pod| pod.name.as_str()).collect();
+        advice.push_str(&format!(". It may not replace unready Pods by itself; delete them:\n  kubectl -n {} delete pod {}", workload.namespace, names.join(" ")));
+    }
+    advice
+}
+
+fn going_back(workload: &WorkloadFacts, to: &Revision) -> String {
+    let (moving, all) = moves(workload, to);
+    format!("goes back to {} at once; {moving} of {all} Pods move", describe(to))
+}
+
+fn no_release(found: &FoundRollout, why: &str) -> Result<Edit, VerbError> {
+    let message = format!(
+        "has no release to abort: {why}; to roll back a finished one, use `sluice undo {}`",
+        found.argument()
+    );
+    found.refuse(RefusalReason::WrongState, &message)
+}

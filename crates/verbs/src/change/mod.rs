@@ -1,0 +1,150 @@
+//! The verbs that write. Each one reads the rollout, decides on its patches and sends them.
+//!
+//! Patches that depend on what was read carry its resourceVersion. After a conflict the verb starts over, so
+//! two people who approve at the same moment approve one step.
+
+mod abort;
+mod approve;
+mod pause;
+mod restart;
+mod resume;
+mod retry;
+mod rollback;
+pub mod undo;
+
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::find::{FoundRollout, find};
+use crate::name::RolloutName;
+use crate::patch::PatchRequest;
+use crate::warning::{OperatorLeases, Warning};
+use crate::{Session, VerbError};
+
+/// Attempts before a conflict is reported.
+const ATTEMPTS: u32 = 5;
+
+/// A verb with its arguments. [`undo::undo`] is separate because its result says more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RolloutVerb {
+    /// Approves the waiting step, or jumps to `step` (from 1).
+    Approve { step: Option<u32> },
+    /// Stops updating Pods.
+    Pause,
+    /// Ends a pause.
+    Resume,
+    /// Goes back to the stable revision at once.
+    Abort,
+    /// Recreates every Pod, paced like a release.
+    Restart,
+    /// Starts a StatefulsetRollout again, under an identity made from the random `seed`.
+    Retry { seed: u64 },
+}
+
+/// What was done.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct VerbResult {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    /// The command.
+    pub action: &'static str,
+    /// Whether anything had to be changed.
+    pub changed: bool,
+    /// The generation of the object that was written, or that needed no write.
+    pub generation: i64,
+    /// A sentence.
+    pub message: String,
+    /// Why the change may not take effect.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
+}
+
+/// A change that a command decides on after it has looked.
+struct Edit {
+    /// In this order; none when it is so already.
+    writes: Vec<PatchRequest>,
+    /// What is so then.
+    message: String,
+}
+
+impl Edit {
+    /// One write.
+    fn by(write: PatchRequest, message: impl Into<String>) -> Self {
+        Self { writes: vec![write], message: message.into() }
+    }
+
+    /// Nothing to write.
+    fn none(message: impl Into<String>) -> Self {
+        Self { writes: Vec::new(), message: message.into() }
+    }
+}
+
+/// Applies a verb to a rollout.
+pub async fn apply(
+    session: &Session,
+    name: &RolloutName,
+    verb: RolloutVerb,
+) -> Result<VerbResult, VerbError> {
+    let silence = OperatorLeases::read(session).await.silence(&session.namespace);
+    let run = |operator_down| retry_conflicts(move || attempt(session, name, verb, operator_down));
+    let result = match run(silence.is_some()).await {
+        // The Lease has not expired yet, or this user may not read it.
+        Err(VerbError::WebhookDown { .. }) if verb == RolloutVerb::Abort => run(true).await,
+        result => result,
+    };
+    Ok(VerbResult { warnings: Vec::from_iter(silence), ..result? })
+}
+
+async fn attempt(
+    session: &Session,
+    name: &RolloutName,
+    verb: RolloutVerb,
+    operator_down: bool,
+) -> Result<VerbResult, VerbError> {
+    let found = find(session, name).await?;
+    let (action, change) = match verb {
+        RolloutVerb::Approve { step } => ("approve", approve::decide(&found, step.map(i64::from))?),
+        RolloutVerb::Pause => ("pause", pause::decide(&found)?),
+        RolloutVerb::Resume => ("resume", resume::decide(&found)?),
+        RolloutVerb::Abort => ("abort", abort::decide(session, &found, operator_down).await?),
+        RolloutVerb::Restart => ("restart", restart::decide(session, &found, session.now()).await?),
+        RolloutVerb::Retry { seed } => ("retry", retry::decide(&found, seed)?),
+    };
+    let mut written = found.raw;
+    for request in &change.writes {
+        written = request.send(session).await?;
+    }
+    Ok(VerbResult {
+        kind: found.front.kind(),
+        namespace: found.namespace,
+        name: found.name,
+        action,
+        changed: !change.writes.is_empty(),
+        generation: written["metadata"]["generation"].as_i64().unwrap_or(0),
+        message: change.message,
+        warnings: Vec::new(),
+    })
+}
+
+async fn retry_conflicts<T, F>(attempt: impl Fn() -> F) -> Result<T, VerbError>
+where
+    F: Future<Output = Result<T, VerbError>>,
+{
+    for failed in 1..ATTEMPTS {
+        match attempt().await {
+            Err(VerbError::Conflict(_)) => {}
+            other => return other,
+        }
+        tokio::time::sleep(Duration::from_millis(50) * failed).await;
+    }
+    attempt().await
+}
+
+/// A merge patch of the spec.
+fn spec(found: &FoundRollout, spec: &Value, message: impl Into<String>) -> Edit {
+    Edit::by(crate::patch::merge(found, json!({"spec": spec})), message)
+}

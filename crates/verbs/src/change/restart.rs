@@ -1,0 +1,104 @@
+//! `restart`: every Pod is made anew, as carefully as a new version is released.
+
+use cluster::{Front, Kind};
+use jiff::Timestamp;
+use serde_json::json;
+
+use super::{Edit, spec};
+use crate::facts::PercentFacts;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::state::RolloutState;
+use crate::{RefusalReason, Session, VerbError, patch};
+
+pub(super) async fn decide(
+    session: &Session,
+    found: &FoundRollout,
+    now: Timestamp,
+) -> Result<Edit, VerbError> {
+    match found.front {
+        Front::StatefulsetRollout => {
+            by_percent(found, &PercentFacts::around(session, found.raw.clone()).await?, now)
+        }
+        Front::Rollout => {
+            by_steps(found, &StepsFacts::around(session, found.raw.clone()).await?, now)
+        }
+        Front::BatchRelease => found.refuse(
+            RefusalReason::Unsupported,
+            "releases what its workload asks for: change the workload, or restart that",
+        ),
+    }
+}
+
+fn by_percent(
+    found: &FoundRollout,
+    facts: &PercentFacts,
+    now: Timestamp,
+) -> Result<Edit, VerbError> {
+    let Some(workload) = &facts.workload else {
+        return found.refuse(
+            RefusalReason::NoWorkload,
+            "has no StatefulSet yet, so there is no Pod to restart",
+        );
+    };
+    budget(found, workload)?;
+    let percent = facts.rollout.spec.percent();
+    let body = json!({"statefulset": {"spec": {"template": patch::restarted(now)}}});
+    let mut message = format!("restarts its Pods, as a rollout to {percent}%");
+    if percent < 100 {
+        message.push_str("; raise spec.percent for the others");
+    }
+    if facts.rollout.spec.pause_requested() {
+        message.push_str("; it is paused and moves nothing before it is resumed");
+    }
+    Ok(spec(found, &body, message))
+}
+
+fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<Edit, VerbError> {
+    let Some(workload) = &facts.workload else {
+        return found.refuse(
+            RefusalReason::NoWorkload,
+            &format!(
+                "cannot restart anything: {} does not exist, or is of a kind that is not read",
+                crate::facts::steps::workload_title(&facts.rollout)
+            ),
+        );
+    };
+    let (title, name) = (workload.title(), found.argument());
+    let state = RolloutState::of(&facts.rollout, Some(&workload.raw));
+    let message = match &state {
+        RolloutState::Healthy => format!("restarts the Pods of {title}, through its steps"),
+        RolloutState::Disabled => {
+            format!("restarts the Pods of {title}; it is disabled, so not through its steps")
+        }
+        other => {
+            return found.refuse(RefusalReason::WrongState, &format!(
+                "cannot restart {title} now: it would begin its release again at step 1. It waits for {}; \
+                 finish it first (`sluice approve {name}`) or give it up (`sluice abort {name}`)",
+                other.waits_for()
+            ));
+        }
+    };
+    budget(found, workload)?;
+    Ok(Edit::by(patch::restart(workload, now), message))
+}
+
+/// What no budget ever allows would never come to an end.
+fn budget(found: &FoundRollout, workload: &WorkloadFacts) -> Result<(), VerbError> {
+    // A Deployment's Pods go by its own bounds: a budget is not asked.
+    if workload.kind == Kind::Deployment {
+        return Ok(());
+    }
+    let never = workload.budgets.iter().map(|seen| &seen.budget).find(|budget| {
+        budget.expected > 0 && budget.desired_healthy >= budget.expected && budget.allowed == 0
+    });
+    match never {
+        Some(budget) => found.refuse(RefusalReason::BudgetNeverAllows, &format!(
+            "cannot be restarted: PodDisruptionBudget {} ({}) wants all {} Pods healthy, so none may ever \
+             go; allow one, or add a replica",
+            budget.name, budget.limit, budget.expected
+        )),
+        None => Ok(()),
+    }
+}

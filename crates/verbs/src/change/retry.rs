@@ -1,0 +1,46 @@
+//! `retry`: a rollout starts again under a new identity.
+
+use cluster::Front;
+use serde_json::json;
+
+use super::{Edit, spec};
+use crate::find::FoundRollout;
+use crate::{RefusalReason, VerbError};
+
+pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError> {
+    let name = found.argument();
+    match found.front {
+        Front::StatefulsetRollout => {
+            let identity = identity(seed);
+            let message = format!("starts again with rolloutIdentity {identity}");
+            Ok(spec(found, &json!({"rolloutIdentity": identity}), message))
+        }
+        Front::Rollout => found.refuse(RefusalReason::Unsupported, &format!(
+            "never gives up, so there is nothing to try again: it goes on as soon as its Pods are ready. \
+             What holds it shows `sluice describe {name}`; back it goes with `sluice abort {name}`; \
+             released again, as it is, with `sluice restart {name}`"
+        )),
+        Front::BatchRelease => found.refuse(RefusalReason::Unsupported, &format!(
+            "never gives up, so there is nothing to try again: what holds it shows `sluice describe {name}`"
+        )),
+    }
+}
+
+/// Twenty letters and digits, as release platforms write them.
+fn identity(seed: u64) -> String {
+    let mut random = fastrand::Rng::with_seed(seed);
+    std::iter::repeat_with(|| random.alphanumeric()).take(20).collect()
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn an_identity_is_twenty_letters_and_digits_and_never_the_same() {
+        assert_eq!(identity(1).len(), 20);
+        assert!(identity(1).chars().all(|c| c.is_ascii_alphanumeric()));
+        assert_ne!(identity(1), identity(2));
+    }
+}

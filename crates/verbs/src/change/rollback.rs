@@ -1,0 +1,56 @@
+//! Shared by `undo` and `abort`: refusals, and how a revision is described.
+
+use api::batches::names::ROLLBACK_IN_BATCH;
+
+use crate::facts::revision::Revision;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::{RefusalReason, VerbError};
+
+pub(super) fn unsupported<T>(found: &FoundRollout) -> Result<T, VerbError> {
+    found.refuse(
+        RefusalReason::Unsupported,
+        "follows its workload's template: put the earlier template into the workload",
+    )
+}
+
+pub(super) fn no_workload<T>(found: &FoundRollout) -> Result<T, VerbError> {
+    found.refuse(
+        RefusalReason::NoWorkload,
+        "cannot roll back: its workload does not exist, or is of an unsupported kind",
+    )
+}
+
+pub(super) fn no_stable<T>(found: &FoundRollout, workload: &WorkloadFacts) -> Result<T, VerbError> {
+    let message = format!("has no stable revision to go back to. {}", choices(found, workload));
+    found.refuse(RefusalReason::NoStableRevision, &message)
+}
+
+/// The workload's revisions, and the command that goes to one of them.
+pub(super) fn choices(found: &FoundRollout, workload: &WorkloadFacts) -> String {
+    let revisions: Vec<String> = workload.revisions.iter().map(describe).collect();
+    format!(
+        "Its revisions:\n  {}\nTo go to one of them:\n  sluice undo {} -n {} --to-revision NUMBER",
+        revisions.join("\n  "),
+        found.argument(),
+        found.namespace
+    )
+}
+
+/// Whether a rollback of this Rollout goes through its steps.
+pub(super) fn in_batches(found: &FoundRollout, workload: &WorkloadFacts) -> bool {
+    found.raw["metadata"]["annotations"][ROLLBACK_IN_BATCH] == "true"
+        && workload.kind.facts().rolls_back_in_batches
+}
+
+/// `revision 1 (v1, web:v1)`.
+pub(super) fn describe(revision: &Revision) -> String {
+    format!("revision {} ({}, {})", revision.number, revision.version, revision.image)
+}
+
+/// Pods that run another revision, and all of them; those that are going already are left out.
+pub(super) fn moves(workload: &WorkloadFacts, to: &Revision) -> (usize, usize) {
+    let staying = workload.pods.iter().filter(|pod| pod.deletion.is_none());
+    staying
+        .fold((0, 0), |(moving, all), pod| (moving + usize::from(pod.revision != to.hash), all + 1))
+}

@@ -1,0 +1,243 @@
+//! `undo`: restores the template of a revision that finished.
+
+use cluster::Front;
+use engine::history::{NoUndo, ReleaseHistory};
+use serde::Serialize;
+use serde_json::json;
+
+use super::retry_conflicts;
+use super::rollback::{choices, describe, in_batches, moves, no_stable, no_workload, unsupported};
+use crate::facts::PercentFacts;
+use crate::facts::revision::Revision;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::{FoundRollout, find};
+use crate::name::RolloutName;
+use crate::patch::PatchRequest;
+use crate::state::RolloutState;
+use crate::warning::OperatorLeases;
+use crate::{RefusalReason, Session, VerbError, patch};
+
+/// The arguments of [`undo`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct UndoOptions {
+    /// The revision to go to; by default [`ReleaseHistory::undo`] chooses.
+    pub to_revision: Option<i64>,
+    /// Write nothing.
+    pub dry_run: bool,
+}
+
+/// What was done.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct UndoResult {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    pub action: &'static str,
+    pub dry_run: bool,
+    pub from_version: String,
+    pub to_revision: i64,
+    pub to_version: String,
+    pub to_image: String,
+    /// How the Pods get there: `at 100%`, `at once`, `through the steps`.
+    pub how: &'static str,
+    /// Pods that do not run it.
+    pub moves: usize,
+    /// Of the object that was written.
+    pub generation: i64,
+    /// The result as a sentence.
+    pub message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+}
+
+/// What is to be done.
+struct UndoPlan<'a> {
+    workload: &'a WorkloadFacts,
+    to: &'a Revision,
+    from_version: String,
+    how: &'static str,
+    write: PatchRequest,
+    warning: Option<String>,
+}
+
+/// Rolls a rollout back.
+pub async fn undo(
+    session: &Session,
+    name: &RolloutName,
+    options: UndoOptions,
+) -> Result<UndoResult, VerbError> {
+    retry_conflicts(|| attempt(session, name, options)).await
+}
+
+async fn attempt(
+    session: &Session,
+    name: &RolloutName,
+    options: UndoOptions,
+) -> Result<UndoResult, VerbError> {
+    let found = find(session, name).await?;
+    match found.front {
+        Front::StatefulsetRollout => {
+            let facts = PercentFacts::around(session, found.raw.clone()).await?;
+            send(session, &found, options, by_percent(&found, &facts, options.to_revision)?).await
+        }
+        Front::Rollout => {
+            let facts = StepsFacts::around(session, found.raw.clone()).await?;
+            send(session, &found, options, by_steps(&found, &facts, options.to_revision)?).await
+        }
+        Front::BatchRelease => unsupported(&found),
+    }
+}
+
+/// The revision to go to: the `wanted` one, or else the one that the history allows.
+fn target<'a>(
+    found: &FoundRollout,
+    workload: &'a WorkloadFacts,
+    history: &ReleaseHistory,
+    current: Option<&Revision>,
+    wanted: Option<i64>,
+) -> Result<&'a Revision, VerbError> {
+    let choices = choices(found, workload);
+    if let Some(number) = wanted {
+        let missing = || {
+            VerbError::NotFound(format!("{} has no revision {number}. {choices}", found.title()))
+        };
+        return workload.revisions.iter().find(|one| one.number == number).ok_or_else(missing);
+    }
+    match history.undo(|name| current.is_some_and(|current| current.is_called(name))) {
+        Ok(name) => workload.revision(name).map_or_else(|| no_stable(found, workload), Ok),
+        Err(NoUndo::NoneFinished) => no_stable(found, workload),
+        Err(NoUndo::RolledBack) => {
+            let to = current.map(describe).unwrap_or_default();
+            let message =
+                format!("was already rolled back to {to}, so there is nothing to undo. {choices}");
+            found.refuse(RefusalReason::AlreadyRolledBack, &message)
+        }
+    }
+}
+
+fn by_percent<'a>(
+    found: &FoundRollout,
+    facts: &'a PercentFacts,
+    wanted: Option<i64>,
+) -> Result<UndoPlan<'a>, VerbError> {
+    let Some(workload) = &facts.workload else { return no_workload(found) };
+    // The stable template below 100% leaves Pods on the rejected version: finish that rollback.
+    let unfinished = facts.stable().filter(|stable| {
+        facts.current() == Some(stable)
+            && facts.rollout.spec.percent() < 100
+            && moves(workload, stable).0 > 0
+    });
+    let wanted = wanted.or(unfinished.map(|stable| stable.number));
+    let to = target(found, workload, &facts.history(), facts.current(), wanted)?;
+    let spec = &facts.rollout.spec;
+    let asked = spec.statefulset.template();
+    if facts.current() == Some(to) && spec.percent() == 100 {
+        return found.refuse(
+            RefusalReason::WrongState,
+            &format!(
+                "asks for revision {} at 100% already, so there is nothing to undo",
+                to.number
+            ),
+        );
+    }
+    let fields =
+        [("/spec/statefulset/spec/template", to.template.clone()), ("/spec/percent", json!(100))];
+    Ok(UndoPlan {
+        workload,
+        to,
+        from_version: asked.map(|now| api::bedrock::pod_version(now).version).unwrap_or_default(),
+        how: "at 100%",
+        write: patch::replace(found, &fields),
+        warning: spec.pause_requested().then(|| {
+            format!("it is paused and moves nothing before `sluice resume {}`", found.argument())
+        }),
+    })
+}
+
+fn by_steps<'a>(
+    found: &FoundRollout,
+    facts: &'a StepsFacts,
+    wanted: Option<i64>,
+) -> Result<UndoPlan<'a>, VerbError> {
+    let Some(workload) = &facts.workload else { return no_workload(found) };
+    let current = workload.revision_of(workload.template());
+    let to = target(found, workload, &facts.history(), current, wanted)?;
+    if current == Some(to) {
+        return found.refuse(
+            RefusalReason::WrongState,
+            &format!(
+                "has nothing to undo: {} asks for revision {} already",
+                workload.title(),
+                to.number
+            ),
+        );
+    }
+    let state = RolloutState::of(&facts.rollout, Some(&workload.raw));
+    let in_batches = in_batches(found, workload);
+    let back = facts.before_release() == Some(to) || facts.stable() == Some(to);
+    let at_once = state.is_in_progress() && back && !in_batches;
+    let name = found.argument();
+    let (how, warning) = match &state {
+        RolloutState::Disabled => (
+            "at once",
+            Some(
+                "the Rollout is disabled: the workload's own controller moves the Pods".to_owned(),
+            ),
+        ),
+        _ if at_once => ("at once", None),
+        RolloutState::Paused(_) => (
+            "through the steps",
+            Some(format!("it is paused and moves nothing before `sluice resume {name}`")),
+        ),
+        _ if in_batches && state.is_in_progress() => (
+            "through the steps",
+            Some(format!(
+                "its annotation asks for that; at once it goes with `sluice abort {name}`"
+            )),
+        ),
+        _ => ("through the steps", None),
+    };
+    Ok(UndoPlan {
+        workload,
+        to,
+        from_version: api::bedrock::pod_version(workload.template()).version,
+        how,
+        write: patch::template(workload, &to.template),
+        warning,
+    })
+}
+
+async fn send(
+    session: &Session,
+    found: &FoundRollout,
+    options: UndoOptions,
+    back: UndoPlan<'_>,
+) -> Result<UndoResult, VerbError> {
+    let mut generation = found.raw["metadata"]["generation"].as_i64().unwrap_or(0);
+    if !options.dry_run {
+        let written = back.write.send(session).await?;
+        generation = written["metadata"]["generation"].as_i64().unwrap_or(0);
+    }
+    let verb = if options.dry_run { "would roll back" } else { "rolls back" };
+    let (title, from, to, how) = (found.title(), &back.from_version, describe(back.to), back.how);
+    let (moving, all) = moves(back.workload, back.to);
+    let silence = OperatorLeases::read(session).await.silence(&found.namespace);
+    Ok(UndoResult {
+        message: format!("{title} {verb} from {from} to {to} {how}; {moving} of {all} Pods move"),
+        kind: found.front.kind(),
+        namespace: found.namespace.clone(),
+        name: found.name.clone(),
+        action: "undo",
+        dry_run: options.dry_run,
+        from_version: back.from_version,
+        to_revision: back.to.number,
+        to_version: back.to.version.clone(),
+        to_image: back.to.image.clone(),
+        how: back.how,
+        moves: moving,
+        generation,
+        warning: silence.map(|it| it.text(session.now())).or(back.warning),
+    })
+}

@@ -1,0 +1,108 @@
+//! What there is around a rollout, read once: the rollout, its workload, Pods, revisions, budgets.
+//!
+//! [`PercentFacts`] are of a StatefulsetRollout, [`StepsFacts`] of a Rollout; both stand on a
+//! [`workload::WorkloadFacts`].
+
+pub mod kind;
+pub mod steps;
+pub mod revision;
+pub mod stored;
+pub mod workload;
+
+use api::bedrock::StatefulsetRollout;
+use engine::history::ReleaseHistory;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use crate::facts::revision::Revision;
+use crate::facts::workload::WorkloadFacts;
+use crate::{Session, VerbError};
+
+/// All of it.
+pub struct PercentFacts {
+    /// The rollout.
+    pub rollout: StatefulsetRollout,
+    /// The rollout as it came.
+    pub raw: Value,
+    /// Its StatefulSet with Pods, revisions and budgets; `None` while there is none.
+    pub workload: Option<WorkloadFacts>,
+}
+
+impl PercentFacts {
+    /// Reads everything around a rollout that may not be stored (yet).
+    pub async fn around(session: &Session, raw: Value) -> Result<Self, VerbError> {
+        let rollout: StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
+        let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
+        let own = rollout.metadata.name.as_deref().unwrap_or_default();
+        let name = rollout.spec.statefulset.name().unwrap_or(own);
+        let kind = cluster::Kind::StatefulSet;
+        let workload = WorkloadFacts::read(session, kind, namespace, name).await?;
+        Ok(Self { rollout, raw, workload })
+    }
+
+    /// The revisions that finished.
+    pub(crate) fn history(&self) -> ReleaseHistory {
+        let Some(status) = &self.rollout.status else { return ReleaseHistory::default() };
+        let mut history = ReleaseHistory::from(&status.history);
+        // An older operator keeps no record, and after a rollback its stableRevision is the rejected one.
+        let mut pods = self.workload.iter().flat_map(|workload| &workload.pods);
+        if history.is_empty()
+            && pods.any(|pod| pod.revision == status.stable_revision && pod.ready_since.is_some())
+        {
+            history.record(&status.stable_revision, true);
+        }
+        history
+    }
+
+    /// The revision that finished last, if the cluster still has it.
+    pub fn stable(&self) -> Option<&Revision> {
+        self.workload.as_ref()?.revision(self.history().stable()?)
+    }
+
+    /// The revision of the rollout's template; `None` while the template is new.
+    pub(crate) fn current(&self) -> Option<&Revision> {
+        self.workload.as_ref()?.revision_of(self.rollout.spec.statefulset.template()?)
+    }
+}
+
+/// An error that says so when the namespace does not exist.
+pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
+    let namespace = session.namespace.as_str();
+    let path = format!("/api/v1/namespaces/{namespace}");
+    match session.get(&path, &format!("namespace {namespace}")).await {
+        Err(VerbError::NotFound(_)) => Err(VerbError::NotFound(format!(
+            "namespace {namespace} does not exist; give another with -n, or see `kubectl get namespaces`"
+        ))),
+        // Who may not look at namespaces may well look into this one.
+        _ => Ok(()),
+    }
+}
+
+/// A label selector in the form of a query.
+fn selector(selector: &Value) -> String {
+    let mut terms = Vec::new();
+    for (key, value) in selector["matchLabels"].as_object().into_iter().flatten() {
+        terms.push(format!("{key}={}", value.as_str().unwrap_or_default()));
+    }
+    for term in selector["matchExpressions"].as_array().into_iter().flatten() {
+        let key = term["key"].as_str().unwrap_or_default();
+        let values: Vec<&str> =
+            term["values"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
+        let values = values.join(",");
+        terms.push(match term["operator"].as_str() {
+            Some("In") => format!("{key} in ({values})"),
+            Some("NotIn") => format!("{key} notin ({values})"),
+            Some("DoesNotExist") => format!("!{key}"),
+            _ => key.to_owned(),
+        });
+    }
+    terms.join(",")
+}
+
+/// An object as the type that is meant, or which object cannot be read and why.
+pub fn decoded<T: DeserializeOwned>(object: &Value, kind: &str) -> Result<T, VerbError> {
+    T::deserialize(object).map_err(|error| {
+        let name = object["metadata"]["name"].as_str().unwrap_or("without a name");
+        VerbError::Failed(format!("cannot read {kind} {name}: {error}"))
+    })
+}

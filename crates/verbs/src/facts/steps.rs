@@ -1,0 +1,88 @@
+//! What there is around a Rollout: its workload with Pods and revisions, and its BatchRelease.
+
+use api::batches::names::STABLE_REVISION;
+use api::batches::{CanaryStatus, Condition, Plan, PlanError, Rollout, RolloutStatus};
+use engine::history::ReleaseHistory;
+use serde_json::Value;
+
+use crate::facts::revision::Revision;
+use crate::facts::workload::WorkloadFacts;
+use crate::facts::{decoded, kind};
+use crate::{Session, VerbError};
+
+/// All of it.
+pub struct StepsFacts {
+    /// The Rollout.
+    pub rollout: Rollout,
+    /// The Rollout as it came.
+    pub raw: Value,
+    /// Its workload; `None` while there is none, or if its kind is not one that is shown.
+    pub workload: Option<WorkloadFacts>,
+}
+
+impl StepsFacts {
+    /// Reads everything around a Rollout.
+    pub async fn around(session: &Session, raw: Value) -> Result<Self, VerbError> {
+        let rollout: Rollout = decoded(&raw, "rollout")?;
+        let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
+        let reference = &rollout.spec.workload_ref;
+        let workload = match kind::of(reference) {
+            Some(kind) => WorkloadFacts::read(session, kind, namespace, &reference.name).await?,
+            None => None,
+        };
+        Ok(Self { rollout, raw, workload })
+    }
+
+    /// The revisions that finished.
+    pub(crate) fn history(&self) -> ReleaseHistory {
+        let recorded = status(&self.rollout).map(|status| ReleaseHistory::from(&status.history));
+        let mut history = recorded.unwrap_or_default();
+        // Another operator keeps no record.
+        if history.is_empty()
+            && let Some(before) = self.before_release()
+        {
+            history.record(&before.hash, true);
+        }
+        history
+    }
+
+    /// The revision that finished last, if the cluster still has it.
+    pub fn stable(&self) -> Option<&Revision> {
+        self.workload.as_ref()?.revision(self.history().stable()?)
+    }
+
+    /// The revision that the Pods ran when the last release began.
+    pub(crate) fn before_release(&self) -> Option<&Revision> {
+        let workload = self.workload.as_ref()?;
+        let recorded = canary(&self.rollout).map_or("", |canary| &canary.stable_revision);
+        let labelled = workload.raw["metadata"]["labels"][STABLE_REVISION].as_str();
+        let words = [labelled.unwrap_or_default(), recorded];
+        words.into_iter().find_map(|word| workload.revision(word))
+    }
+}
+
+/// The status, if somebody has written one.
+pub fn status(rollout: &Rollout) -> Option<&RolloutStatus> {
+    rollout.status.as_ref()
+}
+
+/// `status.canaryStatus`.
+pub fn canary(rollout: &Rollout) -> Option<&CanaryStatus> {
+    status(rollout)?.canary_status.as_ref()
+}
+
+/// A condition by its type.
+pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a Condition> {
+    status(rollout)?.conditions.iter().find(|condition| condition.type_ == kind)
+}
+
+/// The steps, or why they cannot be followed.
+pub fn plan(rollout: &Rollout) -> Result<Plan, PlanError> {
+    rollout.spec.strategy.canary.as_ref().map_or(Err(PlanError::Empty), Plan::of_canary)
+}
+
+/// `deployment web`, as the Rollout names it.
+pub fn workload_title(rollout: &Rollout) -> String {
+    let reference = &rollout.spec.workload_ref;
+    format!("{} {}", kind::named(reference), reference.name)
+}

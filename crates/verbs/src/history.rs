@@ -1,0 +1,129 @@
+//! The revisions of a rollout's workload, and the recorded releases of a Rollout.
+
+use api::batches::RolloutHistory;
+use api::batches::names::ROLLOUT_NAME;
+use cluster::Front;
+use jiff::Timestamp;
+use serde::Serialize;
+
+use crate::facts::revision::Revision;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::WorkloadFacts;
+use crate::facts::{PercentFacts, decoded};
+use crate::find::FoundRollout;
+use crate::session::escaped;
+use crate::{RefusalReason, Session, VerbError};
+
+/// All of it.
+#[derive(Debug, Serialize)]
+pub struct History {
+    /// Newest first.
+    pub revisions: Vec<RevisionEntry>,
+    /// RolloutHistories, newest first; there are some where the gate of that name is on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub releases: Vec<ReleaseEntry>,
+}
+
+/// One revision.
+#[derive(Debug, Serialize)]
+pub struct RevisionEntry {
+    /// For `sluice undo --to-revision`.
+    pub revision: i64,
+    pub name: String,
+    pub version: String,
+    pub image: String,
+    /// How many Pods run it.
+    pub pods: usize,
+    /// Whether it is the one that is asked for now.
+    pub update: bool,
+    /// Whether it is the revision that finished last.
+    pub stable: bool,
+    pub created: Option<Timestamp>,
+}
+
+/// One release, as a RolloutHistory has it.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ReleaseEntry {
+    pub name: String,
+    pub rollout_id: String,
+    pub version: String,
+    /// `completed`, or empty while it goes on.
+    pub phase: String,
+    /// Pods of each step.
+    pub steps: Vec<usize>,
+    pub created: Option<Timestamp>,
+}
+
+/// Reads the history of a rollout.
+pub async fn history(session: &Session, found: &FoundRollout) -> Result<History, VerbError> {
+    let history = match found.front {
+        Front::StatefulsetRollout => {
+            let facts = PercentFacts::around(session, found.raw.clone()).await?;
+            let stable = facts.stable();
+            let rows = facts.workload.as_ref().map(|set| rows(set, stable));
+            History { revisions: rows.unwrap_or_default(), releases: Vec::new() }
+        }
+        Front::Rollout => {
+            let facts = StepsFacts::around(session, found.raw.clone()).await?;
+            let stable = facts.stable();
+            let rows = facts.workload.as_ref().map(|workload| rows(workload, stable));
+            History {
+                revisions: rows.unwrap_or_default(),
+                releases: releases(session, found).await?,
+            }
+        }
+        Front::BatchRelease => {
+            return found.refuse(
+                RefusalReason::Unsupported,
+                "keeps no history: its workload does; see `kubectl rollout history` of that",
+            );
+        }
+    };
+    Ok(history)
+}
+
+fn rows(workload: &WorkloadFacts, stable: Option<&Revision>) -> Vec<RevisionEntry> {
+    let rows = workload.revisions.iter().map(|revision| RevisionEntry {
+        revision: revision.number,
+        pods: workload.pods.iter().filter(|pod| pod.revision == revision.hash).count(),
+        update: revision.hash == workload.update,
+        stable: stable == Some(revision),
+        name: revision.name.clone(),
+        version: revision.version.clone(),
+        image: revision.image.clone(),
+        created: revision.created,
+    });
+    rows.collect()
+}
+
+async fn releases(session: &Session, found: &FoundRollout) -> Result<Vec<ReleaseEntry>, VerbError> {
+    let selector = escaped(&format!("{ROLLOUT_NAME}={}", engine::label::value(&found.name)));
+    let path = format!(
+        "/apis/rollouts.kruise.io/v1alpha1/namespaces/{}/rollouthistories?labelSelector={selector}",
+        found.namespace
+    );
+    let items = match session.list(&path, &format!("rollouthistories of {}", found.title())).await {
+        // They are extra: who may not see them, or has none, sees the revisions.
+        Err(VerbError::NotServed(_) | VerbError::NotFound(_) | VerbError::Forbidden(_)) => {
+            Vec::new()
+        }
+        other => other?,
+    };
+    let mut releases = Vec::new();
+    for item in items {
+        let history: RolloutHistory = decoded(&item, "rollouthistory")?;
+        let status = history.status.unwrap_or_default();
+        let template = history.spec.workload.and_then(|it| it.data).unwrap_or_default();
+        releases.push(ReleaseEntry {
+            name: history.metadata.name.unwrap_or_default(),
+            rollout_id: history.spec.rollout.map(|it| it.rollout_id).unwrap_or_default(),
+            version: api::bedrock::pod_version(&template["template"]).version,
+            phase: status.phase,
+            steps: status.canary_steps.iter().map(|step| step.pods.len()).collect(),
+            created: history.metadata.creation_timestamp.map(|time| time.0),
+        });
+    }
+    releases.sort_by(|a, b| b.created.cmp(&a.created).then_with(|| a.name.cmp(&b.name)));
+    Ok(releases)
+}

@@ -1,0 +1,33 @@
+//! What users do with rollouts, as a library: find one, read its state, approve, pause, roll back.
+//!
+//! Every function takes a [`Session`] and returns a value or a [`VerbError`]. Nothing here prints, parses
+//! flags or chooses an exit code, and nothing talks to the operator: only to the Kubernetes API.
+//!
+//! | to | use |
+//! | --- | --- |
+//! | resolve `web` or `deployment/web` | [`name`], [`find`] |
+//! | read rollouts | [`list`], [`view`], [`history`] |
+//! | wait for one | [`observe`], with a goal of [`wait`] |
+//! | change one | [`change`] |
+//!
+//! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
+//! BatchRelease that no Rollout owns.
+
+pub mod change;
+mod error;
+pub mod facts;
+pub mod find;
+pub mod history;
+pub mod list;
+pub mod name;
+pub mod observe;
+pub mod patch;
+pub mod resource;
+pub mod session;
+pub mod state;
+pub mod view;
+pub mod wait;
+pub mod warning;
+
+pub use error::{RefusalReason, VerbError};
+pub use session::Session;

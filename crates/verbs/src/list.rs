@@ -1,0 +1,109 @@
+//! Lists rollouts, with a fixed number of requests however many there are.
+
+use std::collections::BTreeMap;
+
+use api::batches::{BatchRelease, Rollout, WorkloadRef};
+use cluster::{Front, Kind};
+use serde_json::Value;
+
+use crate::facts::{decoded, kind, stored};
+use crate::find::{all, writer};
+use crate::view::RolloutSummary;
+use crate::view::batch::BatchSummary;
+use crate::view::percent::PercentSummary;
+use crate::view::steps::StepsSummary;
+use crate::warning::OperatorLeases;
+use crate::{Session, VerbError, resource, warning};
+
+/// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
+pub async fn list(
+    session: &Session,
+    namespace: Option<&str>,
+) -> Result<Vec<RolloutSummary>, VerbError> {
+    let words = "statefulsetrollouts";
+    let percent =
+        session.list(&resource::collection(Front::StatefulsetRollout, namespace), words).await;
+    let steps = all(session, Front::Rollout, namespace).await?;
+    let releases = all(session, Front::BatchRelease, namespace).await?;
+    let (owned, releases): (Vec<_>, Vec<_>) =
+        releases.into_iter().partition(|release| writer(release).is_some());
+    let percent = match percent {
+        // One of the two resources is enough.
+        Err(VerbError::NotServed(_)) if !(steps.is_empty() && releases.is_empty()) => Vec::new(),
+        other => other?,
+    };
+    let managers: Vec<&Value> = steps.iter().chain(&releases).collect();
+    let workloads = workloads(session, &managers, namespace).await?;
+    let leases = OperatorLeases::read(session).await;
+    let mut rows = BTreeMap::new();
+    let mut add = |front, raw: &Value, summary: RolloutSummary| {
+        let key = key_of(raw);
+        let summary = summary.with_warnings(leases.silence(&key.namespace));
+        rows.insert((key, resource::word(front)), summary);
+    };
+    for raw in &percent {
+        add(
+            Front::StatefulsetRollout,
+            raw,
+            RolloutSummary::Percent(PercentSummary::of(&decoded(raw, words)?)),
+        );
+    }
+    let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
+    for raw in &steps {
+        let rollout: Rollout = decoded(raw, "rollout")?;
+        let mut summary =
+            StepsSummary::of(&rollout, workloads.get(&key(raw, &rollout.spec.workload_ref)));
+        if let Some(release) = owned.get(&key_of(raw)) {
+            summary.warnings.extend(warning::from_release(release));
+        }
+        add(Front::Rollout, raw, RolloutSummary::Steps(summary));
+    }
+    for raw in &releases {
+        let release: BatchRelease = decoded(raw, "batchrelease")?;
+        let reference = release.spec.workload_ref.clone().unwrap_or_default();
+        let summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
+        add(Front::BatchRelease, raw, RolloutSummary::Batch(summary));
+    }
+    Ok(rows.into_values().collect())
+}
+
+fn key_of(raw: &Value) -> cluster::Key {
+    let text = |field: &str| raw["metadata"][field].as_str().unwrap_or_default();
+    cluster::Key::new(text("namespace"), text("name"))
+}
+
+/// Namespace, kind and name of a workload.
+type WorkloadKey = (String, Option<Kind>, String);
+
+fn key(raw: &Value, reference: &WorkloadRef) -> WorkloadKey {
+    let namespace = raw["metadata"]["namespace"].as_str().unwrap_or_default().to_owned();
+    (namespace, kind::of(reference), reference.name.clone())
+}
+
+/// The workloads of some Rollouts and BatchReleases, a list for each kind. Who may not see them sees the rest.
+async fn workloads(
+    session: &Session,
+    rollouts: &[&Value],
+    namespace: Option<&str>,
+) -> Result<BTreeMap<WorkloadKey, Value>, VerbError> {
+    let mut found = BTreeMap::new();
+    for kind in Kind::ALL {
+        let manages_kind = |raw: &&Value| {
+            let reference = raw["spec"]["workloadRef"].clone();
+            serde_json::from_value(reference).is_ok_and(|it| kind::of(&it) == Some(kind))
+        };
+        if !rollouts.iter().any(manages_kind) {
+            continue;
+        }
+        let items = match stored::list(session, kind, namespace).await {
+            Err(VerbError::Forbidden(_)) => Vec::new(),
+            other => other?,
+        };
+        for item in items {
+            let text =
+                |field: &str| item["metadata"][field].as_str().unwrap_or_default().to_owned();
+            found.insert((text("namespace"), Some(kind), text("name")), item);
+        }
+    }
+    Ok(found)
+}

@@ -1,0 +1,90 @@
+//! One look at a rollout, whichever resource it is: as much as a row and a verdict need.
+
+use api::batches::{BatchRelease, Rollout};
+use cluster::Front;
+
+use crate::facts::decoded;
+use crate::find::{FoundRollout, workload};
+use crate::state::RolloutState;
+use crate::view::RolloutSummary;
+use crate::view::batch::BatchSummary;
+use crate::view::percent::PercentSummary;
+use crate::view::steps::StepsSummary;
+use crate::wait::{Goal, WaitState};
+use crate::{Session, VerbError, wait, warning};
+
+/// What was seen.
+pub struct Observation {
+    pub uid: Option<String>,
+    pub summary: RolloutSummary,
+    pub verdict: WaitState,
+    /// Which way a release by steps goes or went.
+    pub direction: Direction,
+}
+
+/// Which way it goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    /// Through its steps.
+    Forward,
+    /// The last release ended at the stable revision.
+    Back,
+    /// Neither, or that is not told apart.
+    Neither,
+}
+
+impl Observation {
+    /// Of what was read, with what has to be read besides.
+    pub async fn at(
+        session: &Session,
+        found: &FoundRollout,
+        goals: &[Goal],
+    ) -> Result<Self, VerbError> {
+        let uid = found.raw["metadata"]["uid"].as_str().map(str::to_owned);
+        let warnings = warning::read_related(session, found).await;
+        match found.front {
+            Front::StatefulsetRollout => {
+                let rollout = decoded(&found.raw, "statefulsetrollout")?;
+                let summary =
+                    RolloutSummary::Percent(PercentSummary::of(&rollout)).with_warnings(warnings);
+                let verdict = wait::judge(&rollout, goals);
+                Ok(Self { uid, summary, verdict, direction: Direction::Neither })
+            }
+            Front::Rollout => {
+                let rollout: Rollout = decoded(&found.raw, "rollout")?;
+                let reference = &rollout.spec.workload_ref;
+                let workload = workload(session, &found.namespace, reference).await?;
+                let summary = StepsSummary::of(&rollout, workload.as_ref());
+                Ok(Self {
+                    uid,
+                    direction: direction(&rollout, &summary),
+                    verdict: wait::steps::judge(&rollout, workload.as_ref(), &summary, goals),
+                    summary: RolloutSummary::Steps(summary).with_warnings(warnings),
+                })
+            }
+            Front::BatchRelease => {
+                let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
+                let reference = seen.spec.workload_ref.clone().unwrap_or_default();
+                let workload = workload(session, &found.namespace, &reference).await?;
+                let summary = BatchSummary::of(&seen, workload.as_ref());
+                Ok(Self {
+                    uid,
+                    verdict: wait::steps::judge_release(&summary, goals),
+                    summary: RolloutSummary::Batch(summary).with_warnings(warnings),
+                    direction: Direction::Neither,
+                })
+            }
+        }
+    }
+}
+
+fn direction(rollout: &Rollout, summary: &StepsSummary) -> Direction {
+    let ended_back = crate::facts::steps::condition(rollout, "Succeeded")
+        .is_some_and(|condition| condition.status == "False");
+    match summary.state {
+        RolloutState::Healthy if ended_back => Direction::Back,
+        // A template that nobody has seen yet may be a roll back.
+        _ if summary.current && summary.state.is_in_progress() => Direction::Forward,
+        _ => Direction::Neither,
+    }
+}

@@ -1,0 +1,153 @@
+//! The writes of the verbs on a Rollout, each beside what `kubectl kruise` sends for the same verb.
+//!
+//! | verb | `kubectl kruise …` sends | here |
+//! | --- | --- | --- |
+//! | approve | merge patch of the Rollout's `/status`: `currentStepState` | the same, under the resourceVersion that was read |
+//! | pause | merge patch of the Rollout: `strategy.paused: true` | the same |
+//! | resume | merge patch of the Rollout: `strategy.paused: null` | `false`, which means the same |
+//! | undo, a Deployment | JSON patch of `/spec/template` and `/metadata/annotations`, the latter as its ReplicaSet has them | the template alone: the annotations are the release's |
+//! | undo, others | strategic merge patch with the data of the ControllerRevision: its template, whole | the same template as a JSON patch |
+//! | restart | strategic merge patch of the template's annotation `kubectl.kubernetes.io/restartedAt` | the same as a merge patch |
+//!
+//! `describe`, `status` and `history` write nothing. `kubectl kruise` refuses to undo or restart a
+//! Deployment that a release has paused; here it is what a release is told by.
+
+use api::batches::names::PAUSED;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use crate::facts::kind;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::{Session, VerbError};
+
+/// One write.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PatchRequest {
+    format: PatchFormat,
+    path: String,
+    /// What errors call the object.
+    title: String,
+    body: Value,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PatchFormat {
+    Merge,
+    Json,
+}
+
+impl PatchRequest {
+    /// The patch itself.
+    pub(crate) fn body(&self) -> &Value {
+        &self.body
+    }
+
+    /// Sends it; answers with the object as it is then.
+    pub async fn send(&self, session: &Session) -> Result<Value, VerbError> {
+        match self.format {
+            PatchFormat::Merge => session.merge(&self.path, &self.body, &self.title).await,
+            PatchFormat::Json => session.patch(&self.path, &self.body, &self.title).await,
+        }
+    }
+}
+
+/// A merge patch of a rollout, whichever it is.
+pub fn merge(found: &FoundRollout, body: Value) -> PatchRequest {
+    PatchRequest { format: PatchFormat::Merge, path: found.path(), title: found.title(), body }
+}
+
+/// A JSON patch of a rollout, refused if somebody has changed it since.
+pub fn replace(found: &FoundRollout, fields: &[(&str, Value)]) -> PatchRequest {
+    let body = under(found.version(), fields);
+    PatchRequest { format: PatchFormat::Json, path: found.path(), title: found.title(), body }
+}
+
+/// Goes on from a step that waits.
+pub fn approve(found: &FoundRollout) -> PatchRequest {
+    status(found, &json!({"currentStepState": "StepReady"}))
+}
+
+/// Goes on with another step than the next.
+pub fn jump(found: &FoundRollout, step: i64) -> PatchRequest {
+    status(found, &json!({"nextStepIndex": step}))
+}
+
+fn status(found: &FoundRollout, canary: &Value) -> PatchRequest {
+    let body = json!({
+        // What has gone on since is not approved unseen.
+        "metadata": {"resourceVersion": found.version()},
+        "status": {"canaryStatus": canary},
+    });
+    PatchRequest {
+        format: PatchFormat::Merge,
+        path: format!("{}/status", found.path()),
+        title: found.title(),
+        body,
+    }
+}
+
+/// Has the Rollout stand still, or go on.
+pub fn pause(found: &FoundRollout, paused: bool) -> PatchRequest {
+    merge(found, json!({"spec": {"strategy": {"paused": paused}}}))
+}
+
+/// Has a BatchRelease of one's own stand still, or go on.
+pub fn hold(found: &FoundRollout, held: bool) -> PatchRequest {
+    // A string, as annotations are; none is the same as one that says nothing.
+    let value = if held { json!("true") } else { Value::Null };
+    merge(found, json!({"metadata": {"annotations": {PAUSED: value}}}))
+}
+
+/// Whether a BatchRelease of one's own is told to stand still.
+pub fn is_held(found: &FoundRollout) -> bool {
+    found.raw["metadata"]["annotations"][PAUSED] == "true"
+}
+
+/// Has another template in the workload.
+pub fn template(workload: &WorkloadFacts, template: &Value) -> PatchRequest {
+    let version = workload.raw["metadata"]["resourceVersion"].as_str().unwrap_or_default();
+    PatchRequest {
+        format: PatchFormat::Json,
+        path: kind::path_of(workload.kind, &workload.raw),
+        title: workload.title(),
+        body: under(version, &[("/spec/template", template.clone())]),
+    }
+}
+
+/// Restores a template and hands the workload back, in one update that needs no operator.
+pub fn abort(workload: &WorkloadFacts, template: &Value) -> Result<PatchRequest, VerbError> {
+    let title = workload.title();
+    let body = cluster::workload::hand_back::abort(workload.kind, &workload.raw, template)
+        .map_err(|error| VerbError::Failed(format!("cannot read {title}: {error}")))?;
+    Ok(PatchRequest {
+        format: PatchFormat::Merge,
+        path: kind::path_of(workload.kind, &workload.raw),
+        title,
+        body,
+    })
+}
+
+/// Has every Pod of the workload made anew.
+pub fn restart(workload: &WorkloadFacts, now: Timestamp) -> PatchRequest {
+    let template = restarted(now);
+    PatchRequest {
+        format: PatchFormat::Merge,
+        path: kind::path_of(workload.kind, &workload.raw),
+        title: workload.title(),
+        body: json!({"spec": {"template": template}}),
+    }
+}
+
+/// What is merged into a template to make it another one.
+pub fn restarted(now: Timestamp) -> Value {
+    let now = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+    json!({"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": now}}})
+}
+
+fn under(version: &str, fields: &[(&str, Value)]) -> Value {
+    let guard = json!({"op": "replace", "path": "/metadata/resourceVersion", "value": version});
+    let fields =
+        fields.iter().map(|(path, value)| json!({"op": "add", "path": path, "value": value}));
+    Value::Array(std::iter::once(guard).chain(fields).collect())
+}

@@ -1,0 +1,14 @@
+//! Names and API paths of the served resources.
+
+use cluster::Front;
+
+/// The kind as kubectl writes it before a name.
+pub fn word(front: Front) -> &'static str {
+    front.plural().trim_end_matches('s')
+}
+
+/// The path of the collection in one namespace, or in all.
+pub fn collection(front: Front, namespace: Option<&str>) -> String {
+    let scope = namespace.map(|name| format!("namespaces/{name}/")).unwrap_or_default();
+    format!("/apis/{}/{scope}{}", front.api_version(), front.plural())
+}

@@ -1,0 +1,186 @@
+//! The connection of a command: flags, client, and requests whose failures name object and remedy.
+
+use std::time::Duration;
+
+use cluster::Clock;
+use http::{Method, Request, header};
+use jiff::Timestamp;
+use kube::Client;
+use serde_json::Value;
+
+use crate::VerbError;
+
+/// How long one request may take.
+const TIME_OUT: Duration = Duration::from_secs(30);
+
+/// A client with the namespace that is meant.
+#[derive(Clone)]
+pub struct Session {
+    client: Client,
+    /// The namespace of `-n`, else of the context.
+    pub namespace: String,
+    address: String,
+    clock: Clock,
+}
+
+impl Session {
+    /// A session over a client that is there already.
+    pub fn new(client: Client, namespace: &str, address: &str, clock: Clock) -> Self {
+        Self {
+            client,
+            clock,
+            namespace: namespace.to_owned(),
+            address: address.trim_end_matches('/').to_owned(),
+        }
+    }
+
+    /// The current time.
+    pub fn now(&self) -> Timestamp {
+        self.clock.now()
+    }
+
+    /// The client under it.
+    pub fn client(&self) -> &Client {
+        &self.client
+    }
+
+    /// One object. `object` is what errors call it.
+    pub async fn get(&self, path: &str, object: &str) -> Result<Value, VerbError> {
+        self.ask(Method::GET, path, None, "get", object).await
+    }
+
+    /// One object, or none.
+    pub async fn find(&self, path: &str, object: &str) -> Result<Option<Value>, VerbError> {
+        match self.get(path, object).await {
+            Ok(found) => Ok(Some(found)),
+            Err(VerbError::NotFound(_)) => Ok(None),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// All items of a collection, page by page.
+    pub async fn list(&self, path: &str, object: &str) -> Result<Vec<Value>, VerbError> {
+        let mut items = Vec::new();
+        let mut next = String::new();
+        loop {
+            let mark = if path.contains('?') { '&' } else { '?' };
+            let page = format!("{path}{mark}limit=500{next}");
+            let mut page = self.ask(Method::GET, &page, None, "list", object).await?;
+            if let Some(Value::Array(more)) = page.get_mut("items").map(Value::take) {
+                items.extend(more);
+            }
+            match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
+                Some(token) => next = format!("&continue={}", escaped(token)),
+                None => return Ok(items),
+            }
+        }
+    }
+
+    /// Sends a new object; `field_manager` signs it.
+    pub async fn create(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
+        let content = ("application/json", body);
+        self.ask(Method::POST, path, Some(content), "create", object).await
+    }
+
+    /// Merges into an object.
+    pub async fn merge(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
+        let path = format!("{path}?fieldManager=sluice-cli");
+        let content = ("application/merge-patch+json", body);
+        self.ask(Method::PATCH, &path, Some(content), "patch", object).await
+    }
+
+    /// Changes an object by JSON patch.
+    pub async fn patch(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
+        let path = format!("{path}?fieldManager=sluice-cli");
+        let content = ("application/json-patch+json", body);
+        self.ask(Method::PATCH, &path, Some(content), "patch", object).await
+    }
+
+    async fn ask(
+        &self,
+        method: Method,
+        path: &str,
+        content: Option<(&str, &Value)>,
+        verb: &str,
+        object: &str,
+    ) -> Result<Value, VerbError> {
+        let mut request =
+            Request::builder().method(method).uri(path).header(header::ACCEPT, "application/json");
+        let mut bytes = Vec::new();
+        if let Some((kind, body)) = content {
+            request = request.header(header::CONTENT_TYPE, kind);
+            bytes = body.to_string().into_bytes();
+        }
+        let request = request.body(bytes).map_err(|error| {
+            VerbError::BadName(format!("{object}: no name can be like this: {error}"))
+        })?;
+        let lost = |why: String| {
+            VerbError::Unreachable(format!(
+                "cannot reach the cluster at {}: {why}; is it running, and do --kubeconfig and \
+                 --context name the right one?",
+                self.address
+            ))
+        };
+        match tokio::time::timeout(TIME_OUT, self.client.request_text(request)).await {
+            Err(_) => Err(lost(format!("no answer within {} s", TIME_OUT.as_secs()))),
+            Ok(Ok(text)) => serde_json::from_str(&text)
+                .map_err(|error| lost(format!("the answer about {object} is no JSON ({error})"))),
+            Ok(Err(kube::Error::Api(status))) => Err(refused(&status, verb, object, &self.address)),
+            Ok(Err(error)) => Err(lost(root(&error))),
+        }
+    }
+}
+
+/// What an answer that is no success means.
+fn refused(status: &kube::core::Status, verb: &str, object: &str, address: &str) -> VerbError {
+    let words = status.message.trim();
+    match status.code {
+        // Without details it is the path that is unknown, and not the object.
+        404 if status.details.as_ref().is_none_or(|details| details.name.is_empty()) => {
+            VerbError::NotServed(format!(
+                "cannot {verb} {object}: the cluster at {address} does not serve this kind; install \
+                 it with `sluice crds | kubectl apply -f -`"
+            ))
+        }
+        404 => VerbError::NotFound(format!("{object} does not exist: {words}")),
+        401 => VerbError::Forbidden(format!(
+            "cannot {verb} {object}: the cluster at {address} does not accept the credentials of \
+             the kubeconfig ({words})"
+        )),
+        403 => VerbError::Forbidden(format!(
+            "cannot {verb} {object}: {words}; ask whoever runs the cluster for this permission"
+        )),
+        409 => VerbError::Conflict(format!(
+            "cannot {verb} {object}: somebody else has changed it just now; try again ({words})"
+        )),
+        500.. if words.contains("failed calling webhook") && words.contains(".sluice.dev") => {
+            VerbError::WebhookDown { object: object.to_owned(), cause: words.to_owned() }
+        }
+        429 | 500.. => VerbError::Unreachable(format!(
+            "cannot {verb} {object}: the cluster at {address} cannot do it now: {words}"
+        )),
+        _ => VerbError::Failed(format!("cannot {verb} {object}: {words}")),
+    }
+}
+
+/// Escapes what has a meaning in a query.
+pub fn escaped(text: &str) -> String {
+    let plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(byte);
+    text.bytes().fold(String::new(), |mut all, byte| {
+        if plain(&byte) {
+            all.push(char::from(byte));
+        } else {
+            all.push_str(&format!("%{byte:02X}"));
+        }
+        all
+    })
+}
+
+/// The innermost cause: of a lost connection, the outer layers say only that it is lost.
+fn root(error: &dyn std::error::Error) -> String {
+    let mut cause = error;
+    while let Some(next) = cause.source() {
+        cause = next;
+    }
+    cause.to_string()
+}

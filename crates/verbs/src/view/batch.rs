@@ -1,0 +1,124 @@
+//! The view of a standalone BatchRelease.
+
+use api::batches::{BatchRelease, Plan};
+use cluster::Front;
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::plan::steps;
+use crate::facts::kind;
+use crate::facts::workload::replicas;
+use crate::view::plan::StepView;
+use crate::warning;
+use crate::warning::Warning;
+
+/// All of it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BatchSummary {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    /// `deployment/web`.
+    pub workload: String,
+    pub phase: String,
+    /// The batch that is under way, from 1.
+    pub batch: i64,
+    pub batch_state: String,
+    /// The last batch that may be begun, from 1; absent, it goes to its end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub up_to: Option<i64>,
+    pub plan: Vec<StepView>,
+    /// What the operator says, a sentence.
+    #[serde(rename = "reason")]
+    pub message: String,
+    /// Whether the status speaks of what is asked for now.
+    pub current: bool,
+    pub replicas: u32,
+    pub target_replicas: u32,
+    pub updated_replicas: i64,
+    pub updated_ready_replicas: i64,
+    pub generation: i64,
+    pub observed_generation: i64,
+    pub created: Option<Timestamp>,
+    /// Problems that the phase does not show.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
+}
+
+impl BatchSummary {
+    /// Of a BatchRelease and its workload.
+    pub fn of(release: &BatchRelease, workload: Option<&Value>) -> Self {
+        let meta = &release.metadata;
+        let status = release.status.clone().unwrap_or_default();
+        let reference = release.spec.workload_ref.clone().unwrap_or_default();
+        let kind = kind::of(&reference);
+        let known = kind.zip(workload).map(|(kind, raw)| replicas(kind, raw));
+        let plan = Plan::of_release(&release.spec.release_plan).ok();
+        let mut plan = plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, None));
+        let batch = status.canary_status.current_batch + 1;
+        let state = status.canary_status.batch_state.clone();
+        for step in &mut plan {
+            step.pause = String::new();
+            step.state = match i64::from(step.step).cmp(&batch) {
+                _ if status.phase == "Completed" || status.phase == "Finalizing" => {
+                    "done".to_owned()
+                }
+                std::cmp::Ordering::Less => "done".to_owned(),
+                std::cmp::Ordering::Equal => state.to_ascii_lowercase(),
+                std::cmp::Ordering::Greater => String::new(),
+            };
+        }
+        let index = usize::try_from(batch - 1).unwrap_or(0);
+        let generation = meta.generation.unwrap_or(0);
+        Self {
+            kind: Front::BatchRelease.kind(),
+            namespace: meta.namespace.clone().unwrap_or_default(),
+            name: meta.name.clone().unwrap_or_default(),
+            workload: kind::argument(&reference),
+            batch,
+            batch_state: state,
+            up_to: release.spec.release_plan.batch_partition.map(|partition| partition + 1),
+            target_replicas: plan.get(index).and_then(|step| step.pods).unwrap_or(0),
+            plan,
+            message: status.message,
+            current: status.observed_generation >= generation && !status.phase.is_empty(),
+            replicas: known.unwrap_or(0),
+            updated_replicas: status.canary_status.updated_replicas,
+            updated_ready_replicas: status.canary_status.updated_ready_replicas,
+            phase: status.phase,
+            generation,
+            observed_generation: status.observed_generation,
+            warnings: warning::from_conditions(&status.conditions),
+            created: meta.creation_timestamp.as_ref().map(|time| time.0),
+        }
+    }
+
+    /// Whether it stands at the last batch that it may begin.
+    pub fn waits(&self) -> bool {
+        self.batch_state == "Ready" && self.up_to.is_some_and(|up_to| self.batch >= up_to)
+    }
+
+    /// `3 updated (target 5) of 10; 2 of them ready`.
+    pub fn counts(&self) -> String {
+        format!(
+            "{} updated (target {}) of {}; {} of them ready",
+            self.updated_replicas, self.target_replicas, self.replicas, self.updated_ready_replicas
+        )
+    }
+
+    /// The phase, or `Unseen` before the first reconcile.
+    pub fn phase_word(&self) -> &str {
+        if self.phase.is_empty() { "Unseen" } else { &self.phase }
+    }
+
+    /// The command that continues it; empty unless it waits.
+    pub fn next(&self) -> String {
+        if self.waits() {
+            format!("sluice approve batchrelease/{}", self.name)
+        } else {
+            String::new()
+        }
+    }
+}

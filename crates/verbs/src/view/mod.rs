@@ -1,0 +1,102 @@
+//! Serializable views of rollouts. They are what `-o json` prints, so their field names are an interface.
+//!
+//! A summary needs only the rollout and its workload. A view adds revisions, Pods and budgets.
+
+pub mod age;
+pub mod batch;
+pub mod percent;
+pub mod plan;
+pub mod steps;
+pub mod workload;
+
+use api::batches::BatchRelease;
+use cluster::Front;
+use serde::Serialize;
+
+use crate::facts::steps::StepsFacts;
+use crate::facts::{PercentFacts, decoded};
+use crate::find::FoundRollout;
+use crate::view::batch::BatchSummary;
+use crate::view::percent::{PercentSummary, PercentView};
+use crate::view::steps::{StepsSummary, StepsView};
+use crate::warning::Warning;
+use crate::{Session, VerbError, warning};
+
+/// The summary of a rollout of any resource.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(untagged)]
+pub enum RolloutSummary {
+    Percent(PercentSummary),
+    Steps(StepsSummary),
+    Batch(BatchSummary),
+}
+
+impl RolloutSummary {
+    /// Problems that the phase does not show.
+    pub fn warnings(&self) -> &[Warning] {
+        match self {
+            Self::Percent(it) => &it.warnings,
+            Self::Steps(it) => &it.warnings,
+            Self::Batch(it) => &it.warnings,
+        }
+    }
+
+    pub(crate) fn with_warnings(mut self, more: impl IntoIterator<Item = Warning>) -> Self {
+        match &mut self {
+            Self::Percent(it) => it.warnings.extend(more),
+            Self::Steps(it) => it.warnings.extend(more),
+            Self::Batch(it) => it.warnings.extend(more),
+        }
+        self
+    }
+}
+
+/// The full view of a rollout of any resource.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(untagged)]
+pub enum RolloutView {
+    Percent(PercentView),
+    Steps(Box<StepsView>),
+    Batch(BatchSummary),
+}
+
+impl RolloutView {
+    /// Reads the objects around a rollout and builds its view.
+    pub async fn read(session: &Session, found: &FoundRollout) -> Result<Self, VerbError> {
+        let raw = found.raw.clone();
+        let warnings = warning::read_related(session, found).await;
+        Ok(match found.front {
+            Front::StatefulsetRollout => {
+                let mut view = PercentView::of(&PercentFacts::around(session, raw).await?);
+                view.summary.warnings.extend(warnings);
+                Self::Percent(view)
+            }
+            Front::Rollout => {
+                let mut view = StepsView::of(&StepsFacts::around(session, raw).await?);
+                view.summary.warnings.extend(warnings);
+                Self::Steps(Box::new(view))
+            }
+            Front::BatchRelease => {
+                let release: BatchRelease = decoded(&raw, "batchrelease")?;
+                let reference = release.spec.workload_ref.clone().unwrap_or_default();
+                let workload = crate::find::workload(session, &found.namespace, &reference).await?;
+                let mut summary = BatchSummary::of(&release, workload.as_ref());
+                summary.warnings.extend(warnings);
+                Self::Batch(summary)
+            }
+        })
+    }
+}
+
+/// What blocks a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Blocked {
+    /// One word; what it means and what to do is in `docs/operations.md`.
+    pub reason: String,
+    pub message: String,
+}
+
+/// A generation that a status does not speak of.
+pub fn generations(generation: i64, observed: i64) -> String {
+    format!("generation {generation} (its status speaks of {observed})")
+}

@@ -1,0 +1,164 @@
+//! A rollout as commands show it and as `-o json` gives it: one value, made of what was read.
+
+use api::bedrock::{Condition, StatefulsetRollout, StatefulsetRolloutStatus};
+use cluster::Front;
+use jiff::Timestamp;
+use serde::Serialize;
+
+use super::Blocked;
+use super::workload::{budgets, ordinal, revisions};
+use crate::facts::PercentFacts;
+use crate::view::workload::{BudgetView, PodView, RevisionView};
+use crate::warning::Warning;
+
+/// A rollout, by itself.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PercentSummary {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    /// Name in `status.phase`; `RolloutPending` before anybody has looked at it.
+    pub phase: String,
+    /// A sentence.
+    pub reason: String,
+    /// Whether the status speaks of what is asked for now.
+    pub current: bool,
+    pub percent: i64,
+    pub paused: bool,
+    pub replicas: i64,
+    pub target_replicas: i64,
+    pub updated_replicas: i64,
+    pub ready_replicas: i64,
+    pub available_replicas: i64,
+    pub leaked_replicas: i64,
+    pub version: String,
+    pub rollout_identity: String,
+    pub generation: i64,
+    pub observed_generation: i64,
+    /// Why it cannot go on by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocked: Option<Blocked>,
+    pub created: Option<Timestamp>,
+    /// Problems that the phase does not show.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
+    /// The name of its StatefulSet.
+    #[serde(skip)]
+    pub workload_name: String,
+}
+
+/// A rollout with everything around it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PercentView {
+    #[serde(flatten)]
+    pub summary: PercentSummary,
+    pub version_leak: String,
+    /// Name of the StatefulSet; absent while there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub statefulset: Option<String>,
+    pub budgets: Vec<BudgetView>,
+    /// Newest first; those that nobody runs any more are left out, but for the update revision.
+    pub revisions: Vec<RevisionView>,
+}
+
+impl PercentSummary {
+    /// What the rollout itself says.
+    pub fn of(rollout: &StatefulsetRollout) -> Self {
+        let meta = &rollout.metadata;
+        let fallback = StatefulsetRolloutStatus::default();
+        let status = rollout.status.as_ref().unwrap_or(&fallback);
+        let generation = meta.generation.unwrap_or(0);
+        let spec = &rollout.spec;
+        let template = spec.statefulset.template();
+        Self {
+            kind: Front::StatefulsetRollout.kind(),
+            namespace: meta.namespace.clone().unwrap_or_default(),
+            name: meta.name.clone().unwrap_or_default(),
+            phase: status.phase.map_or("RolloutPending".to_owned(), |phase| format!("{phase:?}")),
+            reason: status.reason.clone(),
+            current: status.observed_generation >= generation
+                && status.rollout_identity == spec.rollout_identity(),
+            percent: spec.percent(),
+            paused: status.paused,
+            replicas: status.replicas,
+            target_replicas: status.target_replicas,
+            updated_replicas: status.updated_replicas,
+            ready_replicas: status.ready_replicas,
+            available_replicas: status.available_replicas,
+            leaked_replicas: status.leaked_replicas,
+            version: template.map(|one| api::bedrock::pod_version(one).version).unwrap_or_default(),
+            rollout_identity: spec.rollout_identity().to_owned(),
+            generation,
+            observed_generation: status.observed_generation,
+            blocked: condition(rollout, "Blocked")
+                .filter(|one| one.status == "True")
+                .map(|one| Blocked { reason: one.reason.clone(), message: one.message.clone() }),
+            warnings: Vec::new(),
+            workload_name: spec
+                .statefulset
+                .name()
+                .or(meta.name.as_deref())
+                .unwrap_or_default()
+                .to_owned(),
+            created: meta.creation_timestamp.as_ref().map(|time| time.0),
+        }
+    }
+}
+
+/// A condition of a rollout by its type.
+pub fn condition<'a>(rollout: &'a StatefulsetRollout, kind: &str) -> Option<&'a Condition> {
+    rollout.status.as_ref()?.conditions.iter().find(|condition| condition.type_ == kind)
+}
+
+impl PercentView {
+    /// All of it.
+    pub fn of(facts: &PercentFacts) -> Self {
+        let status = facts.rollout.status.as_ref();
+        let leaked: Vec<&str> = status
+            .iter()
+            .flat_map(|status| &status.pods)
+            .filter(|row| row.leaked)
+            .map(|row| row.uid.as_str())
+            .collect();
+        let workload = facts.workload.as_ref();
+        Self {
+            summary: PercentSummary::of(&facts.rollout),
+            version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
+            statefulset: workload.map(|set| set.name.clone()),
+            budgets: workload.map(budgets).unwrap_or_default(),
+            revisions: workload
+                .map(|set| revisions(set, facts.stable(), &leaked))
+                .unwrap_or_default(),
+        }
+    }
+
+    /// All Pods by ordinal, each with whether it runs the update revision.
+    pub fn pods(&self) -> Vec<(&PodView, bool)> {
+        let of = |revision: &'_ RevisionView| revision.roles.contains(&"update");
+        let mut pods: Vec<(&PodView, bool)> = self
+            .revisions
+            .iter()
+            .flat_map(|revision| revision.pods.iter().map(move |pod| (pod, of(revision))))
+            .collect();
+        pods.sort_by_key(|(pod, _)| ordinal(&pod.name));
+        pods
+    }
+}
+
+/// `5 updated (target 5) of 20; 18 ready, 18 available`.
+pub fn counts(all: &PercentSummary) -> String {
+    let leaked = match all.leaked_replicas {
+        0 => String::new(),
+        leaked => format!(", {leaked} leaked"),
+    };
+    format!(
+        "{} updated (target {}) of {}; {} ready, {} available{leaked}",
+        all.updated_replicas,
+        all.target_replicas,
+        all.replicas,
+        all.ready_replicas,
+        all.available_replicas
+    )
+}

@@ -1,0 +1,290 @@
+//! The view of a Rollout.
+
+use api::batches::Rollout;
+use api::bedrock::pod_version;
+use cluster::{Front, Kind};
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::Blocked;
+use super::plan::{known, steps, targets};
+use super::workload::{budgets, revisions};
+use crate::facts::kind;
+use crate::facts::steps::{StepsFacts, canary, condition, plan};
+use crate::facts::workload::replicas;
+use crate::state::{RolloutState, held};
+use crate::view::generations;
+use crate::view::plan::StepView;
+use crate::view::workload::{BudgetView, RevisionView};
+use crate::warning;
+use crate::warning::Warning;
+
+/// A Rollout, by itself and with the counts of its workload.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct StepsSummary {
+    pub kind: &'static str,
+    pub namespace: String,
+    pub name: String,
+    /// `deployment/web`.
+    pub workload: String,
+    /// Name in `status.phase`; empty before anybody has looked at it.
+    pub phase: String,
+    /// Name in `currentStepState`.
+    pub step_state: &'static str,
+    /// The step that is under way, from 1; 0 before the first release.
+    pub step: i64,
+    pub steps: usize,
+    /// What it waits for.
+    pub waits_for: String,
+    /// What to do next, where somebody has to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+    /// What the operator says, a sentence.
+    #[serde(rename = "reason")]
+    pub message: String,
+    /// Whether the status speaks of what is asked for now.
+    pub current: bool,
+    pub paused: bool,
+    pub disabled: bool,
+    /// 0 where the workload is not known.
+    pub replicas: u32,
+    /// Updated Pods that the current step asks for.
+    pub target_replicas: u32,
+    pub updated_replicas: i64,
+    pub updated_ready_replicas: i64,
+    /// Ready Pods, of whichever revision.
+    pub ready_replicas: i64,
+    pub version: String,
+    pub stable_revision: String,
+    pub canary_revision: String,
+    pub rollout_id: String,
+    pub generation: i64,
+    pub observed_generation: i64,
+    /// Why it cannot go on by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocked: Option<Blocked>,
+    pub created: Option<Timestamp>,
+    /// Problems that the phase does not show.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
+    #[serde(skip)]
+    pub state: RolloutState,
+    /// Its workload is there, and of a kind whose Pods are counted here.
+    #[serde(skip)]
+    is_counted: bool,
+}
+
+impl StepsSummary {
+    /// What the Rollout says, and its workload.
+    pub fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
+        let meta = &rollout.metadata;
+        let state = RolloutState::of(rollout, workload);
+        let status = rollout.status.clone().unwrap_or_default();
+        let canary = canary(rollout).cloned().unwrap_or_default();
+        let plan = plan(rollout).ok();
+        let reference = &rollout.spec.workload_ref;
+        let kind = kind::of(reference);
+        let counted = PodCounts::of(kind, workload);
+        let in_progress = state.is_in_progress() && state != RolloutState::Held;
+        let index = usize::try_from(canary.current_step_index - 1).ok();
+        let targets = plan.as_ref().map(|plan| targets(plan, kind, counted.replicas));
+        let target = index.and_then(|index| targets?.get(index).copied());
+        let generation = meta.generation.unwrap_or(0);
+        let name = meta.name.clone().unwrap_or_default();
+        let stuck = condition(rollout, "Stuck").filter(|it| it.status == "True");
+        let blocked = match &state {
+            RolloutState::Blocked(reason, message) => {
+                Some(Blocked { reason: reason.clone(), message: message.clone() })
+            }
+            _ => held(rollout)
+                .or(stuck)
+                .map(|it| Blocked { reason: it.reason.clone(), message: it.message.clone() }),
+        };
+        Self {
+            kind: Front::Rollout.kind(),
+            namespace: meta.namespace.clone().unwrap_or_default(),
+            workload: kind::argument(reference),
+            step_state: known(&canary.current_step_state),
+            step: canary.current_step_index,
+            steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
+            waits_for: waits_for(&state, &canary.message),
+            remedy: state.remedy(&format!("rollout/{name}")),
+            current: status.observed_generation >= generation
+                && !matches!(state, RolloutState::Unseen | RolloutState::Held)
+                && counted.seen
+                && canary.observed_workload_generation >= counted.generation,
+            paused: rollout.spec.strategy.paused == Some(true),
+            disabled: rollout.spec.disabled == Some(true),
+            replicas: counted.replicas,
+            target_replicas: if in_progress { target.unwrap_or(0) } else { counted.replicas },
+            updated_replicas: if in_progress { canary.canary_replicas } else { counted.updated },
+            updated_ready_replicas: canary.canary_ready_replicas,
+            ready_replicas: counted.ready,
+            version: workload
+                .map(|raw| pod_version(&raw["spec"]["template"]).version)
+                .unwrap_or_default(),
+            stable_revision: canary.stable_revision,
+            canary_revision: canary.canary_revision,
+            rollout_id: canary.observed_rollout_id,
+            generation,
+            observed_generation: status.observed_generation,
+            phase: status.phase,
+            message: status.message,
+            blocked,
+            warnings: warning::from_conditions(&status.conditions),
+            created: meta.creation_timestamp.as_ref().map(|time| time.0),
+            name,
+            state,
+            is_counted: kind.is_some() && workload.is_some(),
+        }
+    }
+
+    /// `step 2/3`, in the midst of a release.
+    pub fn progress(&self) -> String {
+        if self.state.is_in_progress() && self.step > 0 && self.state != RolloutState::Held {
+            format!("step {}/{}", self.step, self.steps)
+        } else {
+            format!("{} steps", self.steps)
+        }
+    }
+
+    /// `3 updated (target 5) of 10; 2 of them ready, 9 ready in all`.
+    pub fn counts(&self) -> String {
+        let Self { updated_replicas, target_replicas, replicas, ready_replicas, .. } = self;
+        if !self.is_counted {
+            let ready = self.updated_ready_replicas;
+            return format!("{updated_replicas} updated, {ready} of them ready");
+        }
+        let ready = if self.state.is_in_progress() {
+            format!("{} of them ready, ", self.updated_ready_replicas)
+        } else {
+            String::new()
+        };
+        format!(
+            "{updated_replicas} updated (target {target_replicas}) of {replicas}; {ready}{ready_replicas} \
+             ready in all"
+        )
+    }
+
+    /// What the operator has not looked at yet.
+    pub fn unseen(&self) -> Option<String> {
+        if self.current {
+            return None;
+        }
+        Some(if self.observed_generation < self.generation {
+            generations(self.generation, self.observed_generation)
+        } else {
+            format!("the last change of {}", self.workload)
+        })
+    }
+
+    /// The phase, or `Unseen` before the first reconcile.
+    pub fn phase_word(&self) -> &str {
+        if self.phase.is_empty() { "Unseen" } else { &self.phase }
+    }
+}
+
+/// What it waits for; for Pods with what its BatchRelease says of them, which stands at the end of
+/// `BatchRelease is at state Upgrading, rollout-id web-v2, step 2, …`.
+fn waits_for(state: &RolloutState, said: &str) -> String {
+    let why = match state {
+        RolloutState::Updating(step) | RolloutState::Approved(step) => {
+            said.split_once(&format!(", step {step}, ")).map(|(_, why)| why)
+        }
+        _ => None,
+    };
+    match why {
+        Some(why) => format!("{}: {why}", state.waits_for()),
+        None => state.waits_for(),
+    }
+}
+
+/// What a workload says of its Pods.
+struct PodCounts {
+    replicas: u32,
+    updated: i64,
+    ready: i64,
+    /// Its own controller has seen its template.
+    seen: bool,
+    generation: i64,
+}
+
+impl PodCounts {
+    fn of(kind: Option<Kind>, workload: Option<&Value>) -> Self {
+        let (Some(kind), Some(raw)) = (kind, workload) else {
+            return Self { replicas: 0, updated: 0, ready: 0, seen: true, generation: 0 };
+        };
+        let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
+        let generation = raw["metadata"]["generation"].as_i64().unwrap_or(0);
+        let (updated, ready) = match kind::is_on_nodes(kind) {
+            true => ("updatedNumberScheduled", "numberReady"),
+            false => ("updatedReplicas", "readyReplicas"),
+        };
+        Self {
+            replicas: replicas(kind, raw),
+            updated: status(updated),
+            ready: status(ready),
+            seen: status("observedGeneration") >= generation,
+            generation,
+        }
+    }
+}
+
+/// A Rollout with everything around it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct StepsView {
+    #[serde(flatten)]
+    pub summary: StepsSummary,
+    /// `steps` is their number.
+    #[serde(rename = "plan")]
+    pub steps: Vec<StepView>,
+    pub budgets: Vec<BudgetView>,
+    /// Newest first; those that nobody runs any more are left out, but for that of the template.
+    pub revisions: Vec<RevisionView>,
+    #[serde(skip)]
+    pub workload_name: Option<(&'static str, String)>,
+}
+
+impl StepsView {
+    /// All of it.
+    pub fn of(facts: &StepsFacts) -> Self {
+        let workload = facts.workload.as_ref();
+        let summary = StepsSummary::of(&facts.rollout, workload.map(|it| &it.raw));
+        let kind = kind::of(&facts.rollout.spec.workload_ref);
+        let known = workload.map(|it| it.replicas());
+        let plan = plan(&facts.rollout).ok();
+        Self {
+            steps: plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, Some(&summary.state))),
+            budgets: workload.map(budgets).unwrap_or_default(),
+            revisions: workload.map(|it| revisions(it, facts.stable(), &[])).unwrap_or_default(),
+            workload_name: workload.map(|it| (it.kind.word(), it.name.clone())),
+            summary,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn why_pods_do_not_come_is_told_in_the_words_of_the_batch_release() {
+        let check = |state: &RolloutState, said: &str, expect: &str| {
+            assert_eq!(waits_for(state, said), expect);
+        };
+        let said =
+            "BatchRelease is at state Upgrading, rollout-id web-v2, step 2, web-x is not ready";
+        let updating = RolloutState::Updating(2);
+        check(&updating, said, "the Pods of step 2: web-x is not ready");
+        check(
+            &updating,
+            "BatchRelease is at state Upgrading, rollout-id a, step 2",
+            "the Pods of step 2",
+        );
+        check(&RolloutState::Updating(1), said, "the Pods of step 1");
+        check(&RolloutState::Approval(2), said, "an approval of step 2");
+    }
+}

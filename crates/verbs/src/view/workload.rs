@@ -1,0 +1,154 @@
+//! Views of a workload's budgets, revisions and Pods.
+
+use std::collections::BTreeMap;
+
+use cluster::seen::BudgetSeen;
+use engine::world::{Pod, PodPhase};
+use jiff::Timestamp;
+use serde::Serialize;
+
+use crate::facts::revision::Revision;
+use crate::facts::workload::WorkloadFacts;
+
+/// A disruption budget.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BudgetView {
+    pub name: String,
+    /// As its author wrote it: `maxUnavailable: 30%`.
+    pub limit: String,
+    pub disruptions_allowed: u32,
+    pub current_healthy: u32,
+    pub desired_healthy: u32,
+    pub expected_pods: u32,
+}
+
+/// A revision with the Pods that run it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct RevisionView {
+    pub name: String,
+    /// 0 when the ControllerRevision is gone.
+    pub number: i64,
+    pub version: String,
+    pub image: String,
+    /// `update`, `stable`, both, or neither.
+    pub roles: Vec<&'static str>,
+    pub created: Option<Timestamp>,
+    pub pods: Vec<PodView>,
+}
+
+/// A Pod.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct PodView {
+    pub name: String,
+    pub uid: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
+    pub ready: bool,
+    /// `Ready`, `Starting`, `Pending`, `Terminating`, or what keeps it from coming up.
+    pub state: String,
+    /// The message that goes with the trouble.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub message: String,
+    pub leaked: bool,
+    /// The batch that it was updated in, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch: Option<u32>,
+    pub created: Timestamp,
+}
+
+/// The number at the end of a Pod's name.
+pub fn ordinal(name: &str) -> u32 {
+    name.rsplit_once('-').and_then(|(_, number)| number.parse().ok()).unwrap_or(0)
+}
+
+/// The budgets of a workload.
+pub(super) fn budgets(workload: &WorkloadFacts) -> Vec<BudgetView> {
+    workload.budgets.iter().map(budget).collect()
+}
+
+fn budget(seen: &BudgetSeen) -> BudgetView {
+    let budget = &seen.budget;
+    BudgetView {
+        name: budget.name.clone(),
+        limit: budget.limit.clone(),
+        disruptions_allowed: budget.allowed,
+        current_healthy: budget.current_healthy,
+        desired_healthy: budget.desired_healthy,
+        expected_pods: budget.expected,
+    }
+}
+
+/// The revisions of a workload that anybody runs, and the one of its template, with their Pods.
+/// `leaked` are UIDs.
+pub(super) fn revisions(
+    workload: &WorkloadFacts,
+    stable: Option<&Revision>,
+    leaked: &[&str],
+) -> Vec<RevisionView> {
+    let mut pods: BTreeMap<&str, Vec<PodView>> = BTreeMap::new();
+    for one in &workload.pods {
+        let batch = workload.batches.get(&one.uid.0).copied();
+        let view = pod(one, leaked.contains(&one.uid.0.as_str()), batch);
+        pods.entry(&one.revision).or_default().push(view);
+    }
+    let mut all = workload.revisions.clone();
+    for hash in
+        pods.keys().filter(|hash| all.iter().all(|one| one.hash != **hash)).collect::<Vec<_>>()
+    {
+        // Its ControllerRevision is gone, or not made yet.
+        let version = workload.pods.iter().find(|pod| pod.revision == *hash);
+        all.push(Revision {
+            name: (*hash).to_owned(),
+            hash: (*hash).to_owned(),
+            number: 0,
+            image: String::new(),
+            version: version.map(|pod| pod.version.clone()).unwrap_or_default(),
+            created: None,
+            template: serde_json::Value::Null,
+        });
+    }
+    all.into_iter()
+        .filter_map(|revision| {
+            let update = revision.hash == workload.update;
+            let pods = pods.remove(revision.hash.as_str()).unwrap_or_default();
+            if pods.is_empty() && !update {
+                return None;
+            }
+            let roles = [(update, "update"), (stable == Some(&revision), "stable")];
+            Some(RevisionView {
+                roles: roles.into_iter().filter(|(is, _)| *is).map(|(_, role)| role).collect(),
+                name: revision.name,
+                number: revision.number,
+                version: revision.version,
+                image: revision.image,
+                created: revision.created,
+                pods,
+            })
+        })
+        .collect()
+}
+
+fn pod(pod: &Pod, leaked: bool, batch: Option<u32>) -> PodView {
+    let ready = pod.ready_since.is_some() && pod.deletion.is_none();
+    let trouble = pod.trouble.as_ref();
+    let state = match (pod.deletion.is_some(), trouble, pod.phase) {
+        (true, _, _) => "Terminating",
+        (false, Some(trouble), _) => trouble.reason.as_str(),
+        _ if ready => "Ready",
+        (false, None, PodPhase::Pending) => "Pending",
+        (false, None, PodPhase::Running) => "Starting",
+        (false, None, PodPhase::Finished) => "Finished",
+    };
+    PodView {
+        name: pod.name.clone(),
+        uid: pod.uid.0.clone(),
+        node: pod.node.clone(),
+        ready,
+        state: state.to_owned(),
+        message: trouble.map(|trouble| trouble.message.clone()).unwrap_or_default(),
+        leaked,
+        batch,
+        created: pod.created,
+    }
+}

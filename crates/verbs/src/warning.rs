@@ -1,0 +1,122 @@
+//! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
+//! updated Pods than the step allows.
+
+use api::batches::Condition;
+use cluster::lease::{Durations, LeaseFacts};
+use cluster::{Front, elector};
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::find::FoundRollout;
+use crate::view::age::age;
+use crate::{Session, VerbError, resource};
+
+/// Where `sluice install` puts the operator.
+const DEFAULT_NAMESPACE: &str = "sluice-system";
+
+/// A problem to show beside a rollout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Warning {
+    /// `OperatorSilent`, or the reason of the condition.
+    pub reason: String,
+    /// Details and remedy.
+    pub message: String,
+    /// When the operator last renewed its Lease. Not an age, so that the value stays equal between polls.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silent_since: Option<Timestamp>,
+}
+
+impl Warning {
+    /// The warning as a sentence.
+    pub fn text(&self, now: Timestamp) -> String {
+        match self.silent_since {
+            Some(since) => {
+                format!("the operator has been silent for {}: {}", age(since, now), self.message)
+            }
+            None => format!("{}: {}", self.reason, self.message),
+        }
+    }
+}
+
+/// The warnings among the conditions of a Rollout or BatchRelease.
+pub(crate) fn from_conditions(conditions: &[Condition]) -> Vec<Warning> {
+    let warns = |it: &&Condition| {
+        matches!(
+            (it.type_.as_str(), it.status.as_str()),
+            ("ChangesHeld", "False") | ("Surplus", "True")
+        )
+    };
+    let warning = |it: &Condition| Warning {
+        reason: it.reason.clone(),
+        message: it.message.clone(),
+        silent_since: None,
+    };
+    conditions.iter().filter(warns).map(warning).collect()
+}
+
+/// The warnings of a Rollout's BatchRelease.
+pub(crate) fn from_release(release: &Value) -> Vec<Warning> {
+    let conditions =
+        serde_json::from_value::<Vec<Condition>>(release["status"]["conditions"].clone());
+    from_conditions(&conditions.unwrap_or_default())
+}
+
+/// Reads the warnings that are not on the rollout itself. An object that cannot be read gives none.
+pub(crate) async fn read_related(session: &Session, found: &FoundRollout) -> Vec<Warning> {
+    let mut warnings =
+        Vec::from_iter(OperatorLeases::read(session).await.silence(&found.namespace));
+    if found.front == Front::Rollout && found.raw["status"]["phase"] == "Progressing" {
+        let releases = resource::collection(Front::BatchRelease, Some(&found.namespace));
+        let release = session.get(&format!("{releases}/{}", found.name), "batchrelease").await;
+        warnings.extend(release.iter().flat_map(from_release));
+    }
+    warnings
+}
+
+/// The leader election Leases of the cluster's operators.
+pub(crate) struct OperatorLeases {
+    leases: Vec<Value>,
+    now: Timestamp,
+}
+
+impl OperatorLeases {
+    /// Reads those that the user may see.
+    pub(crate) async fn read(session: &Session) -> Self {
+        let (group, name) = ("/apis/coordination.k8s.io/v1", elector::NAME);
+        let path = format!("{group}/leases?fieldSelector=metadata.name%3D{name}");
+        let leases = match session.list(&path, "leases").await {
+            Err(VerbError::Forbidden(_)) => {
+                let mut leases = Vec::new();
+                for namespace in [session.namespace.as_str(), DEFAULT_NAMESPACE] {
+                    let path = format!("{group}/namespaces/{namespace}/leases/{name}");
+                    leases.extend(session.get(&path, "lease").await);
+                }
+                leases
+            }
+            listed => listed.unwrap_or_default(),
+        };
+        Self { leases, now: session.now() }
+    }
+
+    /// A warning if the Lease of this namespace's operator has expired. Without a Lease nothing is known.
+    pub(crate) fn silence(&self, namespace: &str) -> Option<Warning> {
+        let leases = self.leases.iter().filter_map(|raw| {
+            let (home, lease) = (raw["metadata"]["namespace"].as_str()?, LeaseFacts::read(raw));
+            // A Lease does not say what its holder serves; one elsewhere may be another team's.
+            let usual = [namespace, DEFAULT_NAMESPACE].contains(&home);
+            Some((usual, lease.renewed.parse::<Timestamp>().ok()?, lease.seconds, home))
+        });
+        let (_, renewed, seconds, home) = leases.max()?;
+        // A leader that stops shortens its Lease to a second; its successor needs longer.
+        let limit = seconds.max(Durations::default().lease.as_secs());
+        (self.now.duration_since(renewed).as_secs() > limit).then(|| Warning {
+            reason: "OperatorSilent".to_owned(),
+            message: format!(
+                "no rollout advances until it is back; see `kubectl -n {home} get pods`"
+            ),
+            silent_since: Some(renewed),
+        })
+    }
+}
