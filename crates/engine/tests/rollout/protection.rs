@@ -41,7 +41,7 @@ fn a_change_that_skipped_all_steps_is_reported_unless_there_were_no_pods() {
     for (replicas, expect) in [(5, vec!["ChangeNotHeld"]), (0, vec![])] {
         let mut world = changed();
         set(&mut world, |it| {
-            (it.marked, it.replicas, it.updated, it.old) = (false, replicas, replicas, 0)
+            (it.marked, it.replicas, it.updated, it.old) = (false, replicas, replicas, 0);
         });
         assert_eq!(told(&check(&world, "Healthy 3>-1 Completed: -")), expect);
     }

@@ -17,6 +17,9 @@ async fn replace(stage: &Stage, kind: Kind, image: &str) -> Value {
     let mut manifest = kind.manifest("web", 3);
     manifest["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
     let live = stage.get(&path(kind)).await;
+    if kind.facts().replicas {
+        manifest["spec"]["replicas"] = live["spec"]["replicas"].clone();
+    }
     manifest["metadata"]["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
     match stage.send("PUT", &path(kind), &manifest).await {
         Err((409, _)) => Box::pin(replace(stage, kind, image)).await,
@@ -55,6 +58,10 @@ fn a_change_is_held_at_once_while_the_label_is_in_backoff() {
         in_virtual_time(async {
             let stage = Stage::set().await;
             stage.released(kind).await;
+            if kind.facts().replicas {
+                // Of ten, a Deployment's own controller starts five before anybody can stop it.
+                stage.patch(&path(kind), &json!({"spec": {"replicas": 10}})).await.unwrap();
+            }
             sync(&stage, kind, "app:v1", 45).await;
             assert_eq!(unprotected(&stage.get(&rollouts("/web")).await), Some("LabelRemoved"));
             let stored = replace(&stage, kind, "app:v2").await;

@@ -35,10 +35,14 @@ pub(super) fn replaced_unheld(cx: &Reconcile<'_>, workload: &Workload) -> bool {
 
 /// Holds a change that the workload's own controller has started to roll out.
 pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+    // The workload's status lags behind its controller, so zero does not mean that no Pod was created.
+    let reach = match workload.updated {
+        0 => "some Pods may be starting with it".to_owned(),
+        updated => format!("at least {updated} of {} Pods run it already", workload.replicas),
+    };
     let text = format!(
-        "a change of {} was not held when it was written: {} of {} Pods run it already and more may be \
-         starting; the rest are held from now on",
-        cx.world.rollout.workload, workload.updated, workload.replicas
+        "a change of {} was not held when it was written: {reach}; the rest are held from now on",
+        cx.world.rollout.workload
     );
     cx.tell("ChangeNotHeld", true, text);
     cx.act(Action::Hold)
