@@ -259,7 +259,8 @@ impl Driver {
             behaviour.step(&*view, &key, now, &mut self.rng)
         };
         if let Some(wake) = step.wake {
-            self.queue.put((slot, key.clone()), wake.max(now));
+            // Never at this instant: a behaviour that keeps asking for it would stop the clock.
+            self.queue.put((slot, key.clone()), wake.max(now + SignedDuration::from_millis(1)));
         }
         let (server, actor, of) =
             (self.server.clone(), self.slots[slot].behaviour.name(), (slot, key));

@@ -225,3 +225,16 @@ fn a_set_of_its_own_name_that_is_not_its_own_makes_it_choose_another() {
     assert_eq!(it["status"]["collisionCount"], 1);
     assert_eq!(it["status"]["availableReplicas"], 1);
 }
+
+#[test]
+fn a_completed_deployment_that_crashes_past_its_deadline_does_not_spin() {
+    let mut lab = with(1, |spec| {
+        spec["progressDeadlineSeconds"] = 5.into();
+        spec["template"]["metadata"]["annotations"] =
+            json!({"simcluster.sluice.dev/crash-after": "3s"});
+    });
+    let before = lab.driver.looks();
+    lab.pass(60);
+    let reconciles = lab.driver.looks() - before;
+    assert!(reconciles < 200, "{reconciles} reconciles in a minute");
+}

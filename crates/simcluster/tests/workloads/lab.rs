@@ -15,7 +15,7 @@ pub(crate) const EVENTS: Collection = Collection::known("", "events");
 /// Three Nodes; Pods start in two seconds, give or take.
 pub(crate) struct Lab {
     pub(crate) cluster: SimCluster,
-    driver: Driver,
+    pub(crate) driver: Driver,
     now: Arc<Mutex<Timestamp>>,
 }
 

@@ -152,7 +152,8 @@ impl Look<'_> {
         }
         let (new, old) = (self.new.as_ref(), &self.old);
         let status = status::rollout(self.deployment, new, old, self.now);
-        let wake = status::wake(self.deployment, &status);
+        // The deadline of a rollout that completed long ago is in the past.
+        let wake = status::wake(self.deployment, &status).filter(|at| *at > self.now);
         self.write_status(status);
         self.end(wake)
     }
