@@ -1,7 +1,6 @@
 //! Bodies: JSON and YAML as the real server reads them, with the keys that are told twice.
 
 pub(crate) mod go;
-mod go_yaml;
 mod reader;
 pub(crate) mod text;
 
@@ -22,7 +21,7 @@ pub struct Body {
     source: Bytes,
 }
 
-/// Why a body can't be read, in the words of the real server's parsers.
+/// Why a body can't be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Broken {
     /// No JSON.
@@ -54,9 +53,6 @@ pub fn yaml(source: &[u8]) -> Result<Body, Broken> {
     if text.trim().is_empty() {
         return Ok(Body::default());
     }
-    // Most bodies are JSON in YAML's name, of which one look is enough.
-    let looks_like_json = text.starts_with('{');
-    let text = if looks_like_json { text } else { go_yaml::first(text).map_err(Broken::Yaml)? };
     let options = serde_saphyr::options! {
         duplicate_keys: serde_saphyr::options::DuplicateKeyPolicy::PassThrough,
     };
@@ -64,13 +60,11 @@ pub fn yaml(source: &[u8]) -> Result<Body, Broken> {
     let read = serde_saphyr::with_deserializer_from_str_with_options(text, options, |from| {
         reader.read::<serde_saphyr::Spanned<String>, _>(from)
     });
-    let value = read.map_err(|error| {
-        Broken::Yaml(go_yaml::first(text).err().unwrap_or_else(|| yaml_words(&error)))
-    })?;
+    let value = read.map_err(|error| Broken::Yaml(yaml_words(&error)))?;
     Ok(Body { value, twice: reader.twice, source: Bytes::new() })
 }
 
-/// What only this parser finds wrong, with the line as Go's counts it: from zero, which it leaves out.
+/// The error of our own parser, with the line as Go's counts it: from zero, which it leaves out.
 fn yaml_words(error: &serde_saphyr::Error) -> String {
     let text = error.to_string();
     let first = text.lines().next().unwrap_or_default();
@@ -228,6 +222,13 @@ mod tests {
               already set in map"
             ]
         );
+    }
+
+    #[test]
+    fn broken_yaml_is_refused() {
+        for text in ["a: [", "a: b: c", "a: *x"] {
+            assert!(matches!(yaml(text.as_bytes()), Err(Broken::Yaml(_))), "{text}");
+        }
     }
 
     #[test]
