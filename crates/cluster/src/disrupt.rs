@@ -8,6 +8,8 @@
 //! become ready since it was looked at is left alone. No grace period is sent: the Pod's own holds, and nothing
 //! is forced.
 
+use std::time::Duration;
+
 use engine::action::Victim;
 use engine::world::Refusal;
 use http::Method;
@@ -15,6 +17,9 @@ use kube::Client;
 use serde_json::json;
 
 use crate::wire::{self, ApiRequest, ApiResponse, Content};
+
+/// The API server retries a conflicting eviction for a little over 10 s before it answers.
+const TIME_OUT: Duration = Duration::from_secs(15);
 
 /// How a Pod is asked to go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,9 +80,8 @@ pub async fn disrupt(
     };
     let object = format!("Pod {namespace}/{name}");
     let (content, body) = (Content::Json, Some(&body));
-    match wire::send(client, &ApiRequest { verb, object: &object, method, path, content, body })
-        .await
-    {
+    let request = ApiRequest { verb, object: &object, method, path, content, body };
+    match wire::send_within(client, &request, TIME_OUT).await {
         Ok(answer) => read(&answer),
         Err(error) => Disruption::Unknown(error.to_string()),
     }

@@ -71,7 +71,7 @@ impl From<&Subject> for Regarding {
 
 impl From<&Workload> for Regarding {
     fn from(workload: &Workload) -> Self {
-        let (api_version, kind) = ("apps/v1", workload.kind.name());
+        let (api_version, kind) = (workload.kind.api_version(), workload.kind.name());
         Self { api_version, kind, key: workload.key.clone() }
     }
 }

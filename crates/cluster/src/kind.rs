@@ -154,6 +154,12 @@ impl Kind {
         Self::of(group, name)
     }
 
+    /// The `apiVersion` for references to one: the oldest, which every cluster with this kind serves.
+    pub fn api_version(self) -> &'static str {
+        let oldest = self.facts().source.served.last().copied().unwrap_or_default();
+        oldest.trim_start_matches("/apis/")
+    }
+
     /// Its name in manifests.
     pub fn name(self) -> &'static str {
         self.facts().name

@@ -114,7 +114,7 @@ impl LeaseFacts {
             "renewTime": self.renewed,
             "leaseTransitions": self.transitions,
         });
-        // The API server refuses an empty one (Kubernetes 1.36): nobody is no field.
+        // A Lease that nobody holds has no holderIdentity.
         if !self.holder.is_empty() {
             spec["holderIdentity"] = json!(self.holder);
         }

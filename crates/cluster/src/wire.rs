@@ -76,6 +76,11 @@ impl ApiResponse {
             let inner = self.body["code"].as_u64().and_then(|code| u16::try_from(code).ok());
             return inner.filter(|code| *code >= 400).unwrap_or(500);
         }
+        // Our patches carry a UID as a precondition. If the object was replaced under its name, the server
+        // calls that an invalid change of an immutable field; for us it is a conflict.
+        if self.code == 422 && self.causes().any(|cause| cause["field"] == "metadata.uid") {
+            return 409;
+        }
         self.code
     }
 
@@ -123,6 +128,15 @@ pub(crate) async fn ask(client: &Client, ask: &ApiRequest<'_>) -> Result<Value, 
 /// Sends, and reads the answer whole. An error means that there was none: the write may have taken
 /// effect all the same.
 pub(crate) async fn send(client: &Client, ask: &ApiRequest<'_>) -> Result<ApiResponse, Error> {
+    send_within(client, ask, TIME_OUT).await
+}
+
+/// [`send`] with another time-out.
+pub(crate) async fn send_within(
+    client: &Client,
+    ask: &ApiRequest<'_>,
+    limit: Duration,
+) -> Result<ApiResponse, Error> {
     let lost = |message: String| Error::Unknown {
         verb: ask.verb,
         object: ask.object.to_owned(),
@@ -141,10 +155,10 @@ pub(crate) async fn send(client: &Client, ask: &ApiRequest<'_>) -> Result<ApiRes
         request = request.header(header::CONTENT_TYPE, ask.content.name());
     }
     let request = request.body(Body::from(body)).map_err(|error| lost(error.to_string()))?;
-    match tokio::time::timeout(TIME_OUT, exchange(client, request)).await {
+    match tokio::time::timeout(limit, exchange(client, request)).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(error)) => Err(lost(chain(&error))),
-        Err(_) => Err(lost(format!("no answer within {} s", TIME_OUT.as_secs()))),
+        Err(_) => Err(lost(format!("no answer within {} s", limit.as_secs()))),
     }
 }
 

@@ -16,6 +16,9 @@ pub struct KindTraits {
     pub first: First,
     /// Whether a partition may be a percentage, which keeps its share when the workload is scaled.
     pub percent: bool,
+    /// Set where the partition also keeps missing Pods from being created (Kruise's `partitionedScaling`):
+    /// the user's own partition, which is how many Nodes may stay without a Pod.
+    pub partitioned_scaling: Option<u32>,
 }
 
 /// How Pods are told apart.
@@ -83,6 +86,7 @@ impl KindTraits {
         replaced: Replaced::OneByOne,
         first: First::Highest,
         percent: false,
+        partitioned_scaling: None,
     };
 
     /// `apps/v1` DaemonSet.
@@ -93,6 +97,7 @@ impl KindTraits {
         replaced: Replaced::OneByOne,
         first: First::Unready,
         percent: false,
+        partitioned_scaling: None,
     };
 
     /// `apps.kruise.io` CloneSet.
@@ -103,6 +108,7 @@ impl KindTraits {
         replaced: Replaced::Together,
         first: First::Unready,
         percent: true,
+        partitioned_scaling: None,
     };
 
     /// `apps.kruise.io` StatefulSet.
@@ -113,6 +119,7 @@ impl KindTraits {
         replaced: Replaced::Together,
         first: First::Highest,
         percent: false,
+        partitioned_scaling: None,
     };
 
     /// `apps.kruise.io` StatefulSet with `unorderedUpdate`.
@@ -127,6 +134,7 @@ impl KindTraits {
         replaced: Replaced::Together,
         first: First::Unknown,
         percent: false,
+        partitioned_scaling: None,
     };
 
     /// Whether a Pod that goes comes back at the update revision whatever a partition says.

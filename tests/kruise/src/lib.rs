@@ -15,6 +15,7 @@ pub mod install;
 pub mod picture;
 pub mod resource;
 pub mod watch;
+mod webhook;
 
 pub use driver::{Driver, Failure};
 
@@ -38,9 +39,14 @@ pub const WATCHED: [Collection; 7] = [
     NODES,
 ];
 
-/// Brings Kruise to a real cluster: installs its definitions; its controllers run while the driver does.
-pub async fn install_all(client: &Client) -> Result<Driver, install::NotServed> {
-    let all = definitions::all();
+/// Installs Kruise's definitions on a real cluster whose API server runs on this machine, and serves their
+/// conversion webhook. The controllers run while the driver does.
+pub async fn install_all(client: &Client) -> Result<Driver, Box<dyn std::error::Error>> {
+    let conversion = webhook::serve().await?;
+    let mut all = definitions::all();
+    for definition in &mut all {
+        definition["spec"]["conversion"] = conversion.clone();
+    }
     install::install(client, &all).await?;
     let kinds = resource::Kinds::with(&all);
     Ok(Driver::new(client.clone(), clock::wall(), kinds, &WATCHED, SEED).with_kruise())

@@ -333,6 +333,14 @@ macro_rules! with_scenarios {
                 a_change_that_slipped_past_is_held,
                 a_broken_image_stops_at_its_step_and_is_rolled_back,
             }
+            kruise_versions {
+                a_cloneset_written_in_v1beta1_is_held_and_released,
+                a_cloneset_written_in_v1alpha1_is_held_and_released,
+                a_cloneset_under_on_delete_is_released_by_eviction,
+                a_daemonset_without_resources_is_released_only_when_it_changes,
+                partitioned_scaling_leaves_no_node_without_its_daemon,
+                nodes_left_empty_on_purpose_are_filled_step_by_step,
+            }
             kruise {
                 pods_that_change_in_their_place_are_counted,
                 a_roll_back_in_its_place_makes_no_pod,
@@ -379,7 +387,7 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" | "protection" | "abort" => &[true],
+            "admission" | "protection" | "abort" | "kruise_versions" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" => &[false, true],
@@ -402,6 +410,7 @@ impl Scenario {
                 | "release"
                 | "steps"
                 | "users"
+                | "kruise_versions"
                 | "changes"
                 | "kruise"
         )

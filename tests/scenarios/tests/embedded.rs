@@ -37,6 +37,9 @@ fn run(name: &str) {
 async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
     let seed = std::env::var("SLUICE_SCENARIOS_SEED").ok().and_then(|seed| seed.parse().ok());
     let harness = Harness::with_kruise(seed.unwrap_or(1)).await;
+    if !admission && scenario.theme != "kruise" {
+        serve_only_v1alpha1(&harness).await;
+    }
     let mut settings = controller::Settings::default();
     settings.rollout.webhook = admission;
     let (router, refused) = rights::of_the_account(&harness).await;
@@ -65,6 +68,23 @@ async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
         plays_what_is_said_of_it(scenario.name, &made.lock().expect("no holder panics"));
     }
     outcome
+}
+
+/// Serves CloneSets and DaemonSets as Kruise 1.8 does. Releases run twice anyway, so the operator meets both
+/// versions at no cost.
+async fn serve_only_v1alpha1(harness: &Harness) {
+    let client = harness.client();
+    for plural in ["clonesets", "daemonsets"] {
+        let path = format!(
+            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.apps.kruise.io"
+        );
+        let mut spec = send(&client, "GET", &path, &()).await.expect("a definition")["spec"].take();
+        for version in spec["versions"].as_array_mut().expect("versions") {
+            version["served"] = json!(version["name"] == "v1alpha1");
+            version["storage"] = version["served"].clone();
+        }
+        send(&client, "PATCH", &path, &json!({"spec": spec})).await.expect("it can be changed");
+    }
 }
 
 /// The cluster, for the user; the letter of each workload that is created is noted.

@@ -108,19 +108,19 @@ impl Writer<'_> {
             stable: body.stable_revision.as_deref(),
             update: &body.workload.update_revision,
         };
-        let patch = live.workload.kind.adapter().patcher.take(&live.object, &take);
+        let patch = live.workload.kind.adapter(&live.object).patcher.take(&live.object, &take);
         self.patch(&object(live), patch).await;
     }
 
     async fn release(&mut self, restore: Option<Original>) {
         let Some(live) = &self.seen.workload else { return };
-        let patch = live.workload.kind.adapter().patcher.release(&live.object, restore);
+        let patch = live.workload.kind.adapter(&live.object).patcher.release(&live.object, restore);
         self.patch(&object(live), patch).await;
     }
 
     async fn strategy(&mut self, strategy: Strategy, percent: Option<u32>) {
         let Some(live) = &self.seen.workload else { return };
-        let patcher = live.workload.kind.adapter().patcher;
+        let patcher = live.workload.kind.adapter(&live.object).patcher;
         let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
         self.patch(&object(live), patch).await;
     }

@@ -165,7 +165,7 @@ fn find<'a>(
         control: control(stores, seen, &snapshot.object),
         in_progressing: annotation(&snapshot.object, IN_PROGRESSING).is_some(),
     };
-    let mut body = workload.kind.adapter().reader.body(&snapshot, claimed);
+    let mut body = workload.kind.adapter(&snapshot.object).reader.body(&snapshot, claimed);
     body.stable_revision = stable_of_rollout(stores, seen, &snapshot).or(body.stable_revision);
     let by_name = |set: &&ReplicaSetSeen| (set.meta.name.clone(), (*set).clone());
     let live = Live {

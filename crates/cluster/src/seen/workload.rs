@@ -11,6 +11,9 @@ use crate::watch::Watched;
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct WorkloadSeen {
+    /// The version that the spec is in. Lists of built-in kinds leave it out.
+    #[serde(rename = "apiVersion")]
+    pub api_version: String,
     /// Metadata.
     #[serde(rename = "metadata")]
     pub meta: Meta,
@@ -38,7 +41,7 @@ pub struct Numbers {
     pub update_revision: String,
     /// The revision before it, until every Pod has moved.
     pub current_revision: String,
-    /// The revision of the template, as the Pods of an Advanced DaemonSet are labelled with it.
+    /// What `v1alpha1` of an Advanced DaemonSet calls `updateRevision`.
     pub daemon_set_hash: String,
     /// Nodes that ought to have a Pod.
     pub desired_number_scheduled: u32,
@@ -58,6 +61,7 @@ impl WorkloadSeen {
     /// The object as far as it is held, for comparing with what is asked for.
     pub fn live(&self) -> Value {
         let mut live = self.spec.live(&self.meta);
+        live["apiVersion"] = json!(self.api_version);
         // Of kinds whose spec doesn't say how many Pods there ought to be.
         let scheduled = self.status.desired_number_scheduled;
         live["status"] = json!({"desiredNumberScheduled": scheduled});

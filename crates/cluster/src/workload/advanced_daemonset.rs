@@ -3,22 +3,25 @@
 
 use engine::front::batch_release::{Body, Mechanism};
 use engine::traits::KindTraits;
+use engine::world::Strategy;
 use serde_json::Value;
 
 use super::partition::ByPartition;
 use super::units::Units;
 use super::{
-    Adapter, Ownership, Patcher, Reader, Snapshot, WorkloadCounts, number, revisions, status,
+    Adapter, Ownership, Patcher, Reader, Snapshot, WorkloadCounts, annotation, number, revisions,
+    status,
 };
 
 /// Advanced DaemonSets.
-pub(super) const ADAPTER: Adapter = Adapter { reader: &AdvancedDaemonSets, patcher: &HAND };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &AdvancedDaemonSets, patcher: &PATCHER };
 
-static HAND: ByPartition = ByPartition {
+static PATCHER: ByPartition = ByPartition {
     within: Some("rollingUpdate"),
     units: Units::Down,
     pauses: true,
-    on_delete: true,
+    rolling_type: "RollingUpdate",
+    reshape: std::convert::identity,
     replicas: scheduled,
 };
 
@@ -27,18 +30,25 @@ struct AdvancedDaemonSets;
 impl Reader for AdvancedDaemonSets {
     fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
         let object = &snapshot.object;
-        let saved = HAND.own(object);
-        let mechanism = Mechanism::Pods { traits: KindTraits::ADVANCED_DAEMON_SET, saved };
-        let (strategy, most) = (HAND.strategy(object), HAND.max_unavailable(object));
-        let spoilt = HAND.spoilt(&snapshot.object);
+        let saved = PATCHER.own(object);
+        let partitioned_scaling = match saved {
+            Some(Strategy::RollingUpdate { partition }) if scales_by_partition(object) => {
+                Some(partition)
+            }
+            _ => None,
+        };
+        let traits = KindTraits { partitioned_scaling, ..KindTraits::ADVANCED_DAEMON_SET };
+        let mechanism = Mechanism::Pods { traits, saved };
+        let (strategy, most) = (PATCHER.strategy(object), PATCHER.max_unavailable(object));
+        let spoilt = PATCHER.spoilt(&snapshot.object);
         let body = revisions::body(snapshot, strategy, most, mechanism, claimed, spoilt);
-        Body { stopped: HAND.stopped(&snapshot.object), ..body }
+        Body { stopped: PATCHER.stopped(&snapshot.object), ..body }
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
         let update = revisions::update(snapshot).unwrap_or_default();
         let stands =
-            if HAND.rolls(&snapshot.object) { HAND.partition(&snapshot.object) } else { 0 };
+            if PATCHER.rolls(&snapshot.object) { PATCHER.partition(&snapshot.object) } else { 0 };
         let keeps = status::as_many_as_unmoved(snapshot, &update).max(stands);
         revisions::read(snapshot, stable, keeps)
     }
@@ -51,4 +61,10 @@ impl Reader for AdvancedDaemonSets {
 
 fn scheduled(object: &Value) -> u32 {
     number(&object["status"]["desiredNumberScheduled"], 0)
+}
+
+/// Whether Kruise creates only the Pods that the partition allows: a field in `v1beta1`, an annotation before.
+fn scales_by_partition(object: &Value) -> bool {
+    object["spec"]["scaleStrategy"]["partitionedScaling"] == true
+        || annotation(object, "daemonset.kruise.io/progressive-create-pod") == Some("true")
 }

@@ -15,13 +15,14 @@ use super::units::Units;
 use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number, statefulset};
 
 /// Advanced StatefulSets.
-pub(super) const ADAPTER: Adapter = Adapter { reader: &AdvancedStatefulSets, patcher: &HAND };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &AdvancedStatefulSets, patcher: &PATCHER };
 
-static HAND: ByPartition = ByPartition {
+static PATCHER: ByPartition = ByPartition {
     within: Some("rollingUpdate"),
     units: Units::Count,
     pauses: true,
-    on_delete: true,
+    rolling_type: "RollingUpdate",
+    reshape: std::convert::identity,
     replicas: |object| number(&object["spec"]["replicas"], 1),
 };
 
@@ -33,8 +34,15 @@ impl Reader for AdvancedStatefulSets {
             true => KindTraits::UNORDERED_STATEFUL_SET,
             false => KindTraits::ADVANCED_STATEFUL_SET,
         };
-        let mechanism = Mechanism::Pods { traits, saved: HAND.own(&snapshot.object) };
-        status::body(&HAND, snapshot, workload(snapshot), &Named::of(snapshot), mechanism, claimed)
+        let mechanism = Mechanism::Pods { traits, saved: PATCHER.own(&snapshot.object) };
+        status::body(
+            &PATCHER,
+            snapshot,
+            workload(snapshot),
+            &Named::of(snapshot),
+            mechanism,
+            claimed,
+        )
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
@@ -48,10 +56,10 @@ impl Reader for AdvancedStatefulSets {
                     let below = workload.ordinals().take_while(|ordinal| *ordinal <= last);
                     u32::try_from(below.count()).unwrap_or(u32::MAX)
                 };
-                status::above_unmoved(snapshot, &named.update, 0, above)
+                status::above_unmoved(snapshot, &named.update, above)
             }
         };
-        status::read(&HAND, snapshot, named, stable, keeps)
+        status::read(&PATCHER, snapshot, named, stable, keeps)
     }
 }
 
@@ -59,7 +67,7 @@ fn workload(snapshot: &Snapshot<'_>) -> Workload {
     let (spec, status) = (snapshot.spec(), &snapshot.seen.status);
     // Not where the others have it.
     let min_ready = number(&spec["updateStrategy"]["rollingUpdate"]["minReadySeconds"], 0);
-    let strategy = HAND.strategy(&snapshot.object);
+    let strategy = PATCHER.strategy(&snapshot.object);
     Workload {
         first_ordinal: statefulset::first_ordinal(spec),
         reserved: reserved(spec),

@@ -41,7 +41,7 @@ pub fn surroundings(
     let around = Around::Known { leader: leader.map(described), release };
     let uid = old["metadata"]["uid"].as_str().unwrap_or_default();
     let sets: Vec<&ReplicaSetSeen> = held.replica_sets.owned_by(uid).collect();
-    let OwnedReplicaSets { running, stable } = workload.kind.adapter().reader.before(&sets, new);
+    let OwnedReplicaSets { running, stable } = workload.kind.adapter(old).reader.before(&sets, new);
     Surroundings { around, running, stable_revision: stable }
 }
 

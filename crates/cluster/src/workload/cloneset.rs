@@ -1,28 +1,74 @@
-//! CloneSets of Kruise: held and moved by their partition, a count of Pods or a part of them, whichever Pods
-//! those are. They have no OnDelete.
+//! Kruise's CloneSets: held and moved by their partition, a number or a percentage of Pods; under OnDelete by
+//! eviction.
+//!
+//! The two API versions have different update strategies, so each has its adapter. One release can meet both:
+//! the webhook sees the version of the request, the controller the newest that is served.
 
 use engine::front::batch_release::{Body, Mechanism};
 use engine::traits::{First, KindTraits};
 use engine::world::Workload;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::partition::ByPartition;
 use super::status::{self, Named};
 use super::units::Units;
-use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number};
+use super::{Adapter, Ownership, Reader, Snapshot, Variant, WorkloadCounts, engine, number};
 
-/// CloneSets.
-pub(super) const ADAPTER: Adapter = Adapter { reader: &CloneSets, patcher: &HAND };
+/// `v1alpha1`.
+pub(super) const ADAPTER: Adapter = Adapter { reader: &CloneSets(FLAT), patcher: &FLAT };
 
-static HAND: ByPartition = ByPartition {
+/// `v1beta1`.
+pub(super) const VARIANTS: &[Variant] = &[Variant {
+    applies: |object| object["apiVersion"] == "apps.kruise.io/v1beta1",
+    adapter: Adapter { reader: &CloneSets(NESTED), patcher: &NESTED },
+}];
+
+/// `{type: InPlaceOnly, partition: 3}`.
+const FLAT: ByPartition = ByPartition {
     within: None,
     units: Units::Up,
     pauses: true,
-    on_delete: false,
+    rolling_type: "ReCreate",
+    reshape: flatten,
     replicas: |object| number(&object["spec"]["replicas"], 1),
 };
 
-struct CloneSets;
+/// `{type: RollingUpdate, rollingUpdate: {podUpdatePolicy: InPlaceOnly, partition: 3}}`.
+const NESTED: ByPartition = ByPartition {
+    within: Some("rollingUpdate"),
+    rolling_type: "RollingUpdate",
+    reshape: nest,
+    ..FLAT
+};
+
+fn is_nested(strategy: &Value) -> bool {
+    strategy["type"] == "RollingUpdate" || strategy["rollingUpdate"].is_object()
+}
+
+fn flatten(strategy: Value) -> Value {
+    if !is_nested(&strategy) {
+        return strategy;
+    }
+    let mut flat = strategy["rollingUpdate"].as_object().cloned().unwrap_or_default();
+    let policy = flat.remove("podUpdatePolicy").unwrap_or_else(|| json!(FLAT.rolling_type));
+    let on_delete = strategy["type"] == "OnDelete";
+    flat.insert("type".to_owned(), if on_delete { json!("OnDelete") } else { policy });
+    flat.into()
+}
+
+fn nest(mut strategy: Value) -> Value {
+    if is_nested(&strategy) {
+        return strategy;
+    }
+    match strategy.as_object_mut().and_then(|flat| flat.remove("type")) {
+        Some(policy) if policy == "OnDelete" => return json!({"type": "OnDelete"}),
+        Some(policy) => strategy["podUpdatePolicy"] = policy,
+        None => {}
+    }
+    json!({"type": "RollingUpdate", "rollingUpdate": strategy})
+}
+
+struct CloneSets(ByPartition);
 
 impl Reader for CloneSets {
     fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
@@ -30,11 +76,11 @@ impl Reader for CloneSets {
         let replicas = number(&snapshot.spec()["replicas"], 1);
         let workload = Workload {
             current_revision: named.current.clone(),
-            ..engine(snapshot, replicas, HAND.strategy(&snapshot.object), &named.update)
+            ..engine(snapshot, replicas, self.0.strategy(&snapshot.object), &named.update)
         };
-        let saved = HAND.own(&snapshot.object);
+        let saved = self.0.own(&snapshot.object);
         let mechanism = Mechanism::Pods { traits: traits(snapshot.spec()), saved };
-        let mut body = status::body(&HAND, snapshot, workload, &named, mechanism, claimed);
+        let mut body = status::body(&self.0, snapshot, workload, &named, mechanism, claimed);
         let others = [&snapshot.seen.status.update_revision, short(snapshot, &named.update)];
         let others = others.into_iter().filter(|it| **it != *named.update && !it.is_empty());
         body.also_called = others.map(|it| it.to_owned()).collect();
@@ -45,7 +91,7 @@ impl Reader for CloneSets {
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
         let named = named(snapshot);
         let keeps = status::as_many_as_unmoved(snapshot, &named.update);
-        let counted = status::read(&HAND, snapshot, named, stable, keeps);
+        let counted = status::read(&self.0, snapshot, named, stable, keeps);
         let called = |revision: &str| short(snapshot, revision).to_owned();
         WorkloadCounts {
             stable: called(&counted.stable),
@@ -58,7 +104,7 @@ impl Reader for CloneSets {
 
 /// With an order of the user's own nobody knows which Pods go first.
 fn traits(spec: &Value) -> KindTraits {
-    let strategy = &spec["updateStrategy"];
+    let strategy = flatten(spec["updateStrategy"].clone());
     let asked = ["priorityStrategy", "scatterStrategy"].iter().any(|it| !strategy[*it].is_null());
     let first = if asked { First::Unknown } else { KindTraits::CLONE_SET.first };
     KindTraits { first, ..KindTraits::CLONE_SET }
@@ -84,8 +130,6 @@ fn short<'a>(snapshot: &Snapshot<'_>, revision: &'a str) -> &'a str {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
@@ -98,5 +142,23 @@ mod tests {
         check(&json!({"scatterStrategy": null}), First::Unready);
         check(&json!({"priorityStrategy": {"weightPriority": []}}), First::Unknown);
         check(&json!({"scatterStrategy": [{"key": "zone", "value": "a"}]}), First::Unknown);
+        check(&json!({"rollingUpdate": {"priorityStrategy": {}}}), First::Unknown);
+    }
+
+    #[test]
+    fn a_saved_strategy_is_read_in_either_shape() {
+        let rolling = json!({"podUpdatePolicy": "InPlaceOnly", "partition": 3});
+        for (flat, nested) in [
+            (
+                json!({"type": "InPlaceOnly", "partition": 3}),
+                json!({"type": "RollingUpdate", "rollingUpdate": rolling}),
+            ),
+            (json!({"type": "OnDelete"}), json!({"type": "OnDelete"})),
+        ] {
+            for saved in [&flat, &nested] {
+                assert_eq!(flatten(saved.clone()), flat);
+                assert_eq!(nest(saved.clone()), nested);
+            }
+        }
     }
 }

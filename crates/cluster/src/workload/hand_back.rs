@@ -11,7 +11,7 @@ use crate::seen::WorkloadSeen;
 
 /// The operator's patch. `freeze` removes only the marks, so the Pods stay held.
 pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freeze: bool) -> Value {
-    let patcher = kind.adapter().patcher;
+    let patcher = kind.adapter(object).patcher;
     let mut patch = json!({});
     if let Some(restore) = restore.filter(|_| !freeze) {
         patch = patcher.release(object, Some(restore));
@@ -41,7 +41,7 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
     let (pods, sets, revisions) = Default::default();
     let snapshot = Snapshot { seen: &seen, object: object.clone(), pods, sets, revisions };
     let ownership = Ownership { control: Control::Free, in_progressing: marked(object) };
-    let body = kind.adapter().reader.body(&snapshot, ownership);
+    let body = kind.adapter(object).reader.body(&snapshot, ownership);
     let mut patch = patch(kind, object, is_held(&body).then(|| original(&body)), false);
     let version = json!(seen.meta.resource_version);
     patch["metadata"]["annotations"][ABORTED] = version.clone();

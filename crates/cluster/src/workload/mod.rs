@@ -1,15 +1,15 @@
-//! Workloads in release, one file per kind: its adapter, which says what is read of one and what is written
-//! on it, as plain functions from JSON to JSON merge patches (RFC 7386).
+//! Adapters: how a workload is read, and how it is held and handed back. They are plain functions from JSON to
+//! JSON merge patches (RFC 7386). The webhook applies a patch to the incoming object, the controller to the
+//! live one.
 //!
-//! An adapter is an [`Reader`] and a [`Patcher`], each with the same functions in every file. What several kinds
-//! have in common is shared: [`partition`] writes on all that are held by a partition, [`status`] reads those
-//! whose status names their revisions, and [`revisions`] those that are told by their ControllerRevisions.
-//! Nobody else matches on a kind: the webhook applies the patches to the object on its way in, the controller
-//! to the live one.
+//! Each kind has one file with one or more adapters, and [`Kind::adapter`] picks among them by looking at the
+//! object. No other code matches on a kind. Shared parts: [`partition`] patches all kinds that a partition
+//! holds, [`status`] reads those whose status names their revisions, and [`revisions`] those that need their
+//! ControllerRevisions for it.
 //!
-//! Who writes is told by what is written, so that nobody has to know anybody's name: a workload is given
-//! back by the write that takes away its control-info or its mark, and a partition is lowered by a write
-//! that changes [`HELD_PARTITION`](api::batches::names::HELD_PARTITION) with it.
+//! Our own writes are recognised by their content, never by a user name: a workload is handed back by the write
+//! that removes its control-info or its mark, and a partition is lowered by a write that changes
+//! [`HELD_PARTITION`](api::batches::names::HELD_PARTITION) with it.
 
 mod advanced_daemonset;
 mod advanced_statefulset;
@@ -25,6 +25,7 @@ mod revisions;
 mod snapshot;
 mod statefulset;
 mod status;
+mod template;
 mod units;
 
 pub(crate) use around::leader;
@@ -33,6 +34,7 @@ pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
 pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;
+pub use template::template_differs;
 
 use std::collections::BTreeSet;
 
@@ -214,28 +216,56 @@ pub(crate) trait Patcher: Sync {
     }
 }
 
-/// How a kind is read, and how it is written on.
+/// One way to read and patch workloads of a kind.
 #[derive(Clone, Copy)]
 pub(crate) struct Adapter {
     pub(crate) reader: &'static dyn Reader,
     pub(crate) patcher: &'static dyn Patcher,
 }
 
+/// An adapter for only some objects of a kind: those of another API version, or under another strategy.
+struct Variant {
+    /// Must give the same answer from the hold to the hand back, unless the adapters understand each other's
+    /// annotations.
+    applies: fn(&Value) -> bool,
+    adapter: Adapter,
+}
+
 impl Kind {
-    pub(crate) fn adapter(self) -> Adapter {
+    /// The kind's default adapter, and its variants.
+    fn adapters(self) -> (Adapter, &'static [Variant]) {
         match self {
-            Self::Deployment => deployment::ADAPTER,
-            Self::StatefulSet => statefulset::ADAPTER,
-            Self::DaemonSet => daemonset::ADAPTER,
-            Self::CloneSet => cloneset::ADAPTER,
-            Self::AdvancedStatefulSet => advanced_statefulset::ADAPTER,
-            Self::AdvancedDaemonSet => advanced_daemonset::ADAPTER,
+            Self::Deployment => (deployment::ADAPTER, &[]),
+            Self::StatefulSet => (statefulset::ADAPTER, &[]),
+            Self::DaemonSet => (daemonset::ADAPTER, &[]),
+            Self::CloneSet => (cloneset::ADAPTER, cloneset::VARIANTS),
+            Self::AdvancedStatefulSet => (advanced_statefulset::ADAPTER, &[]),
+            Self::AdvancedDaemonSet => (advanced_daemonset::ADAPTER, &[]),
         }
+    }
+
+    /// The adapter for this object: the first variant that applies, or the default.
+    pub(crate) fn adapter(self, object: &Value) -> Adapter {
+        let (default, variants) = self.adapters();
+        let variant = variants.iter().find(|variant| (variant.applies)(object));
+        variant.map_or(default, |variant| variant.adapter)
+    }
+
+    /// The distinct answers of all adapters, for the webhook's configuration, which has to fit every object.
+    fn of_all_adapters<T: PartialEq>(self, ask: fn(&dyn Patcher) -> Vec<T>) -> Vec<T> {
+        let (default, variants) = self.adapters();
+        let mut all = ask(default.patcher);
+        for answer in variants.iter().flat_map(|variant| ask(variant.adapter.patcher)) {
+            if !all.contains(&answer) {
+                all.push(answer);
+            }
+        }
+        all
     }
 
     /// The patch that holds a change of one.
     pub fn hold(self, object: &Value, by: &Hold<'_>) -> Value {
-        let mut patch = self.adapter().patcher.hold(object, by);
+        let mut patch = self.adapter(object).patcher.hold(object, by);
         // Without the label, the next write could remove the hold and the webhook would not see it.
         if label(object, WORKLOAD_TYPE).is_none() {
             patch["metadata"]["labels"][WORKLOAD_TYPE] = json!(self.facts().label);
@@ -246,32 +276,37 @@ impl Kind {
     /// The patch that takes back what lets go of one that is held: `new` as somebody would have it instead
     /// of `old`.
     pub fn keep_held(self, old: &Value, new: &Value, keep: KeepHeld) -> Value {
-        self.adapter().patcher.keep_held(old, new, keep)
+        self.adapter(old).patcher.keep_held(old, new, keep)
     }
 
     /// Pods that are asked for, by an object on its way in.
     pub fn replicas(self, old: &Value, new: &Value) -> u32 {
-        self.adapter().reader.replicas(old, new)
+        self.adapter(old).reader.replicas(old, new)
     }
 
     /// How its own controller carries a change out.
     pub fn carried(self, object: &Value) -> Carried {
-        self.adapter().reader.carried(object)
+        self.adapter(object).reader.carried(object)
     }
 
-    /// What a release leaves on one besides the marks that all kinds have.
-    pub fn beside(self) -> ExtraMetadata {
-        self.adapter().patcher.beside()
+    /// The annotations that a release may leave on one, besides the marks that all kinds have.
+    pub fn extra_annotations(self) -> Vec<&'static str> {
+        self.of_all_adapters(|patcher| patcher.beside().annotations.to_vec())
+    }
+
+    /// The same for labels.
+    pub fn extra_labels(self) -> Vec<&'static str> {
+        self.of_all_adapters(|patcher| patcher.beside().labels.to_vec())
     }
 
     /// The spec that lets the Pods of one go that nobody gives back, as a merge patch.
-    pub fn let_go(self) -> Value {
-        self.adapter().patcher.let_go()
+    pub fn let_go(self, object: &Value) -> Value {
+        self.adapter(object).patcher.let_go()
     }
 
     /// What lets go of one that is held, as CEL on `object` and `oldObject`.
     pub fn lets_go(self) -> String {
-        self.adapter().patcher.lets_go()
+        self.of_all_adapters(|patcher| vec![patcher.lets_go()]).join(" || ")
     }
 }
 
@@ -305,7 +340,7 @@ pub(crate) fn marked(object: &Value) -> bool {
 
 /// Whether anything holds the workload still, or stands beside what holds it.
 pub(crate) fn held(kind: Kind, object: &Value) -> bool {
-    annotation(object, CONTROL_INFO).is_some() || kind.adapter().patcher.holds(object)
+    annotation(object, CONTROL_INFO).is_some() || kind.adapter(object).patcher.holds(object)
 }
 
 fn annotated(object: &Value, names: &[&str]) -> bool {
@@ -335,20 +370,6 @@ pub fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
 /// A label of a raw object.
 pub fn label<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
     object.get("metadata")?.get("labels")?.get(name)?.as_str()
-}
-
-/// Whether the template differs in anything but the label `pod-template-hash`, which is its ReplicaSet's.
-pub fn template_differs(old: &Value, new: &Value) -> bool {
-    let template = |object: &Value| {
-        let mut template = object["spec"]["template"].clone();
-        if let Some(labels) =
-            template.pointer_mut("/metadata/labels").and_then(Value::as_object_mut)
-        {
-            labels.remove(api::batches::names::POD_TEMPLATE_HASH);
-        }
-        template
-    };
-    template(old) != template(new)
 }
 
 #[cfg(test)]

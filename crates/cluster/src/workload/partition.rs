@@ -1,5 +1,5 @@
-//! What is written on kinds that are held by a partition above what has not moved; under OnDelete, where a
-//! kind has that, by nobody evicting.
+//! What is written on kinds that are held by a partition above what has not moved; under OnDelete
+//! by nobody evicting.
 //!
 //! The user's strategy is put aside whole, in an annotation, and the partition that holds is written down
 //! beside it: by that a write of ours is told from somebody else's.
@@ -23,8 +23,10 @@ pub(crate) struct ByPartition {
     pub(crate) units: Units,
     /// Whether `paused` stands beside it, and has to be false while something moves.
     pub(crate) pauses: bool,
-    /// Whether the type of the strategy may be OnDelete, which no partition holds.
-    pub(crate) on_delete: bool,
+    /// The default type of the strategy, under which a partition holds.
+    pub(crate) rolling_type: &'static str,
+    /// Converts a saved strategy, which a write in another API version may have left in another shape.
+    pub(crate) reshape: fn(Value) -> Value,
     /// Pods that the object asks for.
     pub(crate) replicas: fn(&Value) -> u32,
 }
@@ -57,7 +59,7 @@ impl Patcher for ByPartition {
         let held = if keep.restart { Some(above_all) } else { self.held(old) };
         let Some(held) = held else { return draft.patch() };
         if !self.rolls(new) {
-            draft.set(&["spec", "updateStrategy", "type"], json!("RollingUpdate"));
+            draft.set(&["spec", "updateStrategy", "type"], self.rolling_type_of(old));
         }
         let replicas = (self.replicas)(new);
         let lowered = || self.partition(new) < self.units.read(&held, replicas);
@@ -86,6 +88,8 @@ impl Patcher for ByPartition {
                 self.close(&mut draft, self.written(live, partition, None));
             }
             _ if self.rolls(live) => self.close(&mut draft, self.standing(live)),
+            // A CloneSet honours its partition under OnDelete too: evicted Pods would come back old.
+            _ if self.partition(live) > 0 => draft.set(&self.path("partition"), json!(0)),
             _ => {}
         }
         if self.is_put_aside(live) || (take.keep.is_some() && self.paused(live)) {
@@ -134,9 +138,7 @@ impl Patcher for ByPartition {
         let mut draft = Draft::default();
         match strategy {
             Strategy::RollingUpdate { partition } => {
-                if self.on_delete {
-                    draft.set(&["spec", "updateStrategy", "type"], json!("RollingUpdate"));
-                }
+                draft.set(&["spec", "updateStrategy", "type"], self.rolling_type_of(live));
                 if self.is_put_aside(live) {
                     draft.set(&self.path("paused"), json!(false));
                 }
@@ -157,7 +159,7 @@ impl Patcher for ByPartition {
     }
 
     fn spoilt(&self, object: &Value) -> Option<String> {
-        let lost = annotation(object, ORIGINAL_STRATEGY).is_some() && noted(object).is_none();
+        let lost = annotation(object, ORIGINAL_STRATEGY).is_some() && self.noted(object).is_none();
         lost.then(|| ORIGINAL_STRATEGY.to_owned())
     }
 
@@ -197,13 +199,13 @@ impl ByPartition {
 
     /// Whether a partition means anything.
     pub(crate) fn rolls(&self, object: &Value) -> bool {
-        !self.on_delete || object["spec"]["updateStrategy"]["type"] != "OnDelete"
+        object["spec"]["updateStrategy"]["type"] != "OnDelete"
     }
 
     /// The strategy that was put aside. Where that is lost or spoilt, and the partition bears our stamp, the
     /// partition is nobody's own: giving it back would leave Pods behind in every later change.
     fn saved(&self, live: &Value) -> Option<Value> {
-        let saved = noted(live);
+        let saved = self.noted(live);
         let stamped = self.rolls(live) && annotation(live, HELD_PARTITION).is_some();
         saved.or_else(|| {
             let mut whole =
@@ -214,9 +216,21 @@ impl ByPartition {
         })
     }
 
+    /// The saved strategy, if its annotation can be read.
+    fn noted(&self, object: &Value) -> Option<Value> {
+        let noted = annotation(object, ORIGINAL_STRATEGY)?;
+        serde_json::from_str(noted).ok().filter(Value::is_object).map(self.reshape)
+    }
+
+    /// The type of the object's strategy if a partition holds under it, else the default.
+    fn rolling_type_of(&self, object: &Value) -> Value {
+        let own = object["spec"]["updateStrategy"]["type"].as_str().filter(|_| self.rolls(object));
+        json!(own.unwrap_or(self.rolling_type))
+    }
+
     fn read(&self, strategy: &Value, replicas: u32) -> Strategy {
         match strategy["type"].as_str() {
-            Some("OnDelete") if self.on_delete => Strategy::OnDelete,
+            Some("OnDelete") => Strategy::OnDelete,
             _ => {
                 let partition = self.units.read(&self.bounds(strategy)["partition"], replicas);
                 Strategy::RollingUpdate { partition }
@@ -226,14 +240,14 @@ impl ByPartition {
 
     /// The strategy as it stands, with what the engine says of it.
     fn kept(&self, live: &Value, own: Strategy) -> Value {
-        let Strategy::RollingUpdate { partition } = own else { return json!({"type": "OnDelete"}) };
         let mut kept = live["spec"]["updateStrategy"].clone();
+        let Strategy::RollingUpdate { partition } = own else {
+            return if self.rolls(live) { json!({"type": "OnDelete"}) } else { kept };
+        };
         if !kept.is_object() {
             kept = json!({});
         }
-        if self.on_delete {
-            kept["type"] = json!("RollingUpdate");
-        }
+        kept["type"] = self.rolling_type_of(live);
         // As the user wrote it, where that comes to the same.
         let same = self.read(&kept, (self.replicas)(live)) == own;
         let bounds = self.bounds_mut(&mut kept);
@@ -266,7 +280,7 @@ impl ByPartition {
         }
         // What is as it was is not by him: it is what holds the workload. Nor is one above all that comes with
         // another template his own: it is there to hold that.
-        let kept = noted(old).unwrap_or_default();
+        let kept = self.noted(old).unwrap_or_default();
         let kept = self.bounds(&kept);
         let above_all = restart && self.partition(new) >= ABOVE_ALL;
         let holds = self.standing(new) == self.standing(old) || above_all;
@@ -325,7 +339,7 @@ impl ByPartition {
     /// a manifest with it may come again at any time.
     fn is_put_aside(&self, object: &Value) -> bool {
         let before = |saved: Value| self.bounds(&saved)["paused"] == true;
-        self.paused(object) && noted(object).is_some_and(before)
+        self.paused(object) && self.noted(object).is_some_and(before)
     }
 
     fn paused(&self, object: &Value) -> bool {
@@ -358,12 +372,6 @@ impl ByPartition {
 fn is_ours(old: &Value, new: &Value) -> bool {
     let differs = |name| annotation(old, name) != annotation(new, name);
     annotation(new, CONTROL_INFO).is_some() && (differs(HELD_PARTITION) || differs(CONTROL_INFO))
-}
-
-/// The strategy that was put aside, as far as the annotation can be read.
-fn noted(object: &Value) -> Option<Value> {
-    let noted = annotation(object, ORIGINAL_STRATEGY)?;
-    serde_json::from_str(noted).ok().filter(Value::is_object)
 }
 
 fn words(partition: &Value) -> String {

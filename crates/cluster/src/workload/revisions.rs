@@ -70,8 +70,9 @@ pub(super) fn read(
 /// The revision of the template, as the Pods are labelled with it: as the status says, else told by what is
 /// in it and not by its number alone, since a workload and its revisions come by different watches.
 pub(super) fn update(snapshot: &Snapshot<'_>) -> Option<String> {
-    let said = &snapshot.seen.status.daemon_set_hash;
-    if !said.is_empty() {
+    let status = &snapshot.seen.status;
+    let fields = [&status.update_revision, &status.daemon_set_hash];
+    if let Some(said) = fields.into_iter().find(|hash| !hash.is_empty()) {
         return Some(said.clone());
     }
     let template = fingerprint(&snapshot.spec()["template"]);

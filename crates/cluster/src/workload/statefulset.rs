@@ -11,13 +11,14 @@ use super::units::Units;
 use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number};
 
 /// StatefulSets.
-pub(super) const ADAPTER: Adapter = Adapter { reader: &StatefulSets, patcher: &HAND };
+pub(super) const ADAPTER: Adapter = Adapter { reader: &StatefulSets, patcher: &PATCHER };
 
-static HAND: ByPartition = ByPartition {
+static PATCHER: ByPartition = ByPartition {
     within: Some("rollingUpdate"),
     units: Units::Count,
     pauses: false,
-    on_delete: true,
+    rolling_type: "RollingUpdate",
+    reshape: std::convert::identity,
     replicas: |object| number(&object["spec"]["replicas"], 1),
 };
 
@@ -25,23 +26,32 @@ struct StatefulSets;
 
 impl Reader for StatefulSets {
     fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
-        let saved = HAND.own(&snapshot.object);
+        let saved = PATCHER.own(&snapshot.object);
         let mechanism = Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved };
-        status::body(&HAND, snapshot, workload(snapshot), &Named::of(snapshot), mechanism, claimed)
+        status::body(
+            &PATCHER,
+            snapshot,
+            workload(snapshot),
+            &Named::of(snapshot),
+            mechanism,
+            claimed,
+        )
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
         let named = Named::of(snapshot);
         let first = first_ordinal(snapshot.spec());
-        let keeps = status::above_unmoved(snapshot, &named.update, first, |ordinal| ordinal + 1);
-        status::read(&HAND, snapshot, named, stable, keeps)
+        // The partition counts from the first ordinal.
+        let above = |ordinal: u32| (ordinal + 1).saturating_sub(first);
+        let keeps = status::above_unmoved(snapshot, &named.update, above);
+        status::read(&PATCHER, snapshot, named, stable, keeps)
     }
 }
 
 /// The user's own strategy, where it was put aside.
 #[cfg(test)]
 pub(super) fn own(live: &Value) -> Option<engine::world::Strategy> {
-    HAND.own(live)
+    PATCHER.own(live)
 }
 
 /// The engine's notion of one that a `StatefulsetRollout` rolls out, given what only others know.
@@ -56,7 +66,7 @@ pub(crate) fn rolled_out(snapshot: &Snapshot<'_>, drift: &[String], claim: Claim
 
 fn workload(snapshot: &Snapshot<'_>) -> Workload {
     let spec = snapshot.spec();
-    let strategy = HAND.strategy(&snapshot.object);
+    let strategy = PATCHER.strategy(&snapshot.object);
     let status = &snapshot.seen.status;
     Workload {
         first_ordinal: first_ordinal(spec),

@@ -94,17 +94,16 @@ fn most<'a>(ran: impl Iterator<Item = &'a str>, update: &str) -> String {
 }
 
 /// The partition of ordinals that holds what has not moved, and nothing else; above all before anything has.
-/// `above` is the partition that holds an ordinal and all below, `none` the one that holds nothing.
+/// `above` is the partition that holds an ordinal and all below.
 pub(super) fn above_unmoved(
     snapshot: &Snapshot<'_>,
     update: &str,
-    none: u32,
     above: impl Fn(u32) -> u32,
 ) -> u32 {
     if all_unmoved(snapshot, update) {
         return ABOVE_ALL;
     }
-    unmoved(snapshot, update).map(|pod| above(pod.ordinal)).max().unwrap_or(none)
+    unmoved(snapshot, update).map(|pod| above(pod.ordinal)).max().unwrap_or(0)
 }
 
 /// The same as a number of Pods.

@@ -219,7 +219,7 @@ fn a_held_statefulset_stays_held_and_what_is_asked_for_is_kept() {
 fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is_applied() {
     fn check(kind: Kind, name: &str, object: &Value, asked: Value) {
         let spoilt = with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
-        let patcher = kind.adapter().patcher;
+        let patcher = kind.adapter(object).patcher;
         assert_eq!(patcher.spoilt(&spoilt).as_deref(), Some(name), "{kind:?}");
         let new = with(&spoilt, json!({ "spec": asked }));
         let found = with(&new, kind.keep_held(&spoilt, &new, KeepHeld::default()));
@@ -266,7 +266,7 @@ fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own()
         assert_eq!(own_of(&held), Some(own));
         let back = with(
             &held,
-            Kind::StatefulSet.adapter().patcher.release(&held, Some(Original::Strategy(own))),
+            Kind::StatefulSet.adapter(&held).patcher.release(&held, Some(Original::Strategy(own))),
         );
         assert_eq!(back["spec"]["updateStrategy"]["rollingUpdate"]["partition"], 0);
         // Nor by a change on top of it.

@@ -306,3 +306,13 @@ fn a_report_replaces_refusals_and_adds_to_what_was_accepted() {
     assert_eq!(outcome.refused, [].into());
     assert_eq!(outcome.applied, Some(applied));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_set_that_was_replaced_under_its_name_is_a_conflict_and_no_invalid_spec() {
+    let mut answer = super::far::failure(422, "metadata.uid: field is immutable");
+    answer["details"]["causes"] = json!([{"reason": "FieldValueInvalid", "field": "metadata.uid"}]);
+    let action = Action::Apply { strategy: Strategy::OnDelete };
+    let (_, report) = all(&action, vec![Reply::Json(422, answer)]).await;
+    assert_eq!((report.apply_refused, report.apply_failed), (None, None));
+    assert!(report.failed.is_some(), "it is tried again");
+}

@@ -126,9 +126,9 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
 /// Which updates of a workload are asked about, as CEL: the template, the rollout id; and in mid-release what
 /// lets go of it, and the loss of any of our marks.
 fn condition(kind: Kind) -> String {
-    let (lets_go, beside) = (kind.lets_go(), kind.beside());
-    let annotations = [&[IN_PROGRESSING, CONTROL_INFO], beside.annotations].concat();
-    let labels = [&[WORKLOAD_TYPE], beside.labels].concat();
+    let lets_go = kind.lets_go();
+    let annotations = [vec![IN_PROGRESSING, CONTROL_INFO], kind.extra_annotations()].concat();
+    let labels = [vec![WORKLOAD_TYPE], kind.extra_labels()].concat();
     let lost = |map: &str, names: &[&str]| {
         format!(
             "{}.exists(mark, has(oldObject.metadata.{map}) && mark in oldObject.metadata.{map} && \
@@ -160,7 +160,7 @@ fn condition(kind: Kind) -> String {
 /// copied into a manifest exempts no later update.
 fn abort(kind: Kind) -> String {
     let (new, old) = ("object.metadata.annotations", "oldObject.metadata.annotations");
-    let marks = list(&[&[IN_PROGRESSING, CONTROL_INFO], kind.beside().annotations].concat());
+    let marks = list(&[vec![IN_PROGRESSING, CONTROL_INFO], kind.extra_annotations()].concat());
     [
         format!("has({new}) && '{ABORTED}' in {new}"),
         format!("{new}['{ABORTED}'] == oldObject.metadata.resourceVersion"),

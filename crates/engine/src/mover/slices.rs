@@ -23,6 +23,9 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
         // Somebody scaled it, made a new revision, or asked for less than what is open.
         return Move::Act(action);
     }
+    if let Some(action) = open_for_missing(context) {
+        return Move::Act(action);
+    }
     if account.left() == 0 && opened(account).count() == 0 {
         return batch(Vec::new(), Vec::new(), None, None, account);
     }
@@ -236,7 +239,22 @@ pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
     if inputs.facts.traits.holds == Holds::Lowest {
         return partition::freeze(context);
     }
-    closed(inputs.facts.workload, account).map(set)
+    closed(inputs.facts.workload, account).map(set).or_else(|| open_for_missing(context))
+}
+
+/// Under partitioned scaling, lowers the partition until Nodes without a Pod get one. It stays high enough to
+/// hold every old Pod that is alive.
+fn open_for_missing(context: &MoveContext<'_>) -> Option<Action> {
+    let MoveContext { inputs, account, .. } = *context;
+    let workload = inputs.facts.workload;
+    let own = inputs.facts.traits.partitioned_scaling?;
+    let Strategy::RollingUpdate { partition: stands } = workload.strategy else { return None };
+    let missing = account.slots.iter().filter(|slot| slot.pod.is_none()).count();
+    let missing = u32::try_from(missing).ok().filter(|missing| *missing > 0)?;
+    let old = workload.replicas.saturating_sub(account.updated() + missing);
+    // Nodes that the user's own partition left empty are filled step by step.
+    let partition = old.max(own.min(workload.replicas.saturating_sub(account.target)));
+    (partition < stands).then_some(Action::Open { partition, percent: None })
 }
 
 /// Closes as much as is open beyond the target.

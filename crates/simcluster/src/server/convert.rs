@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::behaviour::kruise::conversion;
 use crate::builtin::autoscaler;
 use crate::json::{Map, Value, json};
 use crate::kind::Kind;
@@ -20,8 +21,7 @@ pub fn served(kind: &Kind, stored: &Object) -> Object {
     if kind.custom.is_none() {
         rename(&mut out, EVENT_FIELDS, false);
     }
-    out["apiVersion"] = json!(kind.api_version());
-    Arc::new(out)
+    Arc::new(conversion::convert(out, &kind.api_version()))
 }
 
 /// An object of `kind`'s version as it is stored.
@@ -36,7 +36,8 @@ pub fn stored(kind: &Kind, mut object: Value) -> Value {
     }
     match &kind.custom {
         Some(custom) => {
-            object["apiVersion"] = json!(format!("{}/{}", kind.group, custom.storage_version));
+            let version = format!("{}/{}", kind.group, custom.storage_version);
+            object = conversion::convert(object, &version);
         }
         None => {
             rename(&mut object, EVENT_FIELDS, true);

@@ -302,3 +302,31 @@ fn pods_of_the_highest_priority_are_updated_first() {
         assert!(!first.iter().any(|pod| left.contains(&&**pod)), "{type_}: {left:?}");
     }
 }
+
+#[test]
+fn each_pod_has_its_claim_which_outlives_a_loss_and_goes_when_scaled_in() {
+    let mut cloned = Cloned::new(&json!({}));
+    cloned.patch(&json!({"replicas": 0}));
+    let claim = json!({
+        "metadata": {"name": "data"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+    });
+    cloned.template(|template| {
+        template["spec"]["containers"][0]["volumeMounts"] =
+            json!([{"name": "data", "mountPath": "/data"}]);
+    });
+    cloned.patch(&json!({"replicas": 3, "volumeClaimTemplates": [claim]}));
+    let check = |cloned: &Cloned, pods: i64| {
+        assert_eq!(cloned.status("availableReplicas"), pods);
+        let claims = cloned.lab.list(&object::CLAIMS);
+        let claims: Vec<&str> = claims.iter().map(|claim| object::name(claim)).collect();
+        let expect: Vec<String> = cloned.names().iter().map(|pod| format!("data-{pod}")).collect();
+        assert_eq!(claims, expect);
+    };
+    check(&cloned, 3);
+    cloned.lose(&cloned.names()[0]);
+    cloned.rest();
+    check(&cloned, 3);
+    cloned.patch(&json!({"replicas": 1}));
+    check(&cloned, 1);
+}

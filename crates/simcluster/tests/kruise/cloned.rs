@@ -22,7 +22,7 @@ impl Cloned {
             options.start_up = SignedDuration::from_secs(1);
         });
         let mut set = json!({
-            "metadata": {"name": "web", "namespace": "default"},
+            "kind": "CloneSet", "metadata": {"name": "web", "namespace": "default"},
             "spec": {"replicas": 5, "updateStrategy": strategy},
         });
         set["spec"] = merge::apply(&set["spec"], &template("app:v1"));

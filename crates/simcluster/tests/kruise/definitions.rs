@@ -44,7 +44,8 @@ fn object(kind: &str, version: &str, spec: &Value) -> Value {
 async fn filled(kind: &str, plural: &str, spec: Value) -> Value {
     let router = defined().await;
     let given = object(kind, "v1alpha1", &spec);
-    let template = given["spec"]["template"].clone();
+    let mut template = given["spec"]["template"].clone();
+    template["spec"]["containers"][0]["resources"] = json!({});
     let (code, body) = call(&router, "POST", &path("v1alpha1", plural), given).await;
     assert_eq!(code, 201, "{body}");
     assert_eq!(body["spec"]["template"], template, "templates are kept whole");
@@ -160,4 +161,40 @@ async fn kubectl_shows_the_columns_of_kruise() {
         columns("daemonsets").await,
         ["Name", "DESIRED", "CURRENT", "READY", "UP-TO-DATE", "AVAILABLE", "AGE"]
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_v1beta1_clone_set_has_its_partition_in_rolling_update_and_nowhere_else() {
+    let router = defined().await;
+    let spec = json!({"updateStrategy": {"type": "InPlaceOnly", "partition": "50%"}});
+    call(&router, "POST", &path("v1alpha1", "clonesets"), object("CloneSet", "v1alpha1", &spec))
+        .await;
+    let web = format!("{}/web", path("v1beta1", "clonesets"));
+    let misplaced = json!({"spec": {"updateStrategy": {"partition": 0}}});
+    let (_, body) = call(&router, "PATCH", &web, misplaced).await;
+    let rolling = json!({
+        "podUpdatePolicy": "InPlaceOnly", "partition": "50%", "maxUnavailable": "20%", "maxSurge": 0,
+    });
+    assert_eq!(
+        body["spec"]["updateStrategy"],
+        json!({"type": "RollingUpdate", "rollingUpdate": rolling})
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_version_of_a_daemon_set_has_its_own_field_for_the_revision() {
+    let router = defined().await;
+    call(
+        &router,
+        "POST",
+        &path("v1beta1", "daemonsets"),
+        object("DaemonSet", "v1beta1", &json!({})),
+    )
+    .await;
+    let status = |version| format!("{}/web/status", path(version, "daemonsets"));
+    let both = json!({"status": {"updateRevision": "a", "daemonSetHash": "b"}});
+    let (_, beta) = call(&router, "PATCH", &status("v1beta1"), both).await;
+    assert_eq!(beta["status"], json!({"updateRevision": "a"}));
+    let (_, alpha) = call(&router, "GET", &status("v1alpha1"), Value::Null).await;
+    assert_eq!(alpha["status"], json!({"daemonSetHash": "a"}));
 }

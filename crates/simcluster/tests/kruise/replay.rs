@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use jiff::SignedDuration;
+use simcluster::behaviour::kruise::conversion::{V1ALPHA1, convert};
 use simcluster::behaviour::kruise::{ADVANCED_DAEMONSETS, ADVANCED_STATEFULSETS, CLONESETS};
 use simcluster::json::{Value, json};
 use simcluster::object::{self, Collection, Key, PODS};
@@ -95,7 +96,7 @@ impl Replay {
     }
 
     fn workload(&self) -> Value {
-        self.lab.get(self.key()).expect("nothing deletes it")
+        convert(self.lab.get(self.key()).expect("nothing deletes it"), V1ALPHA1)
     }
 
     fn act(&mut self, act: &str, object: &Value) {

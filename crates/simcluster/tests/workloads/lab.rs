@@ -3,6 +3,8 @@
 use std::sync::{Arc, Mutex};
 
 use jiff::{SignedDuration, Timestamp};
+use simcluster::behaviour::kruise::CLONESETS;
+use simcluster::behaviour::kruise::conversion::{V1ALPHA1, V1BETA1, convert};
 use simcluster::behaviour::{View, Write};
 use simcluster::cluster::{Options, SimCluster};
 use simcluster::driver::Driver;
@@ -11,6 +13,11 @@ use simcluster::object::{self, Collection, Key, NODES, Object, PODS};
 
 /// Core Events.
 pub(crate) const EVENTS: Collection = Collection::known("", "events");
+
+/// Tests read and write CloneSets as `v1alpha1`, like the recordings.
+fn in_version(collection: &Collection, object: Value, version: &str) -> Value {
+    if *collection == CLONESETS { convert(object, version) } else { object }
+}
 
 /// Three Nodes; Pods start in two seconds, give or take.
 pub(crate) struct Lab {
@@ -70,18 +77,21 @@ impl Lab {
     }
 
     pub(crate) fn create(&self, collection: Collection, object: Value) {
+        let object = in_version(&collection, object, V1BETA1);
         let write = Write::Create { collection, object };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }
 
     pub(crate) fn get(&self, key: &Key) -> Option<Value> {
-        self.cluster.server().view().get(key).map(|object| Value::clone(object))
+        let stored = Value::clone(self.cluster.server().view().get(key)?);
+        Some(in_version(&key.collection, stored, V1ALPHA1))
     }
 
     /// Changes an object, its status not.
     pub(crate) fn edit(&self, key: &Key, edit: impl FnOnce(&mut Value)) {
         let mut object = self.get(key).expect("it is there");
         edit(&mut object);
+        let object = in_version(&key.collection, object, V1BETA1);
         let write = Write::Update { key: key.clone(), subresource: None, object };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }

@@ -52,16 +52,16 @@ fn all() -> impl Iterator<Item = (Driven, u64)> {
 #[tokio::test(start_paused = true)]
 async fn a_clone_set_makes_a_pod_for_each_that_it_replaces_and_none_beside() {
     for (driven, seed) in all() {
-        let spec = json!({"replicas": 10, "updateStrategy": {"partition": 10}});
+        let spec = json!({"replicas": 10, "updateStrategy": {"rollingUpdate": {"partition": 10}}});
         let play = Play::begin(CLONESETS, spec, driven, seed).await;
         assert_eq!(play.seen("updatedReadyReplicas"), (json!(10), 10), "{driven:?} {seed}");
         play.edit(|spec| {
             spec["template"] = template("app:v2");
-            spec["updateStrategy"]["partition"] = 6.into();
+            spec["updateStrategy"]["rollingUpdate"]["partition"] = 6.into();
         })
         .await;
         assert_eq!(play.seen("updatedReadyReplicas"), (json!(4), 14), "{driven:?} {seed}");
-        play.edit(|spec| spec["updateStrategy"]["partition"] = "20%".into()).await;
+        play.edit(|spec| spec["updateStrategy"]["rollingUpdate"]["partition"] = "20%".into()).await;
         assert_eq!(play.seen("updatedReadyReplicas"), (json!(8), 18), "{driven:?} {seed}");
         play.end().await;
     }
@@ -70,12 +70,12 @@ async fn a_clone_set_makes_a_pod_for_each_that_it_replaces_and_none_beside() {
 #[tokio::test(start_paused = true)]
 async fn a_clone_set_that_updates_in_place_makes_no_pod() {
     for (driven, seed) in all() {
-        let strategy = json!({"type": "InPlaceOnly", "partition": 6});
+        let strategy = json!({"rollingUpdate": {"podUpdatePolicy": "InPlaceOnly", "partition": 6}});
         let spec = json!({"replicas": 6, "updateStrategy": strategy});
         let play = Play::begin(CLONESETS, spec, driven, seed).await;
         play.edit(|spec| {
             spec["template"] = template("app:v2");
-            spec["updateStrategy"]["partition"] = 2.into();
+            spec["updateStrategy"]["rollingUpdate"]["partition"] = 2.into();
         })
         .await;
         assert_eq!(play.seen("updatedReadyReplicas"), (json!(4), 6), "{driven:?} {seed}");

@@ -228,7 +228,9 @@ async fn torn_away(env: &Env, kind: Kind) -> Result<bool, Failure> {
     loop {
         let events = env.list(EVENTS, "").await?;
         let of_it = |it: &&Value| it["regarding"]["uid"] == *uid;
-        if events.iter().filter(of_it).any(|it| it["reason"] == "ReleaseGone") {
+        if let Some(event) = events.iter().filter(of_it).find(|it| it["reason"] == "ReleaseGone") {
+            let version = event["regarding"]["apiVersion"].as_str().unwrap_or_default();
+            same("the group that the Event names", version.split('/').next(), Some(kind.group()))?;
             break;
         }
         let mark = "rollouts.kruise.io/in-progressing";

@@ -2,6 +2,7 @@
 
 use engine::quantity::IntOrPercent;
 use simcluster::behaviour::View;
+use simcluster::behaviour::kruise::conversion::convert;
 use simcluster::json::{Text, Value};
 use simcluster::object::{BUDGETS, Collection, Key, NODES, Object, PODS, REPLICASETS};
 use simcluster::server::Server;
@@ -44,6 +45,11 @@ impl Facts {
         let mut kinds = Kind::all().map(|kind| (kind, get(&kind.collection)));
         let there = kinds.find(|(_, workload)| !workload.is_null());
         let (kind, workload) = there.unwrap_or_else(|| (&NATIVE[0], Object::default()));
+        // In the version that the script writes.
+        let workload = match kind.is_kruise() {
+            true => Object::new(convert(Value::clone(&workload), kind.api_version)),
+            false => workload,
+        };
         let uid = |object: &Value| object["metadata"]["uid"].as_str().unwrap_or("none").to_owned();
         let owned = |collection: &Collection, uid: &str| -> Vec<Object> {
             view.controlled_by(collection, uid).cloned().collect()

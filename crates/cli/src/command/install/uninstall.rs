@@ -34,6 +34,9 @@ pub(super) struct Plan {
 struct HeldWorkload {
     #[serde(skip)]
     of: Kind,
+    /// The patch of its spec that lifts the hold.
+    #[serde(skip)]
+    spec: Value,
     kind: String,
     namespace: String,
     name: String,
@@ -141,6 +144,7 @@ impl HeldWorkload {
         let by = by.or(release.map(|one| format!("BatchRelease {}", name(one))));
         Some(Self {
             of,
+            spec: of.let_go(workload),
             kind: of.word().to_owned(),
             namespace: namespace(workload).to_owned(),
             name: name(workload).to_owned(),
@@ -256,9 +260,8 @@ fn step(why: &str, run: Vec<String>) -> Step {
 
 /// What lets go of a workload whose release is gone.
 fn by_hand(held: &HeldWorkload) -> String {
-    let HeldWorkload { of, namespace, name, .. } = held;
+    let HeldWorkload { of, spec, namespace, name, .. } = held;
     let marks = format!("{{\"{IN_PROGRESSING}\":null,\"{CONTROL_INFO}\":null}}");
-    let spec = of.let_go();
     let patch = format!("{{\"metadata\":{{\"annotations\":{marks}}},\"spec\":{spec}}}");
     let kind = kind::word(*of);
     format!("kubectl -n {namespace} patch {kind} {name} --type=merge -p '{patch}'")

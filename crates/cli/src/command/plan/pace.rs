@@ -89,7 +89,10 @@ pub(super) fn bounds(
         Some(kind) => {
             let strategy = &workload["spec"]["updateStrategy"];
             let (rolling, most) = match kind {
-                Kind::CloneSet => (strategy, IntOrPercent::Percent(20)),
+                // `v1alpha1` has no `rollingUpdate`.
+                Kind::CloneSet => {
+                    (strategy.get("rollingUpdate").unwrap_or(strategy), IntOrPercent::Percent(20))
+                }
                 _ => (&strategy["rollingUpdate"], IntOrPercent::Int(1)),
             };
             let most = count(&rolling["maxUnavailable"], most);

@@ -155,7 +155,7 @@ fn workload(
         );
         return ((!served && facts.source.definition.is_some()).then(|| nothing(text)), None);
     };
-    let reader = workload.kind.adapter().reader;
+    let reader = workload.kind.adapter(&snapshot.object).reader;
     let body = reader.body(&snapshot, unclaimed(&snapshot.object));
     let counted = reader.read(&snapshot, remembered(status));
     let releasing = status.phase == Some(inner::Phase::Progressing);

@@ -48,7 +48,7 @@ fn kruises_workloads_stay_held_in_whatever_units_and_what_is_asked_for_is_kept()
 fn a_partition_of_a_cloneset_is_written_as_a_percentage_where_one_comes_to_it() {
     fn check(replicas: u32, pods: u32, percent: Option<u32>, expect: Value) {
         let live = object(json!({"replicas": replicas, "updateStrategy": {}}));
-        let patcher = Kind::CloneSet.adapter().patcher;
+        let patcher = Kind::CloneSet.adapter(&live).patcher;
         let strategy = Strategy::RollingUpdate { partition: pods };
         let patch = patcher.set_strategy(&live, strategy, percent).unwrap();
         assert_eq!(patch["spec"]["updateStrategy"]["partition"], expect, "{pods} of {replicas}");
@@ -91,7 +91,7 @@ fn a_workload_of_kruise_that_is_paused_in_release_stays_so_until_that_is_taken_b
         let object = kruise(within, json!(4));
         let own = Original::Strategy(Strategy::RollingUpdate { partition: 0 });
         let given_back = |object: &Value| {
-            let back = with(object, kind.adapter().patcher.release(object, Some(own)));
+            let back = with(object, kind.adapter(object).patcher.release(object, Some(own)));
             let strategy = back["spec"]["updateStrategy"].clone();
             within.map_or(strategy.clone(), |within| strategy[within].clone())
         };
@@ -146,7 +146,7 @@ fn whoever_takes_a_paused_workload_of_kruise_over_and_lets_it_move_is_let_do_so(
         stable: None,
         update: "u",
     };
-    let patch = Kind::CloneSet.adapter().patcher.take(&held, &take);
+    let patch = Kind::CloneSet.adapter(&held).patcher.take(&held, &take);
     assert_eq!(patch["spec"], json!({"updateStrategy": {"partition": "100%", "paused": false}}));
     kept(Kind::CloneSet, &held, patch.clone(), ALL, patch);
 }

@@ -16,7 +16,7 @@ fn of_kruise(plural: &'static str, strategy: &Value) -> Objects {
     release["spec"]["workloadRef"]["apiVersion"] = json!("apps.kruise.io/v1alpha1");
     let (mut spec, mut status) = (json!({"updateStrategy": strategy}), json!({}));
     if kind == "DaemonSet" {
-        status = json!({"desiredNumberScheduled": 4, "daemonSetHash": "2"});
+        status = json!({"desiredNumberScheduled": 4, "updateRevision": "2"});
     } else {
         spec["replicas"] = json!(4);
         status["updateRevision"] = json!("web-2");
@@ -170,7 +170,7 @@ async fn in_any_order_an_advanced_statefulset_is_of_another_nature() {
 #[tokio::test(start_paused = true)]
 async fn under_on_delete_those_that_have_it_are_let_alone() {
     let own = json!({"type": "OnDelete"});
-    for plural in ["statefulsets", "daemonsets"] {
+    for plural in ["clonesets", "statefulsets", "daemonsets"] {
         let path = format!("{PATH}/{plural}/web");
         let mut objects = of_kruise(plural, &own);
         let keep = Some(Original::Strategy(Strategy::OnDelete));
@@ -192,4 +192,17 @@ async fn a_cloneset_whose_pods_bear_short_hashes_is_told_by_them() {
         ("2", "1".into())
     );
     assert_eq!(body.also_called, ["web-2"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn under_on_delete_the_partition_of_a_cloneset_is_lifted_for_the_release() {
+    let own = json!({"type": "OnDelete", "partition": 2, "maxUnavailable": 3});
+    let path = format!("{PATH}/clonesets/web");
+    let mut objects = of_kruise("clonesets", &own);
+    let keep = Some(Original::Strategy(Strategy::OnDelete));
+    let patch = patched(objects.clone(), &take(keep, HoldBy::AsItIs), &path).await;
+    assert_eq!(patch["spec"], json!({"updateStrategy": {"partition": 0}}));
+    objects[1].1 = with(&objects[1].1, &patch);
+    let back = patched(objects.clone(), &Action::Release { restore: keep }, &path).await;
+    assert_eq!(with(&objects[1].1, &back)["spec"]["updateStrategy"], own);
 }

@@ -127,3 +127,13 @@ async fn a_marked_workload_without_rollout_and_release_is_an_orphan() {
         json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"});
     check(vec![("deployments", marked), ("batchreleases", release)], 0).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_partition_of_a_statefulset_counts_from_its_first_ordinal() {
+    let mut live = statefulset(json!({"type": "RollingUpdate"}));
+    live["spec"]["ordinals"] = json!({"start": 5});
+    let mut objects = vec![("rollouts", rollout("StatefulSet")), ("statefulsets", live)];
+    objects.extend((5..8).map(|it| ("pods", pod("StatefulSet", &format!("web-{it}"), "web-1"))));
+    objects.push(("pods", pod("StatefulSet", "web-8", "web-2")));
+    assert_eq!(seen(objects).await.live.unwrap().partition, 3);
+}

@@ -4,6 +4,7 @@
 //! field, the schema of our definitions does, so that the objects stand in the API as there.
 
 pub mod clone_set;
+pub mod conversion;
 pub mod daemon_set;
 pub mod definitions;
 pub mod in_place;

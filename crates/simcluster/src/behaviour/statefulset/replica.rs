@@ -75,7 +75,7 @@ pub fn pod(set: &Value, from: &Value, ordinal: i64) -> Value {
 }
 
 /// The claims of the set's templates first; they hide volumes of the same name.
-fn volumes(set: &Value, pod: &str, own: &Value) -> Option<Value> {
+pub fn volumes(set: &Value, pod: &str, own: &Value) -> Option<Value> {
     let templates = set["spec"]["volumeClaimTemplates"].as_array()?;
     let mut volumes: Vec<Value> = templates
         .iter()

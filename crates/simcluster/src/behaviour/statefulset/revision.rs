@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use crate::behaviour::kruise::conversion::{V1ALPHA1, V1BETA1, fill_resources};
 use crate::behaviour::own;
 use crate::json::{Value, json};
 use crate::object::{self, Object};
@@ -17,6 +18,10 @@ const SAFE: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
 /// volumeClaimTemplates, replicas, strategy and minReadySeconds are not in it.
 pub fn data(set: &Value) -> Value {
     let mut template = set["spec"]["template"].clone();
+    if matches!(set["apiVersion"].as_str(), Some(V1ALPHA1 | V1BETA1)) {
+        // The server keeps the template of a custom resource as it was sent.
+        fill_resources(&mut template);
+    }
     if let Some(template) = template.as_object_mut() {
         template.insert("$patch".to_owned(), "replace".into());
     }

@@ -3,6 +3,7 @@
 //! It does one thing a look: it makes or deletes Pods, else it updates some. A Pod to be made anew is
 //! only marked by an update; the next look deletes it as one that somebody marked.
 
+mod claims;
 pub mod order;
 pub mod pods;
 pub mod roll;
@@ -28,7 +29,7 @@ pub const INSTANCE: &str = "apps.kruise.io/cloneset-instance-id";
 /// The label of a Pod that is to be deleted, and replaced where it is not one too many.
 pub const MARK: &str = "apps.kruise.io/specified-delete";
 
-/// The controller of CloneSets, without their hooks of a Pod's life and their volume claims.
+/// The controller of CloneSets, without their lifecycle hooks.
 #[derive(Debug, Default)]
 pub struct CloneSets;
 
@@ -68,7 +69,9 @@ impl Behaviour for CloneSets {
         }
         let (revisions, write) = Revisions::of(view, set, history.objects);
         let writes = write.into_iter().collect();
-        Look { key, set, now, bounds: Bounds::of(set), writes, revisions }
+        let strategy = super::conversion::flat_strategy(&set["spec"]);
+        let claims = claims::owned(view, set);
+        Look { key, set, now, strategy, claims, bounds: Bounds::of(set), writes, revisions }
             .step(&claimed.objects, rng)
     }
 }
@@ -125,6 +128,9 @@ struct Look<'a> {
     key: &'a Key,
     set: &'a Object,
     now: Timestamp,
+    /// `spec.updateStrategy`, in the shape of `v1alpha1`.
+    strategy: Value,
+    claims: Vec<Object>,
     bounds: Bounds,
     revisions: Revisions,
     writes: Vec<Write>,

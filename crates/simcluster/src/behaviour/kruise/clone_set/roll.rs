@@ -21,7 +21,7 @@ impl Look<'_> {
         if self.writes.len() > before {
             return;
         }
-        let paused = self.set["spec"]["updateStrategy"]["paused"] == true;
+        let paused = self.strategy["paused"] == true || self.strategy["type"] == "OnDelete";
         let chosen = if paused { Vec::new() } else { self.chosen(sizes, all) };
         for seen in &chosen {
             self.update(seen);
@@ -39,7 +39,7 @@ impl Look<'_> {
         let mut unavailable = count(all.iter().filter(down).count());
         let new = count(all.iter().filter(|seen| seen.updated).filter(down).count());
         let mut old: Vec<&Seen<'_>> = all.iter().filter(|seen| !seen.updated).collect();
-        order::to_update(&mut old, &self.set["spec"]["updateStrategy"]["priorityStrategy"]);
+        order::to_update(&mut old, &self.strategy["priorityStrategy"]);
         let most = sizes.update.min(sizes.update_unavailable - new);
         old.truncate(usize::try_from(most).unwrap_or_default());
         let mut chosen = Vec::new();
@@ -58,7 +58,7 @@ impl Look<'_> {
     /// Updates a Pod in place where the strategy wants that and the templates allow it; else marks
     /// it, so that another is made for it.
     fn update(&mut self, seen: &Seen<'_>) {
-        let type_ = self.set["spec"]["updateStrategy"]["type"].as_str().unwrap_or("ReCreate");
+        let type_ = self.strategy["type"].as_str().unwrap_or("ReCreate").to_owned();
         let (pod, name) = (seen.pod, object::name(seen.pod));
         let update = self.revisions.update_name().to_owned();
         if type_ != "ReCreate" {

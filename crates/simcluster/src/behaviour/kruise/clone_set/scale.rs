@@ -64,8 +64,12 @@ impl Look<'_> {
         for number in 0..sizes.make {
             let old = number < sizes.make_old;
             let from = if old { &self.revisions.current } else { &self.revisions.update };
-            let id = pods::new_id(&mut taken, rng);
-            let object = pods::of(self.set, from, &id, self.now);
+            // The successor of a lost Pod takes over its claims.
+            let mut claimed = self.claims.iter().filter_map(|claim| object::label(claim, INSTANCE));
+            let free = claimed.find(|id| taken.insert((*id).to_owned()));
+            let id = free.map_or_else(|| pods::new_id(&mut taken, rng), str::to_owned);
+            let mut object = pods::of(self.set, from, &id, self.now);
+            self.create_claims(&mut object, &id);
             let message = format!("succeed to create pod {}", object::name(&object));
             self.writes.push(Write::Create { collection: PODS, object });
             self.event("Normal", "SuccessfulCreate", message);
@@ -85,6 +89,7 @@ impl Look<'_> {
             let key = Key::of(PODS, seen.pod);
             let message = format!("succeed to delete pod {}", key.name);
             self.writes.push(Write::delete(key, seen.pod));
+            self.delete_claims(seen.pod);
             self.event("Normal", "SuccessfulDelete", message);
         }
         self.writes.len() > before

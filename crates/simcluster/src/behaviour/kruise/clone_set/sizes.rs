@@ -1,5 +1,6 @@
 //! How many Pods a CloneSet has to make, may delete and may update, at one look.
 
+use crate::behaviour::kruise::conversion::flat_strategy;
 use crate::behaviour::share::scaled;
 use crate::json::Value;
 
@@ -23,7 +24,7 @@ impl Bounds {
     pub fn of(set: &Value) -> Self {
         let spec = &set["spec"];
         let replicas = spec["replicas"].as_i64().unwrap_or(1);
-        let strategy = &spec["updateStrategy"];
+        let strategy = flat_strategy(spec);
         let paused = strategy["paused"] == true;
         let surge = if paused { 0 } else { scaled(&strategy["maxSurge"], replicas, true) };
         let unavailable = match &strategy["maxUnavailable"] {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
+use super::conversion::{PARTITIONED_SCALING, V1ALPHA1};
 use super::{ADVANCED_DAEMONSETS, in_place};
 use crate::behaviour::daemonset::backoff::Backoff;
 use crate::behaviour::daemonset::hands::{self, CONTROL, Hands};
@@ -16,9 +17,6 @@ use crate::behaviour::share::scaled;
 use crate::behaviour::{Behaviour, Change, Refusal, Step, View, Write, select};
 use crate::json::Value;
 use crate::object::{self, Key, NODES, Object};
-
-/// The annotation of one whose Pods are made step by step, as its partition is lowered.
-const STEP_BY_STEP: &str = "daemonset.kruise.io/progressive-create-pod";
 
 /// The controller of Advanced DaemonSets.
 #[derive(Debug, Default)]
@@ -143,7 +141,7 @@ impl Look<'_> {
     }
 
     fn goes_step_by_step(&self) -> bool {
-        object::annotation(self.hands.set, STEP_BY_STEP) == Some("true")
+        object::annotation(self.hands.set, PARTITIONED_SCALING) == Some("true")
             || self.spec()["scaleStrategy"]["partitionedScaling"] == true
     }
 
@@ -200,7 +198,8 @@ impl Look<'_> {
     /// or clears some away.
     fn write_status(&mut self, places: &BTreeMap<String, Place>, kept: bool) {
         let mut status = status::of(self.hands.set, places, self.hands.now);
-        status["daemonSetHash"] = self.hash.clone().into();
+        let alpha = self.hands.set["apiVersion"] == V1ALPHA1;
+        status[if alpha { "daemonSetHash" } else { "updateRevision" }] = self.hash.clone().into();
         if status["updatedNumberScheduled"].is_null() {
             status["updatedNumberScheduled"] = 0.into();
         }

@@ -2,12 +2,11 @@
 
 use super::Definition;
 use super::schema::{amount, count, flag, free, in_place, list, map, one_of, or, priority};
-use super::schema::{spec, status, text};
+use super::schema::{spec, status, text, with};
 use crate::json::{Value, json};
 
 pub(super) fn definition() -> Value {
-    let update = map([
-        ("type", or(one_of(&["ReCreate", "InPlaceIfPossible", "InPlaceOnly"]), "ReCreate")),
+    let bounds = map([
         ("partition", or(amount(), 0)),
         ("maxUnavailable", or(amount(), "20%")),
         ("maxSurge", or(amount(), 0)),
@@ -19,9 +18,28 @@ pub(super) fn definition() -> Value {
     let scale = map([
         ("podsToDelete", list(&text())),
         ("maxUnavailable", amount()),
-        ("disablePVCReuse", flag()),
         ("excludePreparingDelete", flag()),
     ]);
+    let policies = ["ReCreate", "InPlaceIfPossible", "InPlaceOnly"];
+    let types = [&policies[..], &["OnDelete"]].concat();
+    let flat = with(&bounds, "type", or(one_of(&types), "ReCreate"));
+    let nested = map([
+        ("type", or(one_of(&["RollingUpdate", "OnDelete"]), "RollingUpdate")),
+        ("rollingUpdate", with(&bounds, "podUpdatePolicy", or(one_of(&policies), "ReCreate"))),
+    ]);
+    let spec = |update: Value, scale: Value| {
+        spec([
+            ("replicas", or(count(), 1)),
+            ("updateStrategy", update),
+            ("scaleStrategy", or(scale, json!({}))),
+            ("volumeClaimTemplates", list(&free())),
+        ])
+    };
+    let alpha = spec(or(flat, json!({})), with(&scale, "disablePVCReuse", flag()));
+    let beta = spec(
+        or(nested, json!({"rollingUpdate": {}})),
+        with(&scale, "enablePVCReuse", or(flag(), false)),
+    );
     let mut status = status([
         "replicas",
         "readyReplicas",
@@ -48,13 +66,8 @@ pub(super) fn definition() -> Value {
             ("TOTAL", "integer", ".status.replicas"),
         ],
         scaled: true,
-        spec: spec([
-            ("replicas", or(count(), 1)),
-            ("updateStrategy", or(update, json!({}))),
-            ("scaleStrategy", or(scale, json!({}))),
-            ("volumeClaimTemplates", list(&free())),
-        ]),
-        status,
+        specs: [alpha, beta],
+        statuses: [status.clone(), status],
     }
     .object()
 }

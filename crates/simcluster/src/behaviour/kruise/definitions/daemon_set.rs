@@ -1,7 +1,7 @@
 //! The definition of an Advanced DaemonSet.
 
 use super::Definition;
-use super::schema::{amount, flag, map, one_of, or, selector, spec, status, text};
+use super::schema::{amount, flag, map, one_of, or, selector, spec, status, text, with};
 use crate::json::{Value, json};
 
 pub(super) fn definition() -> Value {
@@ -21,7 +21,7 @@ pub(super) fn definition() -> Value {
         ("type", or(one_of(&["RollingUpdate", "OnDelete"]), "RollingUpdate")),
         ("rollingUpdate", rolling),
     ]);
-    let mut status = status([
+    let status = status([
         "desiredNumberScheduled",
         "currentNumberScheduled",
         "updatedNumberScheduled",
@@ -30,10 +30,12 @@ pub(super) fn definition() -> Value {
         "numberAvailable",
         "numberUnavailable",
     ]);
-    // Of v1alpha1 and of v1beta1: the same hash under two names.
-    for name in ["daemonSetHash", "updateRevision"] {
-        status["properties"][name] = text();
-    }
+    let statuses = ["daemonSetHash", "updateRevision"].map(|hash| with(&status, hash, text()));
+    let alpha = spec([
+        ("updateStrategy", or(update, json!({"rollingUpdate": {"maxSurge": 0}}))),
+        ("burstReplicas", or(amount(), 250)),
+    ]);
+    let beta = with(&alpha, "scaleStrategy", map([("partitionedScaling", flag())]));
     Definition {
         kind: "DaemonSet",
         plural: "daemonsets",
@@ -47,12 +49,8 @@ pub(super) fn definition() -> Value {
             ("AVAILABLE", "integer", ".status.numberAvailable"),
         ],
         scaled: false,
-        spec: spec([
-            ("updateStrategy", or(update, json!({"rollingUpdate": {"maxSurge": 0}}))),
-            ("burstReplicas", or(amount(), 250)),
-            ("scaleStrategy", map([("partitionedScaling", flag())])),
-        ]),
-        status,
+        specs: [alpha, beta],
+        statuses,
     }
     .object()
 }

@@ -1,7 +1,6 @@
 //! CustomResourceDefinitions of Kruise's workloads, for clusters that have no Kruise.
 //!
-//! Our own writing of the fields that are in use; both versions have the same schema. The defaults
-//! are those that Kruise's webhook fills in.
+//! Our own writing of the fields that are in use. The defaults are those that Kruise's webhook fills in.
 
 mod clone_set;
 mod daemon_set;
@@ -25,8 +24,9 @@ struct Definition {
     columns: &'static [(&'static str, &'static str, &'static str)],
     /// Whether there is a scale subresource.
     scaled: bool,
-    spec: Value,
-    status: Value,
+    /// The schemas of `v1alpha1` and of `v1beta1`.
+    specs: [Value; 2],
+    statuses: [Value; 2],
 }
 
 impl Definition {
@@ -48,11 +48,11 @@ impl Definition {
                 "labelSelectorPath": ".status.labelSelector",
             });
         }
-        let schema = json!({"type": "object", "properties": {
-            "apiVersion": schema::text(), "kind": schema::text(), "metadata": {"type": "object"},
-            "spec": self.spec, "status": self.status,
-        }});
-        let version = |name: &str, storage: bool| {
+        let version = |index: usize, name: &str, storage: bool| {
+            let schema = json!({"type": "object", "properties": {
+                "apiVersion": schema::text(), "kind": schema::text(), "metadata": {"type": "object"},
+                "spec": self.specs[index], "status": self.statuses[index],
+            }});
             json!({
                 "name": name, "served": true, "storage": storage,
                 "schema": {"openAPIV3Schema": schema}, "subresources": subresources,
@@ -69,7 +69,7 @@ impl Definition {
                     "plural": self.plural, "singular": self.singular,
                     "shortNames": self.short_names,
                 },
-                "versions": [version("v1alpha1", false), version("v1beta1", true)],
+                "versions": [version(0, "v1alpha1", false), version(1, "v1beta1", true)],
             },
         })
     }

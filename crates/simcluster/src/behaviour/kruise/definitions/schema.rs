@@ -50,6 +50,13 @@ pub(super) fn map<const N: usize>(fields: [(&str, Value); N]) -> Value {
     json!({"type": "object", "properties": properties})
 }
 
+/// A map with one more field.
+pub(super) fn with(map: &Value, field: &str, schema: Value) -> Value {
+    let mut map = map.clone();
+    map["properties"][field] = schema;
+    map
+}
+
 /// The fields of a spec that all kinds have, with a kind's own.
 pub(super) fn spec<const N: usize>(own: [(&str, Value); N]) -> Value {
     let mut spec = map(own);

@@ -36,6 +36,21 @@ pub(super) fn definition() -> Value {
         status["properties"][name] = text();
     }
     let words = one_of(&["OrderedReady", "Parallel"]);
+    let spec = spec([
+        ("replicas", or(count(), 1)),
+        ("serviceName", text()),
+        ("podManagementPolicy", or(words, "OrderedReady")),
+        ("updateStrategy", or(update, json!({"rollingUpdate": {}}))),
+        ("reserveOrdinals", list(&amount())),
+        ("ordinals", map([("start", or(count(), 0))])),
+        ("scaleStrategy", map([("maxUnavailable", amount())])),
+        ("volumeClaimTemplates", list(&free())),
+        ("volumeClaimUpdateStrategy", or(map([("type", text())]), json!({}))),
+        (
+            "persistentVolumeClaimRetentionPolicy",
+            map([("whenDeleted", text()), ("whenScaled", text())]),
+        ),
+    ]);
     Definition {
         kind: "StatefulSet",
         plural: "statefulsets",
@@ -48,22 +63,8 @@ pub(super) fn definition() -> Value {
             ("READY", "integer", ".status.readyReplicas"),
         ],
         scaled: true,
-        spec: spec([
-            ("replicas", or(count(), 1)),
-            ("serviceName", text()),
-            ("podManagementPolicy", or(words, "OrderedReady")),
-            ("updateStrategy", or(update, json!({"rollingUpdate": {}}))),
-            ("reserveOrdinals", list(&amount())),
-            ("ordinals", map([("start", or(count(), 0))])),
-            ("scaleStrategy", map([("maxUnavailable", amount())])),
-            ("volumeClaimTemplates", list(&free())),
-            ("volumeClaimUpdateStrategy", or(map([("type", text())]), json!({}))),
-            (
-                "persistentVolumeClaimRetentionPolicy",
-                map([("whenDeleted", text()), ("whenScaled", text())]),
-            ),
-        ]),
-        status,
+        specs: [spec.clone(), spec],
+        statuses: [status.clone(), status],
     }
     .object()
 }
