@@ -2,8 +2,8 @@
 
 use crate::run::{Ending, Run};
 use crate::stage::{Outcome, Output};
-use crate::{floors, go, interrupt, real, stage, suite};
-use anyhow::bail;
+use crate::{differential, floors, go, interrupt, real, stage, suite, workspace};
+use anyhow::{Context, bail};
 use std::process::ExitCode;
 
 /// What a stage does: cargo with arguments, a check of this program, or something of its own.
@@ -12,6 +12,9 @@ enum Work {
     Own(fn() -> anyhow::Result<()>),
     With(fn(&mut Run) -> Result<Ending, String>),
 }
+
+/// The test that plays `kubectl` on the embedded cluster, in real time. It belongs to 'differential'.
+const SESSIONS: &str = "the_embedded_cluster_says_what_the_real_one_says";
 
 /// Cheap ones first, so that a slip shows in seconds.
 const STAGES: &[(&str, Work)] = &[
@@ -30,13 +33,26 @@ const STAGES: &[(&str, Work)] = &[
         ]),
     ),
     ("build", Work::With(build)),
-    ("tests", Work::Cargo(&["test", "--workspace", "--lib", "--bins", "--tests", "--locked"])),
+    (
+        "tests",
+        Work::Cargo(&[
+            "test",
+            "--workspace",
+            "--lib",
+            "--bins",
+            "--tests",
+            "--locked",
+            "--",
+            "--skip",
+            SESSIONS,
+        ]),
+    ),
     ("doc tests", Work::Cargo(&["test", "--workspace", "--doc", "--locked"])),
     ("go", Work::With(go::own_tests)),
     ("facts", Work::With(go::facts)),
     ("real", Work::With(real::stage)),
     ("faults", Work::With(suite::faults)),
-    ("differential", Work::With(suite::differential)),
+    ("differential", Work::With(differential::stage)),
 ];
 
 /// Those that begin with a program in Go, which is built beside whatever comes first.
@@ -56,6 +72,7 @@ struct Choice<'a> {
     skip: Vec<&'a str>,
     only: Vec<&'a str>,
     all_faults: bool,
+    all: bool,
 }
 
 impl<'a> Choice<'a> {
@@ -65,12 +82,13 @@ impl<'a> Choice<'a> {
         let mut rest = flags;
         while let [flag, after @ ..] = rest {
             rest = after;
-            if *flag == "--faults" {
+            if matches!(*flag, "--faults" | "--all") {
+                choice.all |= *flag == "--all";
                 choice.all_faults = true;
                 continue;
             }
             let ([name, after @ ..], true) = (after, matches!(*flag, "--skip" | "--only")) else {
-                bail!("test takes --skip STAGE, --only STAGE and --faults, not {flag:?}");
+                bail!("test takes --skip STAGE, --only STAGE, --faults and --all, not {flag:?}");
             };
             rest = after;
             if !STAGES.iter().any(|(stage, _)| stage.starts_with(name)) {
@@ -86,6 +104,11 @@ impl<'a> Choice<'a> {
         Ok(choice)
     }
 
+    /// Whether a stage is asked for expressly, so that it runs even if nothing has changed.
+    fn forces(&self, stage: &str) -> bool {
+        self.runs(stage) && (self.all || !self.only.is_empty())
+    }
+
     fn runs(&self, stage: &str) -> bool {
         let named = |list: &[&str]| list.iter().any(|name| stage.starts_with(name));
         !named(&self.skip) && (self.only.is_empty() || named(&self.only))
@@ -96,7 +119,8 @@ impl<'a> Choice<'a> {
 pub(crate) fn chosen(flags: &[&str]) -> anyhow::Result<ExitCode> {
     let choice = Choice::read(flags)?;
     interrupt::listen()?;
-    let mut run = Run::new(choice.all_faults);
+    let digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
+    let mut run = Run::new(choice.all_faults, choice.forces("differential"), digest);
     let code = stages(&choice, &mut run);
     run.stop();
     let Run { tally, .. } = run;
@@ -195,6 +219,13 @@ mod tests {
         check(&["--only", "real", "--only", "facts"], &["facts", "real"]);
         check(&["--only", "diff"], &["differential"]);
         check(&["--skip", "f", "--only", "fa"], &[]);
+    }
+
+    #[test]
+    fn differential_is_forced_by_all_or_by_its_name() {
+        let forced = |flags: &[&str]| Choice::read(flags).unwrap().forces("differential");
+        assert!(forced(&["--all"]) && forced(&["--only", "diff"]));
+        assert!(!forced(&[]) && !forced(&["--faults"]) && !forced(&["--all", "--skip", "diff"]));
     }
 
     #[test]

@@ -165,7 +165,7 @@ mod tests {
         fn check(output: &str, expect: Option<&str>) {
             assert_eq!(unreachable(output), expect, "{output}");
         }
-        let away = "go: k8s.io/api@v0.36.3: Get \"https://proxy.golang.org/k8s.io/api\": dial tcp: lookup proxy.golang.org: no such host";
+        let away = "go: k8s.io/api@v0.36.3: Get \"https://modules.example/k8s.io/api\": dial tcp: lookup modules.example: no such host";
         check(&format!("go: downloading k8s.io/api v0.36.3\n{away}\n"), Some(away));
         check("main.go:3:1: syntax error", None);
         let other = "go: x: dial tcp\nverifying k8s.io/api@v0.36.3: checksum mismatch";

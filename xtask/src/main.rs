@@ -2,6 +2,7 @@
 
 mod check;
 mod controlplane;
+mod differential;
 mod floors;
 mod go;
 mod guard;
@@ -18,12 +19,13 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask TASK
-  test [--skip STAGE] [--only STAGE] [--faults]
+  test [--skip STAGE] [--only STAGE] [--faults] [--all]
                        everything that must hold: format, floors, clippy, tests, doc tests, and on a real
                        control plane, where Go is: facts, scenarios (`real`), faults, and the embedded
                        cluster beside the real one (`differential`); --skip leaves a stage out, as in
                        `--skip real`, and --only all others, both by the beginning of a name and as often
-                       as you like; --faults plays all faults
+                       as you like; --faults plays all faults; --all does so too, and runs
+                       `differential` even if the test clusters are unchanged since it last passed
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md
   generate             write the files that are made from code (CRDs, manifests); tests compare them
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags

@@ -19,6 +19,10 @@ pub(crate) struct Run {
     pub(crate) tally: Tally,
     /// Whether every play of faults is asked for.
     pub(crate) all_faults: bool,
+    /// Whether 'differential' runs even if nothing has changed.
+    pub(crate) force_differential: bool,
+    /// Of the test clusters' sources, taken before anything is built from them.
+    pub(crate) digest: String,
     built: Option<Built>,
     building: Option<Building>,
     control_plane: Option<Result<PathBuf, String>>,
@@ -26,8 +30,8 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) fn new(all_faults: bool) -> Self {
-        Self { all_faults, ..Self::default() }
+    pub(crate) fn new(all_faults: bool, force_differential: bool, digest: String) -> Self {
+        Self { all_faults, force_differential, digest, ..Self::default() }
     }
 
     /// Begins to build the control plane's program, beside whatever comes first.
@@ -82,7 +86,12 @@ impl Run {
     /// What is left of a stage that passed is only a nuisance.
     pub(crate) fn forget(&self, stage: &str) {
         if let Some(base) = &self.directory {
-            let _ = std::fs::remove_dir_all(base.join(stage));
+            // A stage in several parts has a directory for each.
+            for entry in base.read_dir().into_iter().flatten().flatten() {
+                if entry.file_name().to_string_lossy().starts_with(stage) {
+                    let _ = std::fs::remove_dir_all(entry.path());
+                }
+            }
             // It stays while another stage's is in it.
             let _ = std::fs::remove_dir(base);
         }

@@ -26,24 +26,8 @@ pub(crate) fn faults(run: &mut Run) -> Result<Ending, String> {
     })
 }
 
-/// The stage 'differential': the embedded cluster beside a real one.
-pub(crate) fn differential(run: &mut Run) -> Result<Ending, String> {
-    for (index, part) in ["requests", "workloads", "kubectl"].into_iter().enumerate() {
-        let name = format!("differential-{part}");
-        let ending = on_control_plane(run, &name, |run, program, directory| {
-            let mut test = at_home(&run.built()?.beside[index], "tests/differential");
-            test.arg("--nocapture").env("SLUICE_CONTROLPLANE", program).env("TMPDIR", directory);
-            Ok((test, Output::Held))
-        })?;
-        if matches!(ending, Ending::LeftOut(_)) {
-            return Ok(ending);
-        }
-    }
-    Ok(Ending::Passed)
-}
-
 /// A program of tests as cargo runs it.
-fn at_home(program: &Path, package: &str) -> Command {
+pub(crate) fn at_home(program: &Path, package: &str) -> Command {
     let mut command = Command::new(program);
     command.current_dir(workspace::root().join(package));
     command

@@ -1,4 +1,4 @@
-//! Sessions of a stock `kubectl`, on the embedded cluster in each run, on a real one where
+//! Sessions of a stock `kubectl`, on the embedded cluster, and on a real one where
 //! `SLUICE_CONTROLPLANE` names its binary.
 //!
 //! `kubectl` is what `SLUICE_KUBECTL` names, or the one that `tests/controlplane/build.sh` made;

@@ -1,0 +1,104 @@
+//! The stage 'differential': the embedded cluster beside a real one.
+//!
+//! It runs no code of the product, so it is skipped until a test cluster changes. A passing run records a digest
+//! of their sources in a file that is committed, which lets a fresh clone skip it too.
+
+use crate::run::{Ending, Run};
+use crate::stage::Output;
+use crate::suite::{at_home, on_control_plane};
+use crate::workspace;
+use std::io;
+use std::path::{Path, PathBuf};
+
+const SOURCES: [&str; 4] =
+    ["crates/simcluster", "tests/controlplane", "tests/differential", "tests/kruise"];
+const RECORD: &str = "xtask/differential.digest";
+
+/// Prefixes of variables that narrow the stage or give it another cluster. Such a run is not recorded.
+const OVERRIDES: [&str; 3] = ["SLUICE_DIFFERENTIAL_", "SLUICE_KUBECTL", "KUBEBUILDER_ASSETS"];
+
+/// Runs the stage, if it is due.
+pub(crate) fn stage(run: &mut Run) -> Result<Ending, String> {
+    let record = workspace::root().join(RECORD);
+    let unchanged = std::fs::read_to_string(&record).is_ok_and(|text| text.trim() == run.digest);
+    if unchanged && !run.force_differential {
+        let why = "the test clusters are unchanged since it last passed; --all runs it";
+        return Ok(Ending::LeftOut(why.to_owned()));
+    }
+    for (index, part) in ["requests", "workloads", "kubectl"].into_iter().enumerate() {
+        let name = format!("differential-{part}");
+        let ending = on_control_plane(run, &name, |run, program, directory| {
+            let mut test = at_home(&run.built()?.beside[index], "tests/differential");
+            test.arg("--nocapture").env("SLUICE_CONTROLPLANE", program).env("TMPDIR", directory);
+            Ok((test, Output::Held))
+        })?;
+        if matches!(ending, Ending::LeftOut(_)) {
+            return Ok(ending);
+        }
+    }
+    let overridden = std::env::vars_os()
+        .any(|(name, _)| OVERRIDES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)));
+    if !unchanged && !overridden {
+        std::fs::write(record, format!("{}\n", run.digest))
+            .map_err(|error| format!("{RECORD}: {error}"))?;
+        println!("                {RECORD} is updated: commit it");
+    }
+    Ok(Ending::Passed)
+}
+
+/// A digest of the names and contents of the test clusters' sources.
+pub(crate) fn digest(root: &Path) -> io::Result<String> {
+    let mut files = Vec::new();
+    for folder in SOURCES {
+        collect(root, Path::new(folder), &mut files)?;
+    }
+    files.sort();
+    // FNV-1a: the standard library's hasher may change with the toolchain.
+    let mut hash = 0xcbf2_9ce4_8422_2325_u64;
+    for file in files {
+        let content = std::fs::read(root.join(&file))?;
+        for byte in format!("{} {}\n", file.display(), content.len()).bytes().chain(content) {
+            hash = (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+        }
+    }
+    Ok(format!("{hash:016x}"))
+}
+
+/// Collects paths relative to `root`, without documentation and hidden files.
+fn collect(root: &Path, folder: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    for entry in root.join(folder).read_dir()? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with('.') || name.ends_with(".md") {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            collect(root, &folder.join(name), files)?;
+        } else {
+            files.push(folder.join(name));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_digest_changes_with_the_test_clusters_and_nothing_else() {
+        let with = |file: &str, content: &str| {
+            let root = tempfile::tempdir().unwrap();
+            for folder in SOURCES.iter().chain(&["tests/kruise/src", "crates/engine"]) {
+                std::fs::create_dir_all(root.path().join(folder)).unwrap();
+            }
+            std::fs::write(root.path().join(file), content).unwrap();
+            digest(root.path()).unwrap()
+        };
+        let base = with("tests/kruise/src/a.rs", "1");
+        assert_eq!(base, with("tests/kruise/src/a.rs", "1"), "in another clone");
+        assert_ne!(base, with("tests/kruise/src/a.rs", "2"));
+        assert_ne!(base, with("tests/kruise/src/b.rs", "1"));
+        assert_eq!(with("crates/engine/a.rs", "1"), with("tests/controlplane/README.md", "2"));
+    }
+}
