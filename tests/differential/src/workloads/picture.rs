@@ -100,7 +100,8 @@ pub fn draw(lists: &Lists) -> Value {
             }
             _ => items.iter().map(|item| names.replace(&plain(item))).collect(),
         };
-        drawn.sort_by_key(Value::to_string);
+        // Labels first: annotations hold timestamps, which would order the two sides differently.
+        drawn.sort_by_key(|item| (item["metadata"]["labels"].to_string(), item.to_string()));
         out.insert((*plural).to_owned(), drawn.into());
     }
     let events = lists.get("events").map(Vec::as_slice).unwrap_or_default();
