@@ -1,10 +1,10 @@
-//! The kinds of workload, and all that is plain fact about each: one row of a table a kind.
+//! The kinds of workload, with a table of their names and API paths.
 //!
-//! What is read of one and written on it is the business of its adapter: see [`crate::workload`].
+//! Reading and patching a workload is the job of its adapter: see [`crate::workload`].
 
 use crate::watch::Source;
 
-/// Kinds of workload. Kubernetes and Kruise have two each of one name: those of Kruise are called advanced.
+/// A kind of workload. Kruise's StatefulSet and DaemonSet are called advanced, to tell them from the native ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// `apps` Deployment.
@@ -21,7 +21,7 @@ pub enum Kind {
     AdvancedDaemonSet,
 }
 
-/// What is plain fact about a kind.
+/// One row of the table of kinds.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts {
     /// Which kind.
@@ -36,26 +36,26 @@ pub struct Facts {
     pub label: &'static str,
     /// How it is listed and watched.
     pub source: Source,
-    /// What it owns besides Pods, and is looked at.
+    /// The owned objects that a release reads.
     pub owns: Owns,
     /// Whether a roll back may go through the steps again; the original has it so for these.
     pub rolls_back_in_batches: bool,
 }
 
-/// What a workload owns besides Pods, as far as a release has to look at it.
+/// The owned objects from which a release learns a workload's revisions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Owns {
     /// Nothing: its status says enough.
     Pods,
-    /// ReplicaSets, which own the Pods. Sized by the operator, which the gate `AdvancedDeployment` lets it.
+    /// ReplicaSets, which own the Pods. The operator sizes them, under the gate `AdvancedDeployment`.
     ReplicaSets,
     /// ControllerRevisions: its status does not say what it ran before.
     Revisions,
 }
 
-/// Where Kubernetes has its own.
+/// The API path of the native kinds.
 const NATIVE: &[&str] = &["/apis/apps/v1"];
-/// Where Kruise may serve its own: in both versions, in one, or not at all until it is installed.
+/// The API paths of Kruise's kinds, the preferred one first. A cluster may serve both, one or none.
 const KRUISE: &[&str] = &["/apis/apps.kruise.io/v1beta1", "/apis/apps.kruise.io/v1alpha1"];
 
 const fn kruise(plural: &'static str, definition: &'static str) -> Source {
@@ -137,7 +137,7 @@ impl Kind {
         Self::AdvancedDaemonSet,
     ];
 
-    /// What is plain fact about it.
+    /// The kind's row of the table.
     pub fn facts(self) -> &'static Facts {
         &FACTS[self as usize]
     }

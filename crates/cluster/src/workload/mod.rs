@@ -52,7 +52,7 @@ use crate::seen::ReplicaSetSeen;
 /// A partition above every ordinal that a set can be scaled to.
 pub const ABOVE_ALL: u32 = 32767;
 
-/// What a change is held with.
+/// The parameters of a hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hold<'a> {
     /// Name of the Rollout that releases it.
@@ -71,68 +71,68 @@ impl<'a> Hold<'a> {
     }
 }
 
-/// What is put back of a workload that is held, when somebody else has written.
+/// The parts of a hold to restore after somebody else's write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KeepHeld {
-    /// The template has changed again: whatever was opened is closed.
+    /// The template has changed again, so the partition closes completely.
     pub restart: bool,
     /// The in-progressing mark has to stay.
     pub mark: bool,
-    /// Control-info, and what stands beside it, has to stay.
+    /// Control-info and its companion annotations have to stay.
     pub control: bool,
 }
 
-/// What a BatchRelease writes on the workload that it takes over.
+/// The parameters with which a BatchRelease takes a workload over.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Take<'a> {
     /// The value of control-info.
     pub(crate) control: &'a str,
-    /// The user's own, to be kept beside it.
+    /// The user's own strategy, to be saved in an annotation.
     pub(crate) keep: Option<Original>,
-    /// What holds the Pods.
+    /// How the Pods are held.
     pub(crate) held: HoldBy,
-    /// What the workload ran before, where that is known.
+    /// The stable revision, if known.
     pub(crate) stable: Option<&'a str>,
-    /// The revision of its template.
+    /// The update revision.
     pub(crate) update: &'a str,
 }
 
-/// Whose a workload is, and whether a Rollout goes on with it.
+/// Which BatchRelease controls a workload, and whether a Rollout has marked it.
 #[derive(Clone, Debug)]
 pub(crate) struct Ownership {
     pub(crate) control: Control,
     pub(crate) in_progressing: bool,
 }
 
-/// What a Rollout reads of its workload.
+/// The counts and revisions that a Rollout needs of its workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct WorkloadCounts {
-    /// Pods that it ought to have.
+    /// Desired Pods.
     pub(crate) replicas: u32,
-    /// Pods of the template.
+    /// Pods at the update revision.
     pub(crate) updated: u32,
     /// Pods that have yet to move.
     pub(crate) old: u32,
-    /// What it ran before the release.
+    /// The stable revision.
     pub(crate) stable: String,
-    /// The revision of its template.
+    /// The update revision.
     pub(crate) update: String,
-    /// What the Pods of the template are labelled with.
+    /// The revision label of updated Pods.
     pub(crate) hash: String,
-    /// The partition above what has not moved; 0 where there is none.
+    /// The partition that holds all Pods that have not moved; 0 for kinds without one.
     pub(crate) partition: u32,
 }
 
-/// What the webhook has to know of what the workload owns: Deployments.
+/// A Deployment's ReplicaSets, as far as the webhook needs them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct OwnedReplicaSets {
-    /// Whether a ReplicaSet of it has Pods.
+    /// Whether any of them has Pods.
     pub(crate) running: Option<bool>,
     /// pod-template-hash of the ReplicaSet to go back to.
     pub(crate) stable: Option<String>,
 }
 
-/// What a release leaves on a workload besides the marks that all kinds have.
+/// Metadata that a release puts on a workload, besides the marks that all kinds have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExtraMetadata {
     /// Annotations.
@@ -141,20 +141,20 @@ pub struct ExtraMetadata {
     pub labels: &'static [&'static str],
 }
 
-/// What is read of a kind.
+/// The half of an adapter that reads.
 pub(crate) trait Reader: Sync {
-    /// What a decision about its release looks at.
+    /// The workload as a BatchRelease sees it.
     fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body;
 
-    /// What a Rollout reads of it. `stable` is what the release that is under way began with.
+    /// The workload as a Rollout sees it. `stable` is the revision that the current release began with.
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts;
 
-    /// Pods that are asked for, by an object on its way in.
+    /// Desired Pods of an object under admission.
     fn replicas(&self, _old: &Value, new: &Value) -> u32 {
         number(&new["spec"]["replicas"], 1)
     }
 
-    /// How its own controller carries a change out.
+    /// How the workload's own controller rolls out a change.
     fn carried(&self, object: &Value) -> Carried {
         match object["spec"]["updateStrategy"]["type"].as_str() {
             Some("OnDelete") => Carried::OnDelete,
@@ -162,29 +162,29 @@ pub(crate) trait Reader: Sync {
         }
     }
 
-    /// What it owns before it becomes `new`.
+    /// The workload's ReplicaSets before it becomes `new`.
     fn before(&self, _sets: &[&ReplicaSetSeen], _new: &Value) -> OwnedReplicaSets {
         OwnedReplicaSets::default()
     }
 }
 
-/// What is written on a kind.
+/// The half of an adapter that writes. Patches are JSON merge patches.
 pub(crate) trait Patcher: Sync {
-    /// The patch that holds a change: the mark is set, and nothing moves.
+    /// Holds a change: sets the mark and keeps every Pod where it is.
     fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value;
 
-    /// The patch that takes back what lets go of a workload that is held: `new` as somebody would have it
-    /// instead of `old`. A strategy that is asked for is kept, for when the workload is given back.
+    /// Restores the hold that an update from `old` to `new` would lift. A strategy that the update asks for is
+    /// saved for the hand back.
     fn keep_held(&self, old: &Value, new: &Value, keep: KeepHeld) -> Value;
 
-    /// The patch that takes it over: a BatchRelease's name on it, and its Pods held.
+    /// Puts the workload under a BatchRelease's control and holds its Pods.
     fn take(&self, live: &Value, take: &Take<'_>) -> Value;
 
-    /// The patch that gives it back; without `restore` it stays as it is held, and nobody's.
+    /// Hands the workload back. Without `restore` it stays held, under nobody's control.
     fn release(&self, live: &Value, restore: Option<Original>) -> Value;
 
-    /// The patch that changes the strategy alone; `None` where that moves nothing. `percent` is the
-    /// partition where it is to stay a part of however many Pods there will be.
+    /// Changes only the strategy; `None` if this adapter does not move Pods that way. `percent` gives the
+    /// partition as a percentage, so that it keeps its share when the workload is scaled.
     fn set_strategy(
         &self,
         _live: &Value,
@@ -194,20 +194,19 @@ pub(crate) trait Patcher: Sync {
         None
     }
 
-    /// Whether anything holds it still, or stands beside what holds it, control-info apart.
+    /// Whether the hold or any of its annotations is left, apart from control-info.
     fn holds(&self, object: &Value) -> bool;
 
-    /// The annotation that the user's own strategy was put aside in, where it cannot be read any more.
+    /// The name of the annotation with the saved strategy, if that cannot be parsed.
     fn spoilt(&self, object: &Value) -> Option<String>;
 
-    /// The spec that lets its Pods go, for whom nobody gives it back: as a merge patch, without what only the
-    /// object itself knows.
+    /// A patch of the spec that lifts the hold, for users to apply by hand. It ignores the saved strategy.
     fn let_go(&self) -> Value;
 
-    /// What else it leaves there.
+    /// The annotations and labels that this adapter adds.
     fn beside(&self) -> ExtraMetadata;
 
-    /// What lets go of one that is held, as CEL on `object` and `oldObject`.
+    /// CEL on `object` and `oldObject` that is true for updates that could lift the hold.
     fn lets_go(&self) -> String {
         let strategy = |object: &str| {
             format!("(has({object}.spec.updateStrategy) ? {object}.spec.updateStrategy : {{}})")
@@ -263,7 +262,7 @@ impl Kind {
         all
     }
 
-    /// The patch that holds a change of one.
+    /// The patch that holds a change.
     pub fn hold(self, object: &Value, by: &Hold<'_>) -> Value {
         let mut patch = self.adapter(object).patcher.hold(object, by);
         // Without the label, the next write could remove the hold and the webhook would not see it.
@@ -273,18 +272,17 @@ impl Kind {
         patch
     }
 
-    /// The patch that takes back what lets go of one that is held: `new` as somebody would have it instead
-    /// of `old`.
+    /// The patch that restores the hold that an update from `old` to `new` would lift.
     pub fn keep_held(self, old: &Value, new: &Value, keep: KeepHeld) -> Value {
         self.adapter(old).patcher.keep_held(old, new, keep)
     }
 
-    /// Pods that are asked for, by an object on its way in.
+    /// Desired Pods of an object under admission.
     pub fn replicas(self, old: &Value, new: &Value) -> u32 {
         self.adapter(old).reader.replicas(old, new)
     }
 
-    /// How its own controller carries a change out.
+    /// How the workload's own controller rolls out a change.
     pub fn carried(self, object: &Value) -> Carried {
         self.adapter(object).reader.carried(object)
     }
@@ -299,18 +297,18 @@ impl Kind {
         self.of_all_adapters(|patcher| patcher.beside().labels.to_vec())
     }
 
-    /// The spec that lets the Pods of one go that nobody gives back, as a merge patch.
+    /// A patch of the spec that lifts the hold, for users to apply by hand.
     pub fn let_go(self, object: &Value) -> Value {
         self.adapter(object).patcher.let_go()
     }
 
-    /// What lets go of one that is held, as CEL on `object` and `oldObject`.
+    /// CEL on `object` and `oldObject` that is true for updates that could lift the hold.
     pub fn lets_go(self) -> String {
         self.of_all_adapters(|patcher| vec![patcher.lets_go()]).join(" || ")
     }
 }
 
-/// The engine's notion of a workload, as far as all kinds have the same.
+/// The fields of the engine's workload that all kinds share.
 fn engine(snapshot: &Snapshot<'_>, replicas: u32, strategy: Strategy, update: &str) -> Workload {
     let meta = &snapshot.seen.meta;
     let min_ready = number(&snapshot.spec()["minReadySeconds"], 0);
@@ -333,12 +331,12 @@ fn engine(snapshot: &Snapshot<'_>, replicas: u32, strategy: Strategy, update: &s
     }
 }
 
-/// Whether a change is held, or was.
+/// Whether the workload has the in-progressing mark.
 pub(crate) fn marked(object: &Value) -> bool {
     annotation(object, IN_PROGRESSING).is_some()
 }
 
-/// Whether anything holds the workload still, or stands beside what holds it.
+/// Whether the hold or any of its annotations is left.
 pub(crate) fn held(kind: Kind, object: &Value) -> bool {
     annotation(object, CONTROL_INFO).is_some() || kind.adapter(object).patcher.holds(object)
 }

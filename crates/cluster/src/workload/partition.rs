@@ -1,8 +1,8 @@
-//! What is written on kinds that are held by a partition above what has not moved; under OnDelete
-//! by nobody evicting.
+//! The patcher for kinds that a partition holds. Under OnDelete they need no hold: nothing moves until we
+//! evict.
 //!
-//! The user's strategy is put aside whole, in an annotation, and the partition that holds is written down
-//! beside it: by that a write of ours is told from somebody else's.
+//! The user's whole strategy is saved in an annotation. A second annotation repeats the partition, and changes
+//! only in our own writes, which lets the webhook recognise them.
 
 use api::batches::names::{CONTROL_INFO, HELD_PARTITION, IN_PROGRESSING, ORIGINAL_STRATEGY};
 use engine::front::batch_release::{HoldBy, Original};
@@ -17,11 +17,11 @@ use super::{annotated, annotation, count, mark, marked};
 /// A kind that is held by a partition.
 #[derive(Debug)]
 pub(crate) struct ByPartition {
-    /// Where the partition stands in `spec.updateStrategy`; `None` directly under it.
+    /// The field of `spec.updateStrategy` that contains the partition; `None` if it is at the top.
     pub(crate) within: Option<&'static str>,
-    /// How it is read and written.
+    /// The units of the partition.
     pub(crate) units: Units,
-    /// Whether `paused` stands beside it, and has to be false while something moves.
+    /// Whether there is a `paused` next to the partition, which has to be false for Pods to move.
     pub(crate) pauses: bool,
     /// The default type of the strategy, under which a partition holds.
     pub(crate) rolling_type: &'static str,
@@ -38,7 +38,7 @@ impl Patcher for ByPartition {
         if !self.rolls(object) {
             return draft.patch();
         }
-        // A partition above all is one that a release has left behind, and nobody's own.
+        // A partition above all Pods was left by a release, so it is not saved as the user's.
         if self.saved(object).is_none() && self.partition(object) < ABOVE_ALL {
             draft.annotate(ORIGINAL_STRATEGY, object["spec"]["updateStrategy"].to_string());
         }
@@ -106,7 +106,7 @@ impl Patcher for ByPartition {
         let replicas = (self.replicas)(live);
         let back = self.saved(live).filter(|saved| self.read(saved, replicas) == own);
         let mut back = back.unwrap_or_else(|| self.kept(live, own));
-        // What stands there now and did not before has to go.
+        // A merge patch needs an explicit null for each field that the release added.
         let stands = self.bounds(&live["spec"]["updateStrategy"]).as_object();
         if let Some(within) = self.within
             && !back[within].is_object()
@@ -122,7 +122,7 @@ impl Patcher for ByPartition {
             }
         }
         if self.stopped(live) {
-            // He has said it since, and nobody has taken it away.
+            // The user paused it during the release, which outranks the saved strategy.
             self.bounds_mut(&mut back)["paused"] = json!(true);
         }
         draft.set(&["spec", "updateStrategy"], back);
@@ -175,12 +175,12 @@ impl Patcher for ByPartition {
 }
 
 impl ByPartition {
-    /// The strategy as it stands, as the engine has it.
+    /// The current strategy.
     pub(crate) fn strategy(&self, live: &Value) -> Strategy {
         self.read(&live["spec"]["updateStrategy"], (self.replicas)(live))
     }
 
-    /// The strategy that was put aside, as the engine has it.
+    /// The saved strategy.
     pub(crate) fn own(&self, live: &Value) -> Option<Strategy> {
         let replicas = (self.replicas)(live);
         self.saved(live).map(|saved| self.read(&saved, replicas))
@@ -191,7 +191,7 @@ impl ByPartition {
         count(&self.bounds(&live["spec"]["updateStrategy"])["maxUnavailable"])
     }
 
-    /// The partition that stands there, in Pods.
+    /// The current partition, in Pods.
     pub(crate) fn partition(&self, object: &Value) -> u32 {
         let partition = &self.bounds(&object["spec"]["updateStrategy"])["partition"];
         self.units.read(partition, (self.replicas)(object))
@@ -202,15 +202,15 @@ impl ByPartition {
         object["spec"]["updateStrategy"]["type"] != "OnDelete"
     }
 
-    /// The strategy that was put aside. Where that is lost or spoilt, and the partition bears our stamp, the
-    /// partition is nobody's own: giving it back would leave Pods behind in every later change.
+    /// The saved strategy. If it is lost or unreadable and the current partition is ours, assume partition 0:
+    /// handing ours back would leave Pods behind in every later change.
     fn saved(&self, live: &Value) -> Option<Value> {
         let saved = self.noted(live);
         let stamped = self.rolls(live) && annotation(live, HELD_PARTITION).is_some();
         saved.or_else(|| {
             let mut whole =
                 stamped.then(|| self.kept(live, Strategy::RollingUpdate { partition: 0 }))?;
-            // Nor is it written as he would have written it.
+            // A plain 0, not our "0%".
             self.bounds_mut(&mut whole)["partition"] = json!(0);
             Some(whole)
         })
@@ -238,7 +238,7 @@ impl ByPartition {
         }
     }
 
-    /// The strategy as it stands, with what the engine says of it.
+    /// The current strategy with the type and partition of `own`.
     fn kept(&self, live: &Value, own: Strategy) -> Value {
         let mut kept = live["spec"]["updateStrategy"].clone();
         let Strategy::RollingUpdate { partition } = own else {
@@ -248,7 +248,7 @@ impl ByPartition {
             kept = json!({});
         }
         kept["type"] = self.rolling_type_of(live);
-        // As the user wrote it, where that comes to the same.
+        // Keep the user's spelling if it means the same.
         let same = self.read(&kept, (self.replicas)(live)) == own;
         let bounds = self.bounds_mut(&mut kept);
         if !bounds.is_object() {
@@ -265,21 +265,21 @@ impl ByPartition {
         self.units.written(pods, percent, (self.replicas)(object))
     }
 
-    /// Closes the workload at a partition, and says so beside it.
+    /// Sets the partition, and the annotation that marks it as ours.
     fn close(&self, draft: &mut Draft, partition: Value) {
         draft.annotate(HELD_PARTITION, words(&partition));
         draft.set(&self.path("partition"), partition);
     }
 
-    /// The strategy that somebody asks for; `None` where it is not another than before. `restart`: with
-    /// another template.
+    /// The strategy that an update asks for, if it differs from the saved one. `restart`: the update also
+    /// changes the template.
     fn asked(&self, old: &Value, new: &Value, restart: bool) -> Option<String> {
         let mut asked = new["spec"]["updateStrategy"].clone();
         if asked == old["spec"]["updateStrategy"] {
             return None;
         }
-        // What is as it was is not by him: it is what holds the workload. Nor is one above all that comes with
-        // another template his own: it is there to hold that.
+        // An unchanged partition is our hold, and so is one above all Pods that comes with a new template.
+        // Neither is the user's wish.
         let kept = self.noted(old).unwrap_or_default();
         let kept = self.bounds(&kept);
         let above_all = restart && self.partition(new) >= ABOVE_ALL;
@@ -295,21 +295,21 @@ impl ByPartition {
         (annotation(new, ORIGINAL_STRATEGY) != Some(asked.as_str())).then_some(asked)
     }
 
-    /// Whether a strategy that is asked for is paused: as the one that is put aside, unless he takes it out.
+    /// Carries `paused` over from the saved strategy, unless the update removes the field.
     fn ask_for_pause(&self, old: &Value, new: &Value, kept: &Value, asked: &mut Value) {
         let said =
             |object: &Value| !self.bounds(&object["spec"]["updateStrategy"])["paused"].is_null();
-        // In a release the field stands there, and is ours or what stops it.
+        // During a release the field is either our `false` or the user's pause.
         let taken_out = said(old) && !said(new);
         if let Some(paused) = kept.get("paused").filter(|_| !taken_out) {
             self.bounds_mut(asked)["paused"] = paused.clone();
         } else if let Some(bounds) = self.bounds_mut(asked).as_object_mut() {
-            // What stops it now is there to be read, and not to be given back.
+            // A pause in mid-release stays on the live object and is not saved.
             bounds.retain(|field, value| field != "paused" || *value != true);
         }
     }
 
-    /// Where the workload is held; no higher than it stands.
+    /// The partition of our hold, or the current one if that is lower.
     fn held(&self, object: &Value) -> Option<Value> {
         let said = annotation(object, HELD_PARTITION)?;
         let said = said.parse().map_or_else(|_| json!(said), |pods: u32| json!(pods));
@@ -328,15 +328,14 @@ impl ByPartition {
         if stands.is_null() { json!(0) } else { stands.clone() }
     }
 
-    /// Whether somebody has told its own controller in mid-release to stand still: that counts until he takes
-    /// it back.
+    /// Whether the user has paused the workload itself in mid-release.
     pub(crate) fn stopped(&self, object: &Value) -> bool {
         let held = annotation(object, HELD_PARTITION).is_some();
         held && self.paused(object) && !self.is_put_aside(object)
     }
 
-    /// Whether it is paused as it was before the release: like all of the user's strategy that is put aside, and
-    /// a manifest with it may come again at any time.
+    /// Whether the pause dates from before the release. Then it belongs to the saved strategy, and applying
+    /// the manifest again must not stop the release.
     fn is_put_aside(&self, object: &Value) -> bool {
         let before = |saved: Value| self.bounds(&saved)["paused"] == true;
         self.paused(object) && self.noted(object).is_some_and(before)
@@ -347,7 +346,7 @@ impl ByPartition {
         self.pauses && self.rolls(object) && self.bounds(strategy)["paused"] == true
     }
 
-    /// What of a strategy holds the partition.
+    /// The part of a strategy that contains the partition.
     fn bounds<'a>(&self, strategy: &'a Value) -> &'a Value {
         self.within.map_or(strategy, |within| &strategy[within])
     }
@@ -367,8 +366,7 @@ impl ByPartition {
     }
 }
 
-/// Whether this is a write of whoever releases the workload: it puts its name on it, or says anew where it
-/// is held.
+/// Whether the update is a BatchRelease's own: it takes control, or moves the held partition.
 fn is_ours(old: &Value, new: &Value) -> bool {
     let differs = |name| annotation(old, name) != annotation(new, name);
     annotation(new, CONTROL_INFO).is_some() && (differs(HELD_PARTITION) || differs(CONTROL_INFO))
