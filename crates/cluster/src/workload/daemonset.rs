@@ -111,11 +111,11 @@ impl Patcher for DaemonSets {
         lost.then(|| DAEMONSET_ORIGINAL_STRATEGY.to_owned())
     }
 
-    fn let_go(&self) -> Value {
+    fn unheld_spec(&self) -> Value {
         json!({"updateStrategy": {"type": "RollingUpdate"}})
     }
 
-    fn beside(&self) -> ExtraMetadata {
+    fn extra_metadata(&self) -> ExtraMetadata {
         let annotations =
             &[DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION, DAEMONSET_ADVANCED_CONTROL];
         ExtraMetadata { annotations, labels: &[] }

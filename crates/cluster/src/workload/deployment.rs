@@ -86,7 +86,7 @@ impl Reader for Deployments {
         }
     }
 
-    fn carried(&self, object: &Value) -> Carried {
+    fn update_type(&self, object: &Value) -> Carried {
         if recreates(object) { Carried::Recreate } else { Carried::Rolling }
     }
 
@@ -186,7 +186,8 @@ impl Patcher for Deployments {
     }
 
     fn holds(&self, object: &Value) -> bool {
-        let labelled = self.beside().labels.iter().any(|name| label(object, name).is_some());
+        let labelled =
+            self.extra_metadata().labels.iter().any(|name| label(object, name).is_some());
         annotated(object, &[DEPLOYMENT_STRATEGY])
             || labelled
             || (marked(object) && object["spec"]["paused"] == true)
@@ -197,18 +198,18 @@ impl Patcher for Deployments {
         lost.then(|| DEPLOYMENT_STRATEGY.to_owned())
     }
 
-    fn let_go(&self) -> Value {
+    fn unheld_spec(&self) -> Value {
         json!({"paused": false, "strategy": {"type": "RollingUpdate"}})
     }
 
-    fn beside(&self) -> ExtraMetadata {
+    fn extra_metadata(&self) -> ExtraMetadata {
         ExtraMetadata {
             annotations: &[DEPLOYMENT_STRATEGY, DEPLOYMENT_EXTRA_STATUS],
             labels: &[STABLE_REVISION, CONTROLLED_BY_ADVANCED],
         }
     }
 
-    fn lets_go(&self) -> String {
+    fn lifts_hold(&self) -> String {
         let paused = |object: &str| format!("(has({object}.spec.paused) && {object}.spec.paused)");
         format!(
             "object.spec.strategy != oldObject.spec.strategy || {} != {}",

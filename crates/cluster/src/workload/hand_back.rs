@@ -16,15 +16,15 @@ pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freez
     if let Some(restore) = restore.filter(|_| !freeze) {
         patch = patcher.release(object, Some(restore));
     }
-    let beside = match freeze {
+    let extra = match freeze {
         true => ExtraMetadata { annotations: &[], labels: &[] },
-        false => patcher.beside(),
+        false => patcher.extra_metadata(),
     };
-    let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED].iter().chain(beside.annotations);
+    let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED].iter().chain(extra.annotations);
     for name in marks.filter(|name| annotation(object, name).is_some()) {
         patch["metadata"]["annotations"][*name] = Value::Null;
     }
-    for name in beside.labels.iter().filter(|name| label(object, name).is_some()) {
+    for name in extra.labels.iter().filter(|name| label(object, name).is_some()) {
         patch["metadata"]["labels"][*name] = Value::Null;
     }
     patch

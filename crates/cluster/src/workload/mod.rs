@@ -155,7 +155,7 @@ pub(crate) trait Reader: Sync {
     }
 
     /// How the workload's own controller rolls out a change.
-    fn carried(&self, object: &Value) -> Carried {
+    fn update_type(&self, object: &Value) -> Carried {
         match object["spec"]["updateStrategy"]["type"].as_str() {
             Some("OnDelete") => Carried::OnDelete,
             _ => Carried::Rolling,
@@ -201,13 +201,13 @@ pub(crate) trait Patcher: Sync {
     fn spoilt(&self, object: &Value) -> Option<String>;
 
     /// A patch of the spec that lifts the hold, for users to apply by hand. It ignores the saved strategy.
-    fn let_go(&self) -> Value;
+    fn unheld_spec(&self) -> Value;
 
     /// The annotations and labels that this adapter adds.
-    fn beside(&self) -> ExtraMetadata;
+    fn extra_metadata(&self) -> ExtraMetadata;
 
     /// CEL on `object` and `oldObject` that is true for updates that could lift the hold.
-    fn lets_go(&self) -> String {
+    fn lifts_hold(&self) -> String {
         let strategy = |object: &str| {
             format!("(has({object}.spec.updateStrategy) ? {object}.spec.updateStrategy : {{}})")
         };
@@ -283,28 +283,28 @@ impl Kind {
     }
 
     /// How the workload's own controller rolls out a change.
-    pub fn carried(self, object: &Value) -> Carried {
-        self.adapter(object).reader.carried(object)
+    pub fn update_type(self, object: &Value) -> Carried {
+        self.adapter(object).reader.update_type(object)
     }
 
     /// The annotations that a release may leave on one, besides the marks that all kinds have.
     pub fn extra_annotations(self) -> Vec<&'static str> {
-        self.of_all_adapters(|patcher| patcher.beside().annotations.to_vec())
+        self.of_all_adapters(|patcher| patcher.extra_metadata().annotations.to_vec())
     }
 
     /// The same for labels.
     pub fn extra_labels(self) -> Vec<&'static str> {
-        self.of_all_adapters(|patcher| patcher.beside().labels.to_vec())
+        self.of_all_adapters(|patcher| patcher.extra_metadata().labels.to_vec())
     }
 
     /// A patch of the spec that lifts the hold, for users to apply by hand.
-    pub fn let_go(self, object: &Value) -> Value {
-        self.adapter(object).patcher.let_go()
+    pub fn unheld_spec(self, object: &Value) -> Value {
+        self.adapter(object).patcher.unheld_spec()
     }
 
     /// CEL on `object` and `oldObject` that is true for updates that could lift the hold.
-    pub fn lets_go(self) -> String {
-        self.of_all_adapters(|patcher| vec![patcher.lets_go()]).join(" || ")
+    pub fn lifts_hold(self) -> String {
+        self.of_all_adapters(|patcher| vec![patcher.lifts_hold()]).join(" || ")
     }
 }
 

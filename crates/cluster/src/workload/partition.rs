@@ -154,7 +154,7 @@ impl Patcher for ByPartition {
     }
 
     fn holds(&self, object: &Value) -> bool {
-        annotated(object, self.beside().annotations)
+        annotated(object, self.extra_metadata().annotations)
             || (marked(object) && self.partition(object) >= ABOVE_ALL)
     }
 
@@ -163,13 +163,13 @@ impl Patcher for ByPartition {
         lost.then(|| ORIGINAL_STRATEGY.to_owned())
     }
 
-    fn let_go(&self) -> Value {
+    fn unheld_spec(&self) -> Value {
         let bounds = json!({"partition": 0});
         let strategy = self.within.map_or(bounds.clone(), |within| json!({within: bounds}));
         json!({"updateStrategy": strategy})
     }
 
-    fn beside(&self) -> ExtraMetadata {
+    fn extra_metadata(&self) -> ExtraMetadata {
         ExtraMetadata { annotations: &[ORIGINAL_STRATEGY, HELD_PARTITION], labels: &[] }
     }
 }

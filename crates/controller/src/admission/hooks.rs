@@ -126,7 +126,7 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
 /// Which updates of a workload are asked about, as CEL: the template, the rollout id; and in mid-release what
 /// lets go of it, and the loss of any of our marks.
 fn condition(kind: Kind) -> String {
-    let lets_go = kind.lets_go();
+    let lifts_hold = kind.lifts_hold();
     let annotations = [vec![IN_PROGRESSING, CONTROL_INFO], kind.extra_annotations()].concat();
     let labels = [vec![WORKLOAD_TYPE], kind.extra_labels()].concat();
     let lost = |map: &str, names: &[&str]| {
@@ -147,7 +147,7 @@ fn condition(kind: Kind) -> String {
         )
     };
     format!(
-        "object.spec.template != oldObject.spec.template || {} != {} || ({marked} && ({lets_go} || {} || {}))",
+        "object.spec.template != oldObject.spec.template || {} != {} || ({marked} && ({lifts_hold} || {} || {}))",
         id("object"),
         id("oldObject"),
         lost("annotations", &annotations),

@@ -83,7 +83,7 @@ fn asked(workload: &Workload, old: &Value, new: &Value, running: Option<bool>) -
         id: !id(new).is_empty() && id(new) != id(old),
         before: marks(old),
         after: marks(new),
-        strategy: workload.kind.carried(new),
+        strategy: workload.kind.update_type(new),
         running,
     }
 }

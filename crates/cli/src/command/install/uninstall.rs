@@ -144,7 +144,7 @@ impl HeldWorkload {
         let by = by.or(release.map(|one| format!("BatchRelease {}", name(one))));
         Some(Self {
             of,
-            spec: of.let_go(workload),
+            spec: of.unheld_spec(workload),
             kind: of.word().to_owned(),
             namespace: namespace(workload).to_owned(),
             name: name(workload).to_owned(),

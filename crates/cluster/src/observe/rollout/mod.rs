@@ -205,7 +205,7 @@ fn made(
     };
     let ready = stands.status.ready_replicas.max(stands.status.number_ready);
     let stands_held = is_still_held(kind, &live.object);
-    let recreates = kind.carried(&live.object) == Carried::Recreate && !marked && !stands_held;
+    let recreates = kind.update_type(&live.object) == Carried::Recreate && !marked && !stands_held;
     inner::Workload {
         unsupported: claimed(held, seen, meta),
         recreates,
