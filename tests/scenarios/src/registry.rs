@@ -339,6 +339,7 @@ macro_rules! with_scenarios {
                 a_cloneset_under_on_delete_is_released_by_eviction,
                 a_daemonset_without_resources_is_released_only_when_it_changes,
                 partitioned_scaling_leaves_no_node_without_its_daemon,
+                partitioned_scaling_gives_a_superseded_pod_a_successor,
                 nodes_left_empty_on_purpose_are_filled_step_by_step,
             }
             kruise {

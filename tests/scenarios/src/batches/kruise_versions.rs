@@ -128,3 +128,17 @@ pub(crate) async fn nodes_left_empty_on_purpose_are_filled_step_by_step(env: Env
     web.stands(1, "app:v2", 1).await?;
     web.finishes("app:v2").await
 }
+
+pub(crate) async fn partitioned_scaling_gives_a_superseded_pod_a_successor(env: Env) -> Outcome {
+    let spec = json!({"scaleStrategy": {"partitionedScaling": true}});
+    let mut web = deploy(&env, ADVANCED_DAEMONSETS, &spec).await?;
+    let nodes = web.web.pods().await?.len();
+    web.slip("app:v2").await?;
+    let first = web.stands(1, "app:v2", 1).await?;
+    web.slip("app:v3").await?;
+    let revision = |it: &Value| it["status"]["canaryStatus"]["canaryRevision"].clone();
+    web.until("the release starts again", |it| revision(it) != revision(&first)).await?;
+    web.stands(1, "app:v3", 1).await?;
+    web.web.all_ready(nodes).await?;
+    web.web.runs("app:v1", nodes - 1).await
+}
