@@ -1,5 +1,5 @@
-# How many Pods of bedrock-tester.yaml may be gone at a time: half of them, as the published
-# bedrock.yaml has it (`disruption_policy.max_unavailable: 50%`).
+# Half of the Pods of bedrock-tester.yaml may be unavailable at a time, as in the published
+# bedrock.yaml (`disruption_policy.max_unavailable: 50%`).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,5 +1,5 @@
-# The published example, with `containers` as the list that Kubernetes asks for and an image that has
-# a tag. What to do with it: docs/getting-started.md; its budget: bedrock-tester-pdb.yaml.
+# The published Bedrock example, with two fixes: `containers` is a list, and the image has a tag.
+# docs/getting-started.md uses it, with the budget in bedrock-tester-pdb.yaml.
 apiVersion: bedrock.operator.slack.com/v1
 kind: StatefulsetRollout
 metadata:

@@ -1,4 +1,4 @@
-# An Advanced DaemonSet of Kruise, released in three steps: docs/rollout.md, docs/batches-advanced-daemonset.md.
+# A Kruise Advanced DaemonSet, released in three steps. See docs/rollout.md and docs/batches-advanced-daemonset.md.
 apiVersion: apps.kruise.io/v1alpha1
 kind: DaemonSet
 metadata:
@@ -37,7 +37,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/probe
+      # A step without a duration waits for approval: sluice approve rollout/probe
       steps:
       - replicas: 1
         pause: {}

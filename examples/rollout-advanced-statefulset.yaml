@@ -1,4 +1,4 @@
-# An Advanced StatefulSet of Kruise, released in three steps: docs/rollout.md, docs/batches-advanced-statefulset.md.
+# A Kruise Advanced StatefulSet, released in three steps. See docs/rollout.md and docs/batches-advanced-statefulset.md.
 apiVersion: apps.kruise.io/v1beta1
 kind: StatefulSet
 metadata:
@@ -40,7 +40,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/store
+      # A step without a duration waits for approval: sluice approve rollout/store
       steps:
       - replicas: 1
         pause: {}

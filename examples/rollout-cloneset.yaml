@@ -1,4 +1,4 @@
-# A CloneSet of Kruise, updated in place and released in three steps: docs/rollout.md, docs/batches-cloneset.md.
+# A Kruise CloneSet, updated in place and released in three steps. See docs/rollout.md and docs/batches-cloneset.md.
 apiVersion: apps.kruise.io/v1alpha1
 kind: CloneSet
 metadata:
@@ -47,7 +47,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/shop
+      # A step without a duration waits for approval: sluice approve rollout/shop
       steps:
       - replicas: 1
         pause: {}

@@ -1,4 +1,4 @@
-# A DaemonSet, released in three steps: docs/rollout.md, docs/batches-daemonset.md.
+# A DaemonSet, released in three steps. See docs/rollout.md and docs/batches-daemonset.md.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -32,7 +32,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/agent
+      # A step without a duration waits for approval: sluice approve rollout/agent
       steps:
       - replicas: 1
         pause: {}

@@ -1,4 +1,4 @@
-# A Deployment, released in three steps: docs/rollout.md, docs/batches-deployment.md.
+# A Deployment, released in three steps. See docs/rollout.md and docs/batches-deployment.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -33,7 +33,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/web
+      # A step without a duration waits for approval: sluice approve rollout/web
       steps:
       - replicas: 1
         pause: {}

@@ -1,4 +1,4 @@
-# A StatefulSet, released in three steps: docs/rollout.md, docs/batches-statefulset.md.
+# A StatefulSet, released in three steps. See docs/rollout.md and docs/batches-statefulset.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -22,7 +22,7 @@ spec:
       - name: db
         image: registry.example.com/db:v1
 ---
-# How many of them may be gone at a time: nobody else asks, where a batch is moved by eviction.
+# Sluice evicts as many Pods at a time as this budget allows.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -47,7 +47,7 @@ spec:
   strategy:
     canary:
       enableExtraWorkloadForCanary: false
-      # A step without a duration waits until somebody approves it: sluice approve rollout/db
+      # A step without a duration waits for approval: sluice approve rollout/db
       steps:
       - replicas: 1
         pause: {}
