@@ -78,7 +78,10 @@ fn stable(
     before: Option<&str>,
 ) -> String {
     if by.rolls(&snapshot.object) {
-        return named.current.clone();
+        // The controller also advances `currentRevision` in the middle of a release, once every Pod is
+        // updated. That must not look like a roll back.
+        let advanced = named.current == named.update;
+        return before.filter(|_| advanced).unwrap_or(&named.current).to_owned();
     }
     before.map_or_else(|| most(snapshot.ran(), &named.update), str::to_owned)
 }

@@ -3,8 +3,8 @@
 use engine::front::batch_release::{ConditionKind, Decision};
 
 use crate::fixture::{
-    Fixture, advanced_daemons, clones, daemons, deployment, on_delete, partition, percent, set,
-    sized,
+    Fixture, advanced_daemons, clones, daemons, deployment, noon, on_delete, partition, percent,
+    set, sized,
 };
 use crate::said::{check, names};
 
@@ -82,6 +82,7 @@ fn a_stable_revision_that_the_workload_forgot_is_restored_before_any_eviction() 
     check(&all, "1 Ready: label 1=surplus");
     let labelled = running(all.clone(), "surplus", &[1]);
     reports(&check(&labelled, "1 Ready: restore web-v1"), &["2 Pods more"]);
+    check(&labelled.clone().with(|it| it.outcome.acted_at = Some(noon())), "1 Ready: -");
     check(&labelled.workload(|it| it.current_revision = "v1".into()), "1 Ready: evict 1");
     let pruned = all.with(|it| it.revisions.retain(|name| name != "web-v1"));
     reports(&check(&pruned, "1 Ready: -"), &["revision history"]);

@@ -72,6 +72,7 @@ pub(super) fn revert(
         }
         _ => (Outlook::NoStableRevision, None),
     };
+    progress.again |= action.is_some() && controller_may_overwrite(world, now);
     if progress.action.is_none() && !progress.again {
         progress.action = action;
     }
@@ -82,6 +83,16 @@ pub(super) fn revert(
     let surplus = Surplus { batch, target, updated, superseded, outlook };
     progress.surplus = (updated > 0 || superseded > 0).then_some(surplus);
     progress
+}
+
+/// Whether to wait between relabelling a Pod, restoring the revision and evicting that Pod.
+///
+/// The StatefulSet controller answers the new label with a status write, and retries it on a conflict with
+/// the `currentRevision` that it read before ours. Evicted then, the Pod would come back updated.
+fn controller_may_overwrite(world: &World, now: Timestamp) -> bool {
+    let recent = |at| now.duration_since(at) < world.settings.interval;
+    world.outcome.acted_at.is_some_and(recent)
+        && world.pods.iter().any(|pod| pod.revision == SURPLUS_REVISION && pod.deletion.is_none())
 }
 
 fn by_eviction(
