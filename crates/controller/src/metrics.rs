@@ -172,7 +172,7 @@ impl Gauges {
         Self {
             front: Front::BatchRelease,
             phase: status.phase.map_or("Initial", Phase::name),
-            blocked: blocked.map(|condition| condition.reason.clone()),
+            blocked: blocked.map(|condition| condition.reason.name().to_owned()),
             leaked: 0,
         }
     }

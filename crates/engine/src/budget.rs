@@ -2,26 +2,12 @@
 
 use jiff::Timestamp;
 
-use crate::account::{Account, PodState};
+use crate::account::{Account, PodState, Slot};
+use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remedy};
 use crate::inputs::{Facts, Inputs};
-use crate::reason::Reason;
+use crate::quantity::IntOrPercent;
 use crate::traits::First;
-use crate::world::{Budget, Discovery, Outcome, Pod, PodManagement, PodPhase};
-
-/// Why nothing moves, or no more than moves.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hold {
-    /// The word for it.
-    pub reason: Reason,
-    /// A sentence that names the object and the remedy.
-    pub message: String,
-}
-
-impl Hold {
-    pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
-        Self { reason, message: message.into() }
-    }
-}
+use crate::world::{Budget, BudgetLimit, Discovery, Outcome, Pod, PodManagement, PodPhase};
 
 /// Room for ready Pods to go.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,27 +16,27 @@ pub struct Allowance {
     pub pods: u32,
     /// Why not more; `None` where the budget has room to spare.
     pub hold: Option<Hold>,
-    /// Something to say about the pace even when Pods move.
-    pub remark: Option<String>,
+    /// Why Pods are updated one at a time, if they are.
+    pub pacing: Option<Pacing>,
 }
 
 impl Allowance {
     fn none(hold: Hold) -> Self {
-        Self { pods: 0, hold: Some(hold), remark: None }
+        Self { pods: 0, hold: Some(hold), pacing: None }
     }
 }
 
 /// The room that budgets, Pods on their way and the set's own order leave.
 pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allowance {
     let (facts, limits) = (&inputs.facts, &inputs.limits);
-    let busy = busy(facts.outcome, now).map(|(_, hold)| hold);
+    let busy = busy(facts.outcome, now).map(|(_, cause)| cause.about(facts.object()));
     if let Some(hold) = busy.or_else(|| unseen(inputs)) {
         return Allowance::none(hold);
     }
     let mut room = match facts.budgets {
         [] => without_budget(limits.unbudgeted, account),
         [budget] => under_budget(facts, budget, account),
-        several => Allowance::none(ambiguous(facts.namespace, several)),
+        several => Allowance::none(ambiguous(facts, several)),
     };
     if let Some(most) = limits.most {
         at_most(&mut room, most, account);
@@ -58,7 +44,7 @@ pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allow
     if room.pods > 0
         && let Some(hold) = broken_update(inputs, account)
     {
-        return Allowance { pods: 0, hold: Some(hold), remark: room.remark };
+        return Allowance { pods: 0, hold: Some(hold), pacing: room.pacing };
     }
     if facts.workload.management == PodManagement::OrderedReady {
         let blocked = if account.awaited() > 0 { Some(waiting(account)) } else { lower(account) };
@@ -67,11 +53,7 @@ pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allow
             room.pods = 0;
         }
         room.pods = room.pods.min(1);
-        room.remark = Some(
-            "podManagementPolicy OrderedReady brings Pods back one at a time, so one moves at a time; \
-             a set with podManagementPolicy Parallel moves as many as its budget allows"
-                .to_owned(),
-        );
+        room.pacing = Some(Pacing::OrderedReady);
     }
     room
 }
@@ -79,42 +61,38 @@ pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allow
 /// Under OrderedReady a Pod comes back only when all lower ones are ready: a ready one had better stay.
 fn lower(account: &Account<'_>) -> Option<Hold> {
     let slot = account.slots.iter().find(|slot| slot.state == PodState::OldUnready)?;
-    let reason = if slot.ready() { Reason::WaitingForPods } else { Reason::LowerPodNotReady };
-    Some(Hold::new(
-        reason,
-        format!(
-            "{}, and podManagementPolicy OrderedReady brings no higher Pod back before it is",
-            crate::front::describe(slot)
-        ),
-    ))
+    Some(lower_pod(account, slot))
+}
+
+fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
+    let pod = ObjectName::new("Pod", &account.workload.namespace, &slot.name);
+    let (awaited, replicas) = (account.awaited(), account.replicas());
+    Cause::LowerPod { awaited, replicas, pod: PodProblem::of_slot(slot) }
+        .about(pod)
+        .remedy((!slot.ready()).then_some(Remedy::FixPod))
 }
 
 /// That the API server asked to be left alone: no write at all is made until then.
-pub(crate) fn busy(outcome: &Outcome, now: Timestamp) -> Option<(Timestamp, Hold)> {
+pub(crate) fn busy(outcome: &Outcome, now: Timestamp) -> Option<(Timestamp, Cause)> {
     let until = outcome.hold_until.filter(|until| *until > now)?;
-    let message = format!("the API server is busy and asked to be left alone until {until}");
-    Some((until, Hold::new(Reason::ApiServerBusy, message)))
+    Some((until, Cause::ApiServerBusy { until }))
 }
 
 /// Why service discovery does not say which Pods are good, where it is asked.
 pub(crate) fn unseen(inputs: &Inputs<'_>) -> Option<Hold> {
     match inputs.facts.discovery {
-        Discovery::Unreachable { message, .. } => Some(Hold::new(
-            Reason::DiscoveryUnreachable,
-            format!("service discovery cannot be reached, so no further Pod is moved: {message}"),
-        )),
+        Discovery::Unreachable { message, since } => Some(
+            Cause::DiscoveryUnreachable { error: message.clone() }
+                .about(inputs.facts.object())
+                .since(*since),
+        ),
         Discovery::Read { services, .. } => {
             let gone = |name: &&String| {
                 !services.contains(name) && inputs.recorded.services_seen.contains(name)
             };
             let name = inputs.limits.services.iter().find(gone)?;
-            Some(Hold::new(
-                Reason::ServiceVanished,
-                format!(
-                    "service {name} was there in this rollout and has vanished from service discovery, so \
-                     no further Pod is moved; bring it back, or take it out of serviceDiscovery.serviceNames"
-                ),
-            ))
+            let cause = Cause::ServiceVanished { service: name.clone() };
+            Some(cause.about(inputs.facts.object()).remedy(Remedy::RestoreService))
         }
         Discovery::NotAsked | Discovery::NotConfigured => None,
     }
@@ -130,13 +108,10 @@ pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Optio
 
 /// As many as may be on their way, less those that are.
 fn without_budget(unbudgeted: u32, account: &Account<'_>) -> Allowance {
-    let remark = (unbudgeted == 1).then(|| {
-        "no PodDisruptionBudget selects the Pods, so one moves at a time; create one to move more"
-            .to_owned()
-    });
+    let pacing = (unbudgeted == 1).then_some(Pacing::NoBudget);
     match unbudgeted.saturating_sub(account.awaited()) {
-        0 => Allowance { pods: 0, hold: Some(waiting(account)), remark },
-        pods => Allowance { pods, hold: None, remark },
+        0 => Allowance { pods: 0, hold: Some(waiting(account)), pacing },
+        pods => Allowance { pods, hold: None, pacing },
     }
 }
 
@@ -150,49 +125,8 @@ fn at_most(room: &mut Allowance, most: u32, account: &Account<'_>) {
 }
 
 fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Allowance {
-    let place = format!("{}/{}", facts.namespace, budget.name);
-    if let Some(message) = &budget.sync_failed {
-        // Of a DaemonSet, which has no scale, nothing else can be computed.
-        let remedy = match message.contains("scale subresource") {
-            true => "; give it minAvailable as a number",
-            false => "",
-        };
-        return Allowance::none(Hold::new(
-            Reason::BudgetNotReady,
-            format!(
-                "PodDisruptionBudget {place} cannot be computed by its controller: {message}{remedy}"
-            ),
-        ));
-    }
-    if !budget.observed {
-        return Allowance::none(Hold::new(
-            Reason::BudgetNotReady,
-            format!("PodDisruptionBudget {place} has changed and its controller has not seen it"),
-        ));
-    }
-    if budget.limit == Budget::NO_LIMIT {
-        // The controller counts its Pods and no more: none is expected, and so none may go.
-        return Allowance::none(Hold::new(
-            Reason::BudgetNeverAllows,
-            format!(
-                "PodDisruptionBudget {place} has {}, so it never allows a disruption; {}",
-                budget.limit,
-                widen(budget)
-            ),
-        ));
-    }
-    if budget.expected > 0 && budget.desired_healthy >= budget.expected {
-        return Allowance::none(Hold::new(
-            Reason::BudgetNeverAllows,
-            format!(
-                "PodDisruptionBudget {place} ({}) wants {} of {} Pods healthy, so it never allows a \
-                 disruption; {}",
-                budget.limit,
-                budget.desired_healthy,
-                budget.expected,
-                widen(budget)
-            ),
-        ));
+    if let Some(hold) = unusable(facts, budget) {
+        return Allowance::none(hold);
     }
     let own = by_our_own_count(budget, facts.workload.replicas, account);
     let pods = budget.allowed.min(own).saturating_sub(soaking(account));
@@ -200,10 +134,10 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Al
         if account.awaited() > 0 {
             waiting(account)
         } else {
-            exhausted(facts.traits.name, budget, &place, account)
+            exhausted(facts.traits.name, budget, account).about(object(facts, budget))
         }
     });
-    Allowance { pods, hold, remark: None }
+    Allowance { pods, hold, pacing: None }
 }
 
 /// Pods that the budget counts as healthy and we do not yet: ready, but not for minReadySeconds or
@@ -227,84 +161,60 @@ fn by_our_own_count(budget: &Budget, replicas: u32, account: &Account<'_>) -> u3
     u32::try_from(healthy.count()).unwrap_or(u32::MAX).saturating_sub(budget.desired_healthy)
 }
 
-/// The remedy in the budget's own terms: it takes maxUnavailable or minAvailable, never both.
-fn widen(budget: &Budget) -> &'static str {
-    if budget.limit.starts_with("minAvailable") {
-        return "lower minAvailable, or put maxUnavailable of at least 1 in its place";
-    }
-    "set maxUnavailable to at least 1"
+fn object(facts: &Facts<'_>, budget: &Budget) -> ObjectName {
+    ObjectName::new("PodDisruptionBudget", facts.namespace, &budget.name)
 }
 
-fn exhausted(kind: &str, budget: &Budget, place: &str, account: &Account<'_>) -> Hold {
-    let unready: Vec<&str> = account
-        .slots
-        .iter()
-        .filter(|slot| !slot.ready())
-        .map(|slot| slot.name.as_str())
-        .take(3)
-        .collect();
-    if unready.is_empty() && budget.expected <= account.replicas() {
-        // Nobody else's Pods are in it: what its status says was true a moment ago.
-        return Hold::new(
-            Reason::WaitingForPods,
-            format!(
-                "waiting for the controller of PodDisruptionBudget {place} ({}) to see that all {} Pods are \
-                 ready; it counts {} healthy, {} needed",
-                budget.limit,
-                account.replicas(),
-                budget.current_healthy,
-                budget.desired_healthy
-            ),
-        );
-    }
-    let because = if unready.is_empty() {
-        format!("Pods that do not belong to this {kind} use it up")
-    } else {
-        format!("not ready: {}", unready.join(", "))
+/// Why the budget allows nothing, however healthy the Pods are.
+fn unusable(facts: &Facts<'_>, budget: &Budget) -> Option<Hold> {
+    let Budget { limit, expected, desired_healthy: needed, .. } = *budget;
+    let widen = match limit {
+        BudgetLimit::MinAvailable(_) => Remedy::LowerMinAvailable,
+        BudgetLimit::MaxUnavailable(_) | BudgetLimit::Unset => Remedy::RaiseMaxUnavailable,
     };
-    Hold::new(
-        Reason::BudgetExhausted,
-        format!(
-            "PodDisruptionBudget {place} ({}) allows no disruption now: {} healthy, {} needed; {because}",
-            budget.limit, budget.current_healthy, budget.desired_healthy
-        ),
-    )
+    let (cause, remedy) = if let Some(error) = budget.sync_failed.clone() {
+        // Every other limit needs the scale of the Pods' owners, and a DaemonSet has none.
+        let absolute = matches!(limit, BudgetLimit::MinAvailable(IntOrPercent::Int(_)));
+        (Cause::BudgetSyncFailed { error }, (!absolute).then_some(Remedy::UseAbsoluteMinAvailable))
+    } else if !budget.observed {
+        (Cause::BudgetNotObserved, None)
+    } else if limit == BudgetLimit::Unset {
+        (Cause::BudgetWithoutLimit, Some(widen))
+    } else if expected > 0 && needed >= expected {
+        (Cause::BudgetNeedsAll { limit, needed, expected }, Some(widen))
+    } else {
+        return None;
+    };
+    Some(cause.about(object(facts, budget)).remedy(remedy))
 }
 
-pub(crate) fn ambiguous(namespace: &str, several: &[Budget]) -> Hold {
-    let names: Vec<&str> = several.iter().map(|budget| budget.name.as_str()).collect();
-    Hold::new(
-        Reason::AmbiguousBudget,
-        format!(
-            "PodDisruptionBudgets {} in namespace {namespace} select the same Pods, and the Eviction API \
-             refuses such Pods; delete one or narrow its selector",
-            names.join(", ")
-        ),
-    )
+fn exhausted(kind: &'static str, budget: &Budget, account: &Account<'_>) -> Cause {
+    let Budget { limit, current_healthy: healthy, desired_healthy: needed, .. } = *budget;
+    let unready = account.slots.iter().filter(|slot| !slot.ready());
+    let unready: Vec<String> = unready.map(|slot| slot.name.clone()).collect();
+    if !unready.is_empty() {
+        Cause::BudgetUsed { limit, healthy, needed, unready }
+    } else if budget.expected > account.replicas() {
+        Cause::BudgetUsedByOthers { limit, healthy, needed, kind }
+    } else {
+        // It covers only our Pods, and they are all ready: its status is out of date.
+        Cause::BudgetLags { limit, replicas: account.replicas(), healthy, needed }
+    }
 }
 
-/// That the rollout waits for Pods, and for which.
+fn ambiguous(facts: &Facts<'_>, several: &[Budget]) -> Hold {
+    let names = several.iter().map(|budget| budget.name.clone()).collect();
+    Cause::SeveralBudgets { names }.about(facts.object()).remedy(Remedy::KeepOneBudget)
+}
+
+/// The Pods that the rollout is waiting for.
 pub(crate) fn waiting(account: &Account<'_>) -> Hold {
     if let Some(lower) = account.locked_out_by() {
-        let message = format!(
-            "waiting for {} of {} Pods; {}, and podManagementPolicy OrderedReady makes no higher Pod before it \
-             is: mend it",
-            account.awaited(),
-            account.replicas(),
-            crate::front::describe(lower)
-        );
-        return Hold::new(Reason::LowerPodNotReady, message);
+        return lower_pod(account, lower);
     }
-    let message = match account.worst() {
-        Some(slot) => format!(
-            "waiting for {} of {} Pods; {}",
-            account.awaited(),
-            account.replicas(),
-            crate::front::describe(slot)
-        ),
-        None => "waiting for Pods".to_owned(),
-    };
-    Hold::new(Reason::WaitingForPods, message)
+    let pod = account.worst().map(PodProblem::of_slot);
+    Cause::PodsPending { awaited: account.awaited(), replicas: account.replicas(), pod }
+        .about(account.workload.clone())
 }
 
 /// That the workload's own controller has yet to come to Pods that it may replace. One that goes by ordinals
@@ -313,18 +223,12 @@ pub(crate) fn its_turn(inputs: &Inputs<'_>, account: &Account<'_>, opened: usize
     if account.worst().is_some() {
         return waiting(account);
     }
-    let name = inputs.facts.traits.name;
-    let opened = crate::front::pods(u32::try_from(opened).unwrap_or(u32::MAX));
-    let message = format!("waiting for the controller of the {name} to replace {opened}");
+
     let unready = account.slots.iter().find(|slot| slot.movable() && !slot.open && !slot.ready());
     let unready = unready.filter(|_| inputs.facts.traits.first != First::Unready);
-    let remedy = unready.map(|slot| {
-        format!(
-            "; {}, and counts as unavailable there: mend it, or raise maxUnavailable of the {name}",
-            crate::front::describe(slot)
-        )
-    });
-    Hold::new(Reason::WaitingForPods, message + &remedy.unwrap_or_default())
+    Cause::ControllersTurn { opened, unavailable: unready.map(PodProblem::of_slot) }
+        .about(inputs.facts.object())
+        .remedy(unready.map(|_| Remedy::FixPodOrRaiseMaxUnavailable))
 }
 
 /// Whether evicting an unready Pod would be allowed, by the rules of the Eviction API.
@@ -340,21 +244,13 @@ pub fn unready_may_go(inputs: &Inputs<'_>, pod: &Pod) -> Result<(), Hold> {
             if budget.observed && (budget.always_allow_unhealthy || met || budget.allowed > 0) {
                 return Ok(());
             }
-            Err(Hold::new(
-                Reason::UnhealthyPodsHoldBudget,
-                format!(
-                    "Pod {} is at an old revision and not ready, but PodDisruptionBudget {}/{} refuses \
-                     its eviction: {} healthy, {} needed, unhealthyPodEvictionPolicy is not AlwaysAllow; \
-                     set that policy{}",
-                    pod.name,
-                    inputs.facts.namespace,
-                    budget.name,
-                    budget.current_healthy,
-                    budget.desired_healthy,
-                    inputs.limits.remedies.unready
-                ),
-            ))
+            let cause = Cause::BudgetProtectsUnready {
+                pod: pod.name.clone(),
+                healthy: budget.current_healthy,
+                needed: budget.desired_healthy,
+            };
+            Err(cause.about(object(&inputs.facts, budget)).remedy(inputs.limits.remedies.unready))
         }
-        several => Err(ambiguous(inputs.facts.namespace, several)),
+        several => Err(ambiguous(&inputs.facts, several)),
     }
 }

@@ -6,10 +6,9 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::budget::Hold;
+use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem, Remedy};
 use crate::quantity::IntOrPercent;
-use crate::reason::Reason;
-use crate::world::Pod;
+use crate::world::{Pod, PodPhase};
 
 /// How long a restarted Pod must stay ready before it counts again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +52,25 @@ pub(crate) fn tolerated(
     }
 }
 
+/// A Pod in a crash loop, even if it is ready right now.
+pub fn crash_loop(namespace: &str, pods: &[Pod], now: Timestamp) -> Option<Hold> {
+    let pods = pods
+        .iter()
+        .filter(|pod| pod.deletion.is_none() && pod.phase == PodPhase::Running)
+        .collect();
+    let check = HealthCheck {
+        namespace,
+        pods,
+        min_ready: SignedDuration::ZERO,
+        failure_threshold: None,
+        max_unavailable: None,
+    };
+    check.restarts(Probation::DEFAULT, now).filter(|hold| hold.reason().blocks())
+}
+
 /// The updated Pods of a release, and the limits they are checked against.
 pub(crate) struct HealthCheck<'a> {
+    pub(crate) namespace: &'a str,
     pub(crate) pods: Vec<&'a Pod>,
     pub(crate) min_ready: SignedDuration,
     pub(crate) failure_threshold: Option<IntOrPercent>,
@@ -69,17 +85,20 @@ impl<'a> HealthCheck<'a> {
         let crashing =
             |pod: &Pod| pod.ready_since.is_none() || pod.restart.is_some_and(|it| it.count > 1);
         let worst = failing.iter().min_by_key(|pod| (!crashing(pod), pod.ready_since.is_some()))?;
-        let reason = if crashing(worst) { Reason::PodsRestarting } else { Reason::WaitingForPods };
-        let message = format!(
-            "{} of {} updated Pods restarted and must stay ready for {} s; {}; check `kubectl logs --previous {}`, \
-             or roll back",
-            failing.len(),
-            self.pods.len(),
-            probation.period.max(self.min_ready).as_secs(),
-            state(worst),
-            worst.name
-        );
-        Some(Hold::new(reason, message))
+        let cause = Cause::Restarted {
+            failing: failing.len(),
+            updated: self.pods.len(),
+            seconds: probation.period.max(self.min_ready).as_secs(),
+            crashing: crashing(worst),
+            pod: PodProblem::of(worst),
+        };
+        let since = worst.ready_since.max(worst.restart.map(|restart| restart.at));
+        Some(
+            cause
+                .about(ObjectName::new("Pod", self.namespace, &worst.name))
+                .since(since)
+                .remedy(Remedy::ReadCrashLog),
+        )
     }
 
     /// Holds the release if too many Pods are down: not ready, and not just `starting`.
@@ -88,14 +107,16 @@ impl<'a> HealthCheck<'a> {
             |pod: &Pod| pod.ready_since.is_none() && (pod.trouble.is_some() || !starting(pod));
         let failing = self.too_many(down)?;
         let worst = failing.iter().min_by_key(|pod| pod.trouble.is_none())?;
-        let message = format!(
-            "{} of {} updated Pods are down; {}; check `kubectl describe pod {}`, or roll back",
-            failing.len(),
-            self.pods.len(),
-            state(worst),
-            worst.name
-        );
-        Some(Hold::new(Reason::PodsNotReady, message))
+        let cause = Cause::PodsDown {
+            failing: failing.len(),
+            updated: self.pods.len(),
+            pod: PodProblem::of(worst),
+        };
+        Some(
+            cause
+                .about(ObjectName::new("Pod", self.namespace, &worst.name))
+                .remedy(Remedy::DescribePod),
+        )
     }
 
     /// The failing Pods, if they exceed the threshold or leave no healthy one.
@@ -105,13 +126,5 @@ impl<'a> HealthCheck<'a> {
         let updated = count(&self.pods);
         let tolerated = tolerated(self.failure_threshold, self.max_unavailable, updated);
         (count(&failing) > tolerated.min(updated.saturating_sub(1))).then_some(failing)
-    }
-}
-
-fn state(pod: &Pod) -> String {
-    match (&pod.trouble, pod.ready_since) {
-        (Some(trouble), _) => format!("Pod {} is not ready: {}", pod.name, trouble.reason),
-        (None, Some(_)) => format!("Pod {} is ready again after a restart", pod.name),
-        (None, None) => format!("Pod {} is not ready", pod.name),
     }
 }

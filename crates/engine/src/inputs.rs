@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::account::PodRow;
+use crate::explain::{ObjectName, Remedy};
 use crate::health::Probation;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
@@ -46,6 +47,13 @@ pub struct Facts<'a> {
     pub outcome: &'a Outcome,
     /// How the operator is set.
     pub settings: &'a Settings,
+}
+
+impl Facts<'_> {
+    /// The workload, as explanations name it.
+    pub(crate) fn object(&self) -> ObjectName {
+        ObjectName::new(self.traits.name, self.namespace, self.name)
+    }
 }
 
 /// How far a front lets it come now, and how gently.
@@ -88,12 +96,12 @@ pub struct Limits<'a> {
 /// What a user can do about a hold, in the words of the front's resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Remedies {
-    /// When an unready Pod's eviction is refused: after "set that policy".
-    pub unready: &'static str,
-    /// When a broken Pod would come back broken: after "so it would come back broken".
-    pub locked_in: &'static str,
-    /// When no partition can hold a set: after "so no partition can hold them;".
-    pub cannot_hold: &'static str,
+    /// When an unready Pod's eviction is refused.
+    pub unready: Remedy,
+    /// When a broken Pod would come back broken.
+    pub locked_in: Remedy,
+    /// When no partition can hold a set.
+    pub cannot_hold: Remedy,
 }
 
 /// What a front remembers of earlier looks.

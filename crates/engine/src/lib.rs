@@ -12,6 +12,7 @@ mod names;
 pub mod quantity;
 pub mod world;
 pub mod reason;
+pub mod explain;
 pub mod health;
 pub mod label;
 pub mod action;

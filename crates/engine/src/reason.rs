@@ -3,8 +3,8 @@
 use crate::names::names;
 
 names!(
-    /// Why a rollout stands where it stands: one word for conditions, events and metrics. What each
-    /// means and what to do is in `docs/operations.md`.
+    /// The `reason` of a condition, also used by events and metrics. Programs read these codes, so they
+    /// never change. `docs/operations.md` and `docs/rollout.md` explain each one.
     Reason {
         /// The StatefulSet is being created, or its first Pods come up.
         Creating,
@@ -64,11 +64,100 @@ names!(
         OwnedByAnother,
         /// Pods are at several revisions, so no partition can hold them.
         CannotHold,
+        /// Every Pod is available.
+        AllPodsAvailable,
+        /// Some Pods are not available.
+        PodsNotAvailable,
+        /// Nothing blocks the rollout.
+        NotBlocked,
+        /// Pods were updated outside any step.
+        PodsLeaked,
+        /// No Pod was updated outside a step.
+        NoLeak,
+        /// The rollout names an integration that the operator lacks.
+        NotConfigured,
+
+        // Rollout and BatchRelease
+        /// A release is starting.
+        Initializing,
+        /// The release is working through its steps.
+        InRolling,
+        /// `paused: true`.
+        Paused,
+        /// All steps are done, and the workload is being handed back.
+        Finalising,
+        /// The release was rolled back, and the workload is being handed back.
+        Cancelling,
+        /// Deletion is under way.
+        InTerminating,
+        /// Ended by `disabled: true`.
+        Disabled,
+        /// The release is waiting, within its deadline.
+        Waiting,
+        /// The Rollout asks for an unsupported feature.
+        NotServed,
+        /// The plan cannot be followed.
+        InvalidPlan,
+        /// Another Rollout manages the workload.
+        WorkloadTaken,
+        /// The workload is of a kind that cannot be released.
+        UnsupportedWorkload,
+        /// The manager of OpenKruise Rollouts is running.
+        OtherManager,
+        /// A BatchRelease of this name belongs to somebody else.
+        ReleaseTaken,
+        /// The operator runs without its webhook.
+        NoWebhook,
+        /// Another writer keeps removing the label that the webhook selects by.
+        LabelRemoved,
+        /// The API server refuses a write to the workload.
+        CannotWriteWorkload,
+        /// The workload itself is paused.
+        WorkloadPaused,
+        /// The workload does not exist.
+        WorkloadNotFound,
+        /// A BatchRelease is starting.
+        Beginning,
+        /// The workload is being taken over.
+        TakingOver,
+        /// Pods are being updated.
+        Moving,
+        /// A ReplicaSet is being scaled.
+        Sizing,
+        /// Labels or annotations are being written.
+        Labelling,
+        /// The batch is ready.
+        BatchReady,
+        /// The next batch is starting.
+        NextBatch,
+        /// The template is no longer the one being released.
+        TemplateChanged,
+        /// The release is ending, and the workload stays held.
+        LettingGo,
+        /// The workload is being handed back.
+        GivingBack,
+        /// The rolling style is not `Partition`.
+        UnsupportedStyle,
+        /// The plan is empty.
+        NoBatches,
+        /// More Pods are updated than the batch allows.
+        MoreThanTheBatch,
+        /// Pods run a revision that a later change replaced.
+        SupersededPods,
+        /// The annotation with the user's strategy is unreadable.
+        AnnotationSpoilt,
+        /// The condition has no reason, or an unknown one.
+        None = "",
     }
 );
 
 impl Reason {
-    /// Whether it is somebody else's turn: the rollout cannot move by waiting alone.
+    /// Whether a block usually clears by itself, and so may come and go with every Pod.
+    pub(crate) fn is_transient(self) -> bool {
+        matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
+    }
+
+    /// Whether Pods are due for an update and something outside the rollout prevents it.
     pub fn blocks(self) -> bool {
         matches!(
             self,
@@ -86,6 +175,8 @@ impl Reason {
                 | Self::CannotHold
                 | Self::CannotWriteStatefulSet
                 | Self::HoldLost
+                | Self::CannotWriteWorkload
+                | Self::WorkloadPaused
                 | Self::PodsRestarting
                 | Self::PodsNotReady
         )

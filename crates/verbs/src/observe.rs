@@ -2,8 +2,10 @@
 
 use api::batches::{BatchRelease, Rollout};
 use cluster::Front;
+use engine::health;
 
 use crate::facts::decoded;
+use crate::facts::steps::StepsFacts;
 use crate::find::{FoundRollout, workload};
 use crate::state::RolloutState;
 use crate::view::RolloutSummary;
@@ -55,10 +57,16 @@ impl Observation {
                 let reference = &rollout.spec.workload_ref;
                 let workload = workload(session, &found.namespace, reference).await?;
                 let summary = StepsSummary::of(&rollout, workload.as_ref());
+                let mut verdict = wait::steps::judge(&rollout, workload.as_ref(), &summary, goals);
+                if summary.state == RolloutState::Healthy
+                    && matches!(verdict, WaitState::Reached(_))
+                {
+                    verdict = crash_loop(session, found).await?.unwrap_or(verdict);
+                }
                 Ok(Self {
                     uid,
                     direction: direction(&rollout, &summary),
-                    verdict: wait::steps::judge(&rollout, workload.as_ref(), &summary, goals),
+                    verdict,
                     summary: RolloutSummary::Steps(summary).with_warnings(warnings),
                 })
             }
@@ -76,6 +84,24 @@ impl Observation {
             }
         }
     }
+}
+
+/// The operator stops checking Pods when a release ends, and the workload counts a crashing Pod as ready after
+/// each restart. So read the Pods before calling it done.
+async fn crash_loop(
+    session: &Session,
+    found: &FoundRollout,
+) -> Result<Option<WaitState>, VerbError> {
+    let workload = match StepsFacts::around(session, found.raw.clone()).await {
+        // A pipeline's account may be allowed to read the Rollout and its workload only.
+        Err(VerbError::Forbidden(_)) => None,
+        facts => facts?.workload,
+    };
+    let hold = workload.and_then(|it| health::crash_loop(&it.namespace, &it.pods, session.now()));
+    Ok(hold.map(|hold| WaitState::Blocked {
+        message: format!("{}: {hold}", hold.reason().name()),
+        lasting: false,
+    }))
 }
 
 fn direction(rollout: &Rollout, summary: &StepsSummary) -> Direction {

@@ -8,9 +8,6 @@ use serde_json::Value;
 use crate::facts::steps::{canary, condition, plan, status};
 use crate::facts::workload::is_marked;
 
-/// How the status says that the workload is gone; in mid-release the phase and the step stay as they are.
-const GONE: &str = "Workload Not Found";
-
 /// Where it stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RolloutState {
@@ -60,7 +57,9 @@ impl RolloutState {
             Some(Phase::Healthy) => Self::Healthy,
             Some(Phase::Terminating | Phase::Disabling) => Self::Leaving,
             Some(Phase::Disabled) => Self::Disabled,
-            Some(Phase::Progressing) if status.message == GONE => Self::NoWorkload,
+            Some(Phase::Progressing) if condition(rollout, "WorkloadFound").is_some() => {
+                Self::NoWorkload
+            }
             Some(Phase::Progressing) => progressing(rollout),
         }
     }
@@ -138,7 +137,7 @@ pub fn held(rollout: &Rollout) -> Option<&Condition> {
 }
 
 fn is_of_release(blocked: &Condition) -> bool {
-    Reason::of_release(&blocked.reason).is_some()
+    Reason::of(&blocked.reason).is_some_and(Reason::blocks)
 }
 
 fn progressing(rollout: &Rollout) -> RolloutState {

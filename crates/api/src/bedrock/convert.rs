@@ -90,7 +90,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         }),
         percent_requested: status.percent_requested.and_then(|percent| u8::try_from(percent).ok()),
         reason: status.reason.clone(),
-        reason_code: progressing.and_then(|condition| Reason::of(&condition.reason)),
+        reason_code: progressing.map(|condition| condition.reason).filter(|it| *it != Reason::None),
         ready_replicas: narrow(status.ready_replicas),
         discovery_ready: status.ready_replicas_service_discovery.map(narrow),
         paused: status.paused,
@@ -269,7 +269,7 @@ fn condition_out(condition: &inner::Condition) -> Condition {
     Condition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
-        reason: condition.reason.clone(),
+        reason: condition.reason.name().to_owned(),
         message: condition.message.clone(),
         last_transition_time: Some(condition.since),
         observed_generation: condition.observed_generation,
@@ -280,7 +280,7 @@ fn condition_in(condition: &Condition) -> Option<inner::Condition> {
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
         holds: condition.status == "True",
-        reason: condition.reason.clone(),
+        reason: Reason::of(&condition.reason).unwrap_or(Reason::None),
         message: condition.message.clone(),
         since: condition.last_transition_time?,
         observed_generation: condition.observed_generation,

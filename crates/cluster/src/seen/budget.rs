@@ -1,6 +1,7 @@
 //! PodDisruptionBudgets: whom they select and what they allow.
 
-use engine::world::Budget;
+use api::batches::IntOrString;
+use engine::world::{Budget, BudgetLimit};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -125,10 +126,11 @@ impl From<Raw> for BudgetSeen {
                 && condition.status == "False"
                 && condition.reason == "SyncFailed"
         });
-        let limit = match (&spec.max_unavailable, &spec.min_available) {
-            (Some(limit), _) => format!("maxUnavailable: {}", words(limit)),
-            (None, Some(limit)) => format!("minAvailable: {}", words(limit)),
-            (None, None) => Budget::NO_LIMIT.to_owned(),
+        let read = |limit: Option<Value>| IntOrString(limit?).read().ok();
+        let limit = match (read(spec.max_unavailable), read(spec.min_available)) {
+            (Some(limit), _) => BudgetLimit::MaxUnavailable(limit),
+            (None, Some(limit)) => BudgetLimit::MinAvailable(limit),
+            (None, None) => BudgetLimit::Unset,
         };
         let budget = Budget {
             name: metadata.name.clone(),
@@ -144,8 +146,4 @@ impl From<Raw> for BudgetSeen {
         };
         Self { meta: metadata, selector: spec.selector, budget }
     }
-}
-
-fn words(limit: &Value) -> String {
-    limit.as_str().map_or_else(|| limit.to_string(), str::to_owned)
 }

@@ -44,7 +44,7 @@ async fn a_world_is_read_from_the_caches_alone() {
     assert_eq!((last.ordinal, last.revision.as_str(), last.version.as_str()), (3, "web-1", "v1"));
     assert_eq!(last.ready_since, Some("2026-01-01T00:00:05Z".parse().unwrap()));
     assert_eq!(world.budgets.len(), 1);
-    assert_eq!(world.budgets[0].limit, "maxUnavailable: 30%");
+    assert_eq!(world.budgets[0].limit.to_string(), "maxUnavailable: 30%");
     assert!(world.budgets[0].observed);
     assert_eq!(world.budgets[0].allowed, 2);
 }

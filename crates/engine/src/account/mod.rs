@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
+use crate::explain::ObjectName;
 use crate::inputs::{Facts, Inputs};
 use crate::world::{
     Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
@@ -27,6 +28,8 @@ pub struct Account<'a> {
     pub target: u32,
     /// Whether a Pod is made only when all lower ones are ready.
     ordered: bool,
+    /// The workload, as explanations name it.
+    pub(crate) workload: ObjectName,
 }
 
 /// One place of the workload.
@@ -128,7 +131,7 @@ impl<'a> Account<'a> {
             slot.leaked = !inputs.limits.all && leaked(inputs, slot, row);
         }
         let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
-        Self { slots, target: inputs.limits.target, ordered }
+        Self { slots, target: inputs.limits.target, ordered, workload: inputs.facts.object() }
     }
 
     /// How many slots match.

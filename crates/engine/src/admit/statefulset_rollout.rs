@@ -51,12 +51,7 @@ pub fn admit(admission: &Admission, world: &World, now: Timestamp) -> Verdict {
         };
     }
     let mut warnings = warnings(admission, world, now);
-    let owned = world.other_owner().map(|owner| {
-        format!(
-            "StatefulSet {place} belongs to {owner}; delete that one, or name another StatefulSet"
-        )
-    });
-    if let Some(message) = owned.or_else(|| world.taken()) {
+    if let Some(message) = world.conflict().map(|conflict| conflict.to_string()) {
         if before.is_none_or(|before| before.workload_name != rollout.workload_name) {
             return Verdict::Deny { field: "spec.statefulset.metadata.name", message };
         }
@@ -73,13 +68,14 @@ fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String>
     let inputs = inputs(world, workload);
     let account = Account::take(&inputs, now);
     let room = budget::room(&inputs, &account, now);
-    if let Some(hold) = room.hold.filter(|hold| hold.reason.blocks()) {
-        warnings.push(format!("will be blocked: {}", hold.message));
+    if let Some(hold) = room.hold.filter(|hold| hold.reason().blocks()) {
+        warnings.push(format!("will be blocked: {hold}"));
     }
-    warnings.extend(room.remark.filter(|_| workload.management == PodManagement::Parallel));
+    let pacing = room.pacing.filter(|_| workload.management == PodManagement::Parallel);
+    warnings.extend(pacing.map(|pacing| pacing.to_string()));
     if workload.management == PodManagement::OrderedReady {
         warnings.push(
-            "podManagementPolicy OrderedReady: Pods move one at a time whatever the budget allows"
+            "podManagementPolicy OrderedReady: Pods are updated one at a time whatever the budget allows"
                 .to_owned(),
         );
     }
@@ -89,7 +85,7 @@ fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String>
         admission.before.as_ref().is_some_and(|before| before.percent > world.rollout.percent);
     if two && lower && moved > account.target {
         warnings.push(format!(
-            "{moved} of {} Pods have moved already, more than {} asks for; none is moved back",
+            "{moved} of {} Pods are updated already, more than {} asks for; they are not reverted",
             account.replicas(),
             world.rollout.percent
         ));

@@ -14,7 +14,8 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::account::{Account, PodState, Slot};
 use crate::action::{Action, Victim};
-use crate::budget::{self, Allowance, Hold};
+use crate::budget::{self, Allowance};
+use crate::explain::{Cause, Explain, Hold, ObjectName};
 use crate::inputs::{Facts, Inputs};
 use crate::reason::Reason;
 use crate::traits::{Holds, Replaced};
@@ -112,8 +113,9 @@ impl MoveContext<'_> {
         let pods = pods.filter_map(|slot| slot.pod).filter(|pod| pod.trouble.is_some());
         let pods = pods.filter(|pod| matches!(unready(self, pod), Unready::Evict));
         let pods: Vec<Victim> = pods.map(victim).collect();
-        let budget =
-            |hold: &Hold| matches!(hold.reason, Reason::BudgetExhausted | Reason::AmbiguousBudget);
+        let budget = |hold: &Hold| {
+            matches!(hold.reason(), Reason::BudgetExhausted | Reason::AmbiguousBudget)
+        };
         match self.refusal() {
             _ if pods.is_empty() => Move::Rest,
             Some(hold) if budget(&hold) => Move::Rest,
@@ -134,14 +136,7 @@ impl MoveContext<'_> {
         }
         let next = self.inputs.recorded.last_eviction?.checked_add(interval).ok()?;
         (next > self.now).then(|| {
-            Hold::new(
-                Reason::WaitingForInterval,
-                format!(
-                    "minPodEvictionIntervalSeconds is {}: the next Pod may go at {}",
-                    interval.as_secs(),
-                    next.strftime("%Y-%m-%dT%H:%M:%SZ")
-                ),
-            )
+            Cause::Interval { seconds: interval.as_secs(), next }.about(self.inputs.facts.object())
         })
     }
 
@@ -190,8 +185,9 @@ impl MoveContext<'_> {
         let acted = self.inputs.facts.outcome.acted_at?;
         let pause = pause_after_refusal(self.inputs.facts.settings);
         let again = acted.checked_add(pause).ok()?;
+        let pod = ObjectName::new("Pod", self.inputs.facts.namespace, name);
         (again > self.now)
-            .then(|| Hold::new(reason, format!("the eviction of Pod {name} was refused: {words}")))
+            .then(|| Cause::EvictionRefused { reason, answer: words.to_owned() }.about(pod))
     }
 
     /// Whether the answer to the refusal is a guarded delete, which needs no waiting.
@@ -275,7 +271,7 @@ fn batch(
     }
     match hold {
         // Pods of ours that do not come up use up the budget themselves.
-        Some(hold) if hold.reason == Reason::UnhealthyPodsHoldBudget && account.awaited() > 0 => {
+        Some(hold) if hold.reason() == Reason::UnhealthyPodsHoldBudget && account.awaited() > 0 => {
             Move::Wait(budget::waiting(account))
         }
         Some(hold) => Move::Wait(hold),

@@ -10,9 +10,9 @@
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
-use crate::budget::{self, Hold};
+use crate::budget;
+use crate::explain::{Cause, Explain, Hold, ObjectName};
 use crate::inputs::{Facts, Inputs};
-use crate::reason::Reason;
 use crate::world::{Pod, PodManagement, Strategy};
 
 /// Turns a RollingUpdate set to OnDelete. In a write of its own, before any apply: a server-side
@@ -33,7 +33,7 @@ pub enum TemplateApply {
 
 /// How to apply a template that is not on the set yet, beside this many replicas where they are asked for.
 pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -> TemplateApply {
-    let Facts { workload, pods, name, .. } = inputs.facts;
+    let Facts { workload, pods, .. } = inputs.facts;
     let replicas = replicas.unwrap_or(0).max(workload.replicas);
     let held = Strategy::RollingUpdate { partition: replicas };
     let one_revision = account
@@ -53,13 +53,8 @@ pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -
         return TemplateApply::First(Action::SetStrategy { strategy: zero });
     }
     if all_good {
-        return TemplateApply::Wait(Hold::new(
-            Reason::Settling,
-            format!(
-                "waiting for StatefulSet {name} to finish at revision {} before a partition can hold it",
-                workload.update_revision
-            ),
-        ));
+        let cause = Cause::Settling { revision: workload.update_revision.clone() };
+        return TemplateApply::Wait(cause.about(inputs.facts.object()));
     }
     if inputs.limits.all {
         // Nothing needs to be held when every Pod is to move; this is also the way out of a broken set.
@@ -68,14 +63,11 @@ pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -
             false => TemplateApply::Apply(Strategy::OnDelete),
         };
     }
-    TemplateApply::Wait(Hold::new(
-        Reason::CannotHold,
-        format!(
-            "the Pods of StatefulSet {name} are not all ready at one revision, so no partition can hold \
-             them; {}",
-            inputs.limits.remedies.cannot_hold
-        ),
-    ))
+    TemplateApply::Wait(
+        Cause::MixedRevisions
+            .about(inputs.facts.object())
+            .remedy(inputs.limits.remedies.cannot_hold),
+    )
 }
 
 /// What makes a set that is at one revision ready to be held when the next template comes.
@@ -183,11 +175,9 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
                 // Nothing needs to be held when every Pod is to move, and eviction takes the broken first.
                 return Move::Act(LET_GO);
             }
-            hold.message.push_str(&format!(
-                "; Pod {name} is broken at the revision that the partition holds, so it would come back \
-                 broken{}",
-                context.inputs.limits.remedies.locked_in
-            ));
+            let pod = ObjectName::new("Pod", context.inputs.facts.namespace, name);
+            let cause = Cause::BrokenBelowPartition { hold: Box::new(hold.clone()) };
+            *hold = cause.about(pod).remedy(context.inputs.limits.remedies.locked_in);
         }
     }
     batch(evict, delete, lowest, held, context.account)

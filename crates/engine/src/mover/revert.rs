@@ -6,7 +6,8 @@
 use super::{Move, MoveContext, Unready, unready, victim};
 use crate::account::{PodState, Slot};
 use crate::action::Action;
-use crate::budget::{self, Hold};
+use crate::budget;
+use crate::explain::Hold;
 use crate::inputs::{Inputs, Limits};
 use crate::traits::Holds;
 use crate::world::Strategy;

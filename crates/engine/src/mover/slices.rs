@@ -9,7 +9,8 @@
 use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
-use crate::budget::{self, Hold};
+use crate::budget;
+use crate::explain::Hold;
 use crate::inputs::Inputs;
 use crate::quantity::IntOrPercent;
 use crate::traits::{First, Holds, KindTraits};

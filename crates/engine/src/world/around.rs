@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
 
+use crate::quantity::IntOrPercent;
+
 /// A PodDisruptionBudget that selects the workload's Pods.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Budget {
     /// Name.
     pub name: String,
-    /// Its limit as the user wrote it: `maxUnavailable: 30%`; [`Budget::NO_LIMIT`] where there is none.
-    pub limit: String,
+    /// Its limit.
+    pub limit: BudgetLimit,
     /// Whether its status speaks of its spec.
     pub observed: bool,
     /// `status.disruptionsAllowed`.
@@ -27,9 +29,25 @@ pub struct Budget {
     pub sync_failed: Option<String>,
 }
 
-impl Budget {
-    /// The limit of one that has none. Kubernetes takes it, and never allows a disruption then.
-    pub const NO_LIMIT: &str = "neither minAvailable nor maxUnavailable";
+/// The limit in a PodDisruptionBudget's spec.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BudgetLimit {
+    /// `maxUnavailable`.
+    MaxUnavailable(IntOrPercent),
+    /// `minAvailable`.
+    MinAvailable(IntOrPercent),
+    /// Neither. Kubernetes accepts such a budget, and then never allows a disruption.
+    Unset,
+}
+
+impl std::fmt::Display for BudgetLimit {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::MaxUnavailable(limit) => write!(f, "maxUnavailable: {limit}"),
+            Self::MinAvailable(limit) => write!(f, "minAvailable: {limit}"),
+            Self::Unset => f.write_str("neither minAvailable nor maxUnavailable"),
+        }
+    }
 }
 
 /// What service discovery says.
@@ -62,6 +80,6 @@ impl Discovery {
     pub(crate) fn expired(&self, max_age: SignedDuration, now: Timestamp) -> Option<Self> {
         let Self::Read { at, .. } = *self else { return None };
         (now.duration_since(at) > max_age)
-            .then(|| Self::Unreachable { since: at, message: format!("no answer since {at:.0}") })
+            .then(|| Self::Unreachable { since: at, message: "no answer".to_owned() })
     }
 }

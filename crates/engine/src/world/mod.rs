@@ -9,7 +9,7 @@ mod workload;
 
 use jiff::SignedDuration;
 
-pub use around::{Budget, Discovery};
+pub use around::{Budget, BudgetLimit, Discovery};
 pub use outcome::{Applied, ApplyRefused, Outcome, Refusal};
 pub use workload::{Claim, Pod, PodManagement, PodPhase, Restart, Strategy, Trouble, Workload};
 

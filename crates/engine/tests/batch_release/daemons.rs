@@ -35,7 +35,8 @@ fn what_is_lost_comes_back_updated_and_counts() {
     check(&advanced_daemons(10).gone(2), "1 Upgrading: open 8");
     // Two were lost: more than the batch, told, and not turned back.
     let decision = check(&advanced_daemons(5).updated(&[0, 1]), "1 Ready: -");
-    let surplus = decision.status.conditions.iter().find(|it| it.reason == "MoreThanTheBatch");
+    let surplus =
+        decision.status.conditions.iter().find(|it| it.reason.name() == "MoreThanTheBatch");
     names(&surplus.expect("a surplus").message, &["1 Pod more than the 1 of batch 1"]);
 }
 

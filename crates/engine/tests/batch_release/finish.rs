@@ -162,6 +162,6 @@ fn what_is_broken_is_moved_back_before_a_set_that_nobody_else_moves_is_given_bac
 #[test]
 fn a_finished_release_says_so() {
     let decision = check(&given_back(ending(set(5).strategy(partition(0)))), "Completed: -");
-    names(&decision.status.message, &["StatefulSet web"]);
+    names(&decision.status.message, &["StatefulSet shop/web"]);
     assert_eq!(decision.wake, None);
 }

@@ -7,7 +7,7 @@ use jiff::SignedDuration;
 use crate::deployment::grown;
 use crate::fixture::{
     Fixture, advanced_daemons, advanced_set, ago, ahead, clones, daemons, on_delete, partition,
-    pods, set,
+    pods, set, sized,
 };
 use crate::said::{check, names};
 
@@ -88,4 +88,15 @@ fn a_restart_counts_even_if_the_ready_condition_missed_it_but_not_on_an_old_pod(
     let restart = |pod: &mut Pod| pod.restart = Some(Restart { at: ago(1), count: 1 });
     check(&batch.clone().change(4, restart), "1 Verifying: -");
     check(&batch.change(0, restart), "1 Ready: -");
+}
+
+#[test]
+fn a_deployment_with_a_crashing_canary_loses_superseded_pods_but_no_healthy_ones() {
+    let crashing = |new, old| grown(5, new, old).at(2).change(0, ready_for(3));
+    let superseded = crashing(1, 3).mechanism(|it| {
+        it.old.push(sized("web-between", 2, 1, 5));
+        it.old[1].available = 0;
+    });
+    check(&superseded, "3 Upgrading: size web-between 0");
+    check(&crashing(2, 4), "3 Upgrading: -");
 }

@@ -154,8 +154,9 @@ impl Led {
             },
             as_written: true,
             surplus: None,
+            last_progress: status.last_progress,
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
-                let reason = rollout::Reason::of_release(&it.reason).filter(|_| !it.holds)?;
+                let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;
                 Some((reason, it.message.clone()))
             }),
             plan_seen: status.plan_hash == release.plan_hash,

@@ -71,7 +71,7 @@ fn a_write_that_is_refused_is_told_and_tried_again_later() {
         world.outcome.acted_at = Some(ago(5));
     });
     let decision = check(&refused, "1 Upgrading: -");
-    names(&decision.status.message, &["StatefulSet web", "denied by policy"]);
+    names(&decision.status.message, &["StatefulSet shop/web", "denied by policy"]);
     assert_eq!(decision.wake, Some(ahead(25)));
     check(&refused.with(|world| world.outcome.acted_at = Some(ago(30))), "1 Upgrading: open 8");
 }

@@ -1,6 +1,6 @@
 //! Pods that no batch asked for go back to the stable revision.
 
-use engine::front::batch_release::{ConditionKind, Decision};
+use engine::front::batch_release::{ConditionKind, Decision, ExtraStatus};
 
 use crate::fixture::{
     Fixture, advanced_daemons, clones, daemons, deployment, noon, on_delete, partition, percent,
@@ -28,7 +28,9 @@ fn grown() -> Fixture {
 
 #[test]
 fn the_last_pod_stays_stable_until_the_batch_of_all_pods() {
-    for one in [set(1), on_delete(1), clones(1), deployment(1)] {
+    let published =
+        deployment(1).mechanism(|it| it.extra_status = Some(ExtraStatus { ready: 0, expected: 0 }));
+    for one in [set(1), on_delete(1), clones(1), published] {
         check(&began_with(one.clone(), 10), "1 Ready: -");
         check(&began_with(one.clone(), 10).at(1), "2 Ready: -");
         assert!(began_with(one.clone(), 10).at(2).decide().action.is_some());

@@ -1,8 +1,9 @@
 //! The day on which all tables are looked at, and what stands on it untouched.
 
 use engine::mover::replica_sets::ReplicaSet;
+use engine::quantity::IntOrPercent;
 use engine::world::{
-    Budget, Claim, Pod, PodManagement, PodPhase, Strategy, Trouble, Uid, Workload,
+    Budget, BudgetLimit, Claim, Pod, PodManagement, PodPhase, Strategy, Trouble, Uid, Workload,
 };
 use jiff::{SignedDuration, Timestamp};
 
@@ -84,7 +85,7 @@ pub(crate) fn budget_over(pods: &[Pod], expected: u32, max_unavailable: u32) -> 
     let (healthy, desired) = (super::count(healthy), expected.saturating_sub(max_unavailable));
     Budget {
         name: "web-pdb".into(),
-        limit: format!("maxUnavailable: {max_unavailable}"),
+        limit: BudgetLimit::MaxUnavailable(IntOrPercent::Int(max_unavailable)),
         observed: true,
         allowed: healthy.saturating_sub(desired),
         current_healthy: healthy,

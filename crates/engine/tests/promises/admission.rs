@@ -85,8 +85,5 @@ fn a_lower_percentage_and_a_late_prevent_are_remarked_on() {
     let fixture = world().budget(2).percent(25).updated(3).updated(2);
     let fixture = fixture.version_leak(VersionLeak::Prevent);
     let verdict = admit(&Admission { before: Some(before) }, &fixture.build(), noon());
-    warned(
-        &verdict,
-        &["2 of 4", "none is moved back", "Prevent takes effect with the next template"],
-    );
+    warned(&verdict, &["2 of 4", "not reverted", "Prevent takes effect with the next template"]);
 }

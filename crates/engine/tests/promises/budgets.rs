@@ -1,6 +1,7 @@
 //! Who says no, and in which words.
 
-use engine::world::{Budget, PodManagement, Refusal};
+use engine::quantity::IntOrPercent;
+use engine::world::{Budget, BudgetLimit, PodManagement, Refusal};
 
 use crate::fixture::{ahead, budget_over, check, names, world};
 
@@ -46,7 +47,8 @@ fn a_budget_that_never_allows_blocks_with_the_remedy() {
 fn the_remedy_for_a_budget_that_never_allows_is_in_its_own_terms() {
     let all = "minAvailable: 100%";
     let fixture = change(0, |budget| {
-        (budget.limit, budget.desired_healthy) = (all.to_owned(), budget.expected);
+        (budget.limit, budget.desired_healthy) =
+            (BudgetLimit::MinAvailable(IntOrPercent::ALL), budget.expected);
     });
     let decision = check(&fixture, "InProgress BudgetNeverAllows: -");
     names(&decision.status.reason, &[all, "lower minAvailable", "in its place"]);
@@ -55,13 +57,17 @@ fn the_remedy_for_a_budget_that_never_allows_is_in_its_own_terms() {
 #[test]
 fn a_budget_without_a_limit_never_allows_either_and_says_what_it_lacks() {
     let fixture = change(0, |budget| {
-        budget.limit = Budget::NO_LIMIT.to_owned();
+        budget.limit = BudgetLimit::Unset;
         (budget.expected, budget.desired_healthy) = (0, 0);
     });
     let decision = check(&fixture, "InProgress BudgetNeverAllows: -");
     names(
         &decision.status.reason,
-        &["shop/web-pdb", Budget::NO_LIMIT, "maxUnavailable to at least 1"],
+        &[
+            "shop/web-pdb",
+            "neither minAvailable nor maxUnavailable",
+            "maxUnavailable to at least 1",
+        ],
     );
 }
 

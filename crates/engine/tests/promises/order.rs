@@ -97,7 +97,7 @@ fn under_ordered_ready_a_pod_that_cannot_come_is_not_named_but_the_one_that_it_w
         fixture.with_set(|set| set.management = PodManagement::OrderedReady)
     };
     let decision = check(&scaled(), "InProgress LowerPodNotReady: -");
-    let words = ["waiting for 2 of 6", "Pod web-1 is not ready: ImagePullBackOff", "mend it"];
+    let words = ["waiting for 2 of 6", "Pod web-1 is not ready: ImagePullBackOff", "fix that Pod"];
     crate::fixture::names(&decision.status.reason, &words);
     // Side by side they come without it, and of several that are missing one in trouble is the news.
     let parallel = scaled().with_set(|set| set.management = PodManagement::Parallel);

@@ -180,7 +180,7 @@ fn a_set_whose_pods_have_the_names_of_anothers_says_whose_and_is_not_made() {
     let absent = made.clone().with(|world| world.workload = None);
     for fixture in [made, absent] {
         let decision = check(&fixture, "Pending OwnedByAnother: -");
-        let words = ["Advanced StatefulSet web", "namespace shop", "delete", "create a Rollout"];
+        let words = ["Advanced StatefulSet web", "shop/web", "delete", "create a Rollout"];
         names(&decision.status.reason, &words);
     }
     // Where the Pods are ours, it is the other that has none.

@@ -66,7 +66,10 @@ fn lowering_the_percentage_moves_nothing_back_and_is_reported() {
         world.status.phase = Some(Phase::Done);
     });
     let decision = check(&fixture, "Done Completed: -");
-    names(&decision.status.reason, &["2 of 4", "more than the 1 of 25%", "nothing is moved back"]);
+    names(
+        &decision.status.reason,
+        &["2 of 4", "more than the 1 of 25%", "updated Pods are not reverted"],
+    );
 }
 
 #[test]

@@ -62,7 +62,7 @@ fn a_group_is_told_with_its_pods_counts_and_budget() {
     let decision = world().percent(75).budget(2).updated(3).decide();
     names(
         &decision.status.reason,
-        &["moving web-2, web-1", "1 of 4", "3 wanted", "web-pdb (maxUnavailable: 2) allows 2"],
+        &["updating web-2, web-1", "1 of 4", "3 wanted", "web-pdb (maxUnavailable: 2) allows 2"],
     );
     let told = levels(&decision.status);
     assert!(told.iter().any(|notice| notice.topic == Topic::Group));

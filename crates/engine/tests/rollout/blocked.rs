@@ -55,11 +55,7 @@ fn what_replaces_all_pods_at_once_is_said_from_the_start_once_the_webhook_guards
 fn a_second_rollout_of_a_workload_waits_for_the_first() {
     let mut world = healthy();
     world.rollout.rival = Some("shop/older".to_owned());
-    blocked(
-        world,
-        Reason::WorkloadTaken,
-        "Rollout shop/older releases Deployment shop/web already",
-    );
+    blocked(world, Reason::WorkloadTaken, "Rollout shop/older already manages Deployment shop/web");
 }
 
 #[test]

@@ -208,6 +208,7 @@ pub(crate) fn release(step: u32, moved: u32) -> BatchRelease {
         message: String::new(),
         held: None,
         surplus: None,
+        last_progress: None,
     }
 }
 

@@ -36,12 +36,12 @@ fn blocked(decision: &Decision) -> Option<Reason> {
 }
 
 fn step(world: &World) -> u32 {
-    decide(world, now()).status.canary.unwrap().current_step
+    decide(world, now()).status.canary.expect("a release").current_step
 }
 
 fn after_pause(seconds: u32) -> World {
     let mut world = waiting(1);
-    world.rollout.steps.as_mut().unwrap()[0].pause = Pause::Seconds(seconds);
+    world.rollout.steps.as_mut().expect("steps")[0].pause = Pause::Seconds(seconds);
     canary(&mut world, |it| it.last_update = Some(ago(1000)));
     world
 }

@@ -5,7 +5,7 @@ use engine::front::rollout::{
 };
 use jiff::SignedDuration;
 
-use crate::fixture::{now, on_release, told, upgrading, waiting};
+use crate::fixture::{ago, now, on_release, told, upgrading, waiting};
 
 /// Looks at it this many seconds from now.
 fn after(world: &mut World, seconds: i64) -> Decision {
@@ -45,12 +45,12 @@ fn a_step_without_progress_is_stuck_after_the_deadline_and_told_once() {
 fn progress_begins_the_time_again() {
     let mut world = upgrading(2);
     after(&mut world, 0);
-    on_release(&mut world, |release| release.updated_ready = 2);
+    on_release(&mut world, |release| release.last_progress = Some(ago(-500)));
     after(&mut world, 500);
     on_release(&mut world, |release| release.batch_state = Some(BatchState::Upgrading));
     assert_eq!(told(&after(&mut world, 1099)), Vec::<&str>::new());
     assert_eq!(told(&after(&mut world, 1100)), ["Stuck"]);
-    on_release(&mut world, |release| release.updated_ready = 1);
+    on_release(&mut world, |release| release.last_progress = Some(ago(-1200)));
     after(&mut world, 1200);
     assert!(!world.status.condition(ConditionKind::Stuck).unwrap().holds);
 }
@@ -86,4 +86,25 @@ fn the_end_of_a_release_can_be_stuck_too() {
     on_release(&mut world, |release| release.deleting = true);
     after(&mut world, 700);
     assert_eq!(told(&after(&mut world, 1300)), ["Stuck"]);
+}
+
+#[test]
+fn readiness_that_comes_and_goes_is_no_progress() {
+    let mut world = upgrading(2);
+    for (second, ready) in [(0, 1), (200, 0), (400, 1), (599, 0)] {
+        on_release(&mut world, |release| release.updated_ready = ready);
+        assert_eq!(after(&mut world, second).wake, Some(ago(-600)));
+    }
+    assert_eq!(told(&after(&mut world, 600)), ["Stuck"]);
+}
+
+#[test]
+fn after_the_hand_back_each_new_pod_is_progress() {
+    let mut world = crate::fixture::rolling(2, StepState::Completed);
+    world.status.conditions = vec![crate::fixture::condition(Reason::Finalising, "")];
+    world.release = None;
+    crate::fixture::set(&mut world, |it| it.marked = false);
+    after(&mut world, 0);
+    let mut world = crate::health::with_pod(world, 0, Some(-500));
+    assert_eq!(after(&mut world, 600).wake, Some(ago(-1100)));
 }

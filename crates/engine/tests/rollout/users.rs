@@ -11,7 +11,7 @@ fn an_approval_before_the_pods_are_ready_skips_the_pause_and_not_the_pods() {
     let mut world = upgrading(1);
     canary(&mut world, |it| it.state = StepState::StepReady);
     let decision = check(&world, "Progressing InRolling 1>2 StepReady: -");
-    let message = "Rollout is in step(1/3), and goes on when its Pods are ready";
+    let message = "Rollout is in step(1/3), and continues when its Pods are ready";
     assert_eq!(decision.status.message, message);
     on_release(&mut world, |release| {
         (release.batch_state, release.updated_ready) = (Some(BatchState::Ready), 1);

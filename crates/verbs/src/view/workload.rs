@@ -71,7 +71,7 @@ fn budget(seen: &BudgetSeen) -> BudgetView {
     let budget = &seen.budget;
     BudgetView {
         name: budget.name.clone(),
-        limit: budget.limit.clone(),
+        limit: budget.limit.to_string(),
         disruptions_allowed: budget.allowed,
         current_healthy: budget.current_healthy,
         desired_healthy: budget.desired_healthy,

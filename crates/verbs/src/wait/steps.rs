@@ -1,6 +1,7 @@
 //! Whether a Rollout, or a BatchRelease of one's own, is where it is wanted.
 
 use api::batches::Rollout;
+use engine::reason::Reason;
 use serde_json::Value;
 
 use super::LASTING;
@@ -66,8 +67,12 @@ pub fn judge(
 
 fn reached(rollout: &Rollout, workload: Option<&Value>, all: &StepsSummary, goal: Goal) -> bool {
     let done = all.state == RolloutState::Healthy && is_done(workload, all);
+    let blocked = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
+    let unhealthy = matches!(blocked, Some(Reason::PodsRestarting | Reason::PodsNotReady));
     match goal {
         Goal::Done => done,
+        // A step whose Pods have died since is not reached. A pause that a user asked for still is.
+        _ if unhealthy => goal == Goal::Paused && matches!(all.state, RolloutState::Paused(_)),
         Goal::Paused => matches!(all.state, RolloutState::Approval(_) | RolloutState::Paused(_)),
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);

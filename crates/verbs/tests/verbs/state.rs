@@ -45,6 +45,7 @@ fn outside_of_a_release_the_phase_says_it_and_the_mark_of_the_workload() {
     check(&at("Terminating"), &held, &RolloutState::Leaving);
     check(&at("Disabled"), &free, &RolloutState::Disabled);
     // In mid-release it keeps its step, and an approval would lead to nothing.
-    let gone = rollout_at(&json!({"message": "Workload Not Found"}), &json!({}));
+    let missing = json!({"type": "WorkloadFound", "status": "False"});
+    let gone = rollout_at(&json!({"conditions": [missing]}), &json!({}));
     check(&gone, &Value::Null, &RolloutState::NoWorkload);
 }

@@ -91,7 +91,7 @@ pub(crate) async fn lowering_the_percentage_moves_nothing_back_and_says_so(env: 
     let done = web.done().await?;
     web.rests(15).await?;
     web.only_moved(&before, &[]).await?;
-    says("the reason", reason(&done), &["3 of 4", "nothing is moved back"])
+    says("the reason", reason(&done), &["3 of 4", "updated Pods are not reverted"])
 }
 
 /// "A template that arrives in mid-rollout supersedes the one before (every revision but the newest

@@ -2,6 +2,7 @@
 
 use engine::front::batch_release as inner;
 use engine::health::Probation;
+use engine::reason::Reason;
 use engine::world::Uid;
 use jiff::SignedDuration;
 use kube::ResourceExt;
@@ -150,7 +151,7 @@ fn condition_out(condition: &inner::Condition) -> Condition {
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         last_update_time: Some(condition.updated),
         last_transition_time: Some(condition.since),
-        reason: condition.reason.clone(),
+        reason: condition.reason.name().to_owned(),
         message: condition.message.clone(),
         rest: serde_json::Map::new(),
     }
@@ -161,7 +162,7 @@ fn condition_in(condition: &Condition) -> Option<inner::Condition> {
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
         holds: condition.status == "True",
-        reason: condition.reason.clone(),
+        reason: Reason::of(&condition.reason).unwrap_or(Reason::None),
         message: condition.message.clone(),
         since,
         updated,
@@ -239,7 +240,7 @@ mod tests {
         let condition = |kind, holds| inner::Condition {
             kind,
             holds,
-            reason: "Word".into(),
+            reason: Reason::Moving,
             message: "a sentence".into(),
             since: at("2026-01-01T00:00:00Z"),
             updated: at("2026-01-01T00:00:01.5Z"),
@@ -271,7 +272,7 @@ mod tests {
             progressed: 9,
             baseline: Some(inner::Baseline {
                 replicas: 10,
-                approved: IntOrPercent::Percent(20),
+                approved: engine::quantity::IntOrPercent::Percent(20),
                 reverts: true,
             }),
         }

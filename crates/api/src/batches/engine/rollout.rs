@@ -216,6 +216,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Batc
         current_batch: narrow(status.canary_status.current_batch),
         updated: narrow(status.canary_status.updated_replicas),
         updated_ready: narrow(status.canary_status.updated_ready_replicas),
+        last_progress: status.last_progress_time,
         held: held(&status.conditions),
         surplus: condition(&status.conditions, "Surplus", "True").map(|it| it.message.clone()),
         observed_rollout_id: status.observed_rollout_id,
@@ -226,7 +227,10 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Batc
 /// What a BatchRelease that does not go on by itself waits for, where that is not its Rollout.
 fn held(conditions: &[Condition]) -> Option<(inner::Reason, String)> {
     let goes_on = condition(conditions, "Progressing", "False")?;
-    Some((inner::Reason::of_release(&goes_on.reason)?, goes_on.message.clone()))
+    Some((
+        inner::Reason::of(&goes_on.reason).filter(|reason| reason.blocks())?,
+        goes_on.message.clone(),
+    ))
 }
 
 fn condition<'a>(all: &'a [Condition], kind: &str, status: &str) -> Option<&'a Condition> {

@@ -77,7 +77,7 @@ fn full_status() -> inner::Status {
         conditions: vec![inner::Condition {
             kind: inner::ConditionKind::Progressing,
             holds: true,
-            reason: "Evicting".into(),
+            reason: Reason::Evicting,
             message: String::new(),
             since: "2026-01-01T00:00:00.5Z".parse().unwrap(),
             observed_generation: 7,
@@ -266,7 +266,16 @@ fn every_reason_has_its_heading_in_the_docs_and_no_other_has() {
         .filter_map(|part| Some((heading(&format!("### {}", part.lines().next()?))?, part)))
         .map(|(name, part)| (name, part.contains("Blocks")))
         .collect();
-    let all = Reason::ALL.iter().map(|it| (it.name().to_owned(), it.blocks())).collect();
+    // A code that never blocks may be explained in a table of conditions instead.
+    let pages = [
+        include_str!("../../../../../docs/operations.md"),
+        include_str!("../../../../../docs/rollout.md"),
+    ];
+    let rows = || pages.iter().flat_map(|page| page.lines()).filter(|line| line.starts_with('|'));
+    let in_table = |it: &Reason| rows().any(|row| row.contains(&format!("`{}`", it.name())));
+    let codes = Reason::ALL.iter().filter(|it| **it != Reason::None);
+    let codes = codes.filter(|it| it.blocks() || told.contains_key(it.name()) || !in_table(it));
+    let all = codes.map(|it| (it.name().to_owned(), it.blocks())).collect();
     assert_eq!(told, all, "each with whether its paragraph says that it blocks");
 }
 

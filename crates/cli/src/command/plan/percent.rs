@@ -199,9 +199,9 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
         // What would hold a Pod back is of no interest when none is to move.
         hold: owned.or(refused).or_else(|| {
             hold.filter(|_| needed).map(|hold| Blocker {
-                reason: hold.reason.name().to_owned(),
-                message: hold.message,
-                blocks: hold.reason.blocks(),
+                reason: hold.reason().name().to_owned(),
+                message: hold.to_string(),
+                blocks: hold.reason().blocks(),
             })
         }),
         ..base

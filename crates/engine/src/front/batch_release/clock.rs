@@ -2,23 +2,24 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::cause::ReleaseCause;
 use super::decision::Action;
-use super::progress::{Course, Progress, Remark};
+use super::progress::{Course, Progress};
 use super::status::{BatchState, Phase, Status};
-use super::world::{Release, Target, World};
+use super::world::{Target, World};
 use crate::action::Action as PodAction;
+use crate::reason::Reason;
 use crate::{budget, mover};
 
 /// Holds an action back that comes too early, and says until when.
 pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Option<Timestamp> {
     let action = progress.action.as_ref()?;
-    let until = if let Some((until, hold)) = budget::busy(&world.outcome, now) {
-        progress.remark = Remark::from(hold);
+    let until = if let Some((until, cause)) = budget::busy(&world.outcome, now) {
+        progress.remark = world.explain(ReleaseCause::Held { cause });
         Some(until)
     } else if let Some(refused) = world.outcome.apply_refused.as_ref().filter(|_| writes(action)) {
-        let Release { kind, workload_name, .. } = &world.release;
-        let message = format!("{kind} {workload_name} cannot be written: {}", refused.message);
-        progress.remark = Remark::degraded("CannotWriteWorkload", message);
+        progress.remark =
+            world.explain(ReleaseCause::WriteRefused { error: refused.message.clone() });
         after(world.outcome.acted_at, world.settings.slow, now)
     } else {
         unseen(world, now)
@@ -49,7 +50,7 @@ fn unseen(world: &World, now: Timestamp) -> Option<Timestamp> {
 fn awaits(status: &Status, progress: &Progress) -> bool {
     let goes_on = matches!(status.phase, Some(Phase::Progressing | Phase::Finalizing));
     let ready = status.batch_state == Some(BatchState::Ready);
-    let paused = progress.remark.is_paused() || progress.remark.word == "TemplateChanged";
+    let paused = progress.remark.is_paused() || progress.remark.reason() == Reason::TemplateChanged;
     goes_on && !paused && !(ready && status.phase == Some(Phase::Progressing))
 }
 
@@ -88,7 +89,7 @@ pub(super) fn wake(
     if early.is_some() {
         return early.min(slow);
     }
-    match progress.remark.course {
+    match progress.remark.course() {
         Course::Rest if progress.surplus.as_ref().is_some_and(|it| it.is_pending()) => {}
         Course::Rest => return None,
         Course::Degraded => return slow,

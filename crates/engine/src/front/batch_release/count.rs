@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::cause::Shortfall;
 use super::limits::{planned, target, tolerated};
 use super::status::Status;
 use super::world::{Body, Mechanism, World};
 use crate::account::is_available;
-use crate::budget::Hold;
+use crate::explain::{Hold, PodProblem};
 use crate::health::HealthCheck;
 use crate::traits::Places;
 use crate::world::Pod;
@@ -64,6 +65,7 @@ fn counts(world: &World, body: &Body, pod: &Pod, now: Timestamp) -> bool {
 /// Holds the release while too many updated Pods are on probation.
 pub(super) fn restarts(world: &World, body: &Body, now: Timestamp) -> Option<Hold> {
     let check = HealthCheck {
+        namespace: &world.release.namespace,
         pods: updated(world, body),
         min_ready: body.workload.min_ready,
         failure_threshold: world.release.failure_threshold,
@@ -79,7 +81,7 @@ pub(super) fn unready(
     body: &Body,
     count: Count,
     labelled: u32,
-) -> Option<String> {
+) -> Option<Shortfall> {
     let release = &world.release;
     let batch = status.current_batch;
     let desired = target(release, status, body, batch);
@@ -87,46 +89,25 @@ pub(super) fn unready(
     let Count { updated, available, .. } = count;
     let planned = planned(release, body, batch).min(desired);
     if updated < desired {
-        return Some(format!("{updated} of {desired} Pods run the new revision"));
+        return Some(Shortfall::Updated { updated, desired });
     }
     if available.saturating_add(tolerated) < desired {
-        let beside = match tolerated {
-            0 => String::new(),
-            n => format!(", {n} may be missing"),
-        };
-        return Some(format!(
-            "{available} of {desired} Pods of the new revision are available{beside}"
-        ));
+        return Some(Shortfall::Available { available, desired, tolerated });
     }
     if desired > 0 && available == 0 {
-        return Some("no Pod of the new revision is available".to_owned());
+        return Some(Shortfall::AnyAvailable);
     }
     if !release.rollout_id.is_empty() && labelled < planned {
-        return Some(format!("{labelled} of {planned} Pods carry their batch's label"));
+        return Some(Shortfall::Labelled { labelled, planned });
     }
     None
 }
 
 /// The Pod of the new revision to name when a batch does not get ready: one in trouble before others.
-pub(super) fn worst(world: &World, body: &Body, now: Timestamp) -> Option<String> {
+pub(super) fn worst(world: &World, body: &Body, now: Timestamp) -> Option<Box<PodProblem>> {
     let unready = updated(world, body)
         .into_iter()
         .filter(|pod| !counts(world, body, pod, now))
         .min_by_key(|pod| pod.trouble.is_none())?;
-    let name = &unready.name;
-    Some(match &unready.trouble {
-        Some(trouble) if trouble.message.is_empty() => {
-            format!("Pod {name} is not ready: {}", trouble.reason)
-        }
-        Some(trouble) => {
-            format!("Pod {name} is not ready: {}: {}", trouble.reason, trouble.message)
-        }
-        None if unready.ready_since.is_some() && unready.restart.is_some() => {
-            format!("Pod {name} is ready again after a restart")
-        }
-        None if unready.ready_since.is_some() => {
-            format!("Pod {name} is ready, but not for minReadySeconds")
-        }
-        None => format!("Pod {name} is not ready yet"),
-    })
+    Some(PodProblem::of(unready))
 }

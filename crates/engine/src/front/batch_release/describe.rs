@@ -4,15 +4,18 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::cause::ReleaseCause;
 use super::clock::stuck_at;
-use super::decision::{Action, Original};
-use super::progress::{Course, Progress};
+use super::decision::Action;
+use super::progress::{Course, Progress, Remark};
 use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
-use super::world::{Control, Release, Rolling, Target, World};
+use super::world::{Control, Target, World};
 use crate::account::may_take_effect;
 use crate::action::{Action as PodAction, Victim};
-use crate::world::{Pod, Strategy, Uid};
+use crate::explain::Remedy;
+use crate::reason::Reason;
+use crate::world::{Pod, Uid};
 
 /// Writes the intent down: the UIDs that are about to go, beside those that have not been seen going.
 pub(super) fn announce(
@@ -57,25 +60,12 @@ fn victims(action: Option<&Action>) -> &[Victim] {
 }
 
 /// That the user's own strategy cannot be given back as it was, what will be instead, and what to do.
-fn lost(world: &World) -> Option<String> {
+fn lost(world: &World) -> Option<Remark> {
     let Target::Found(body) = &world.target else { return None };
     let annotation = body.spoilt.as_ref().filter(|_| body.control == Control::Ours)?;
-    let own = match original(body) {
-        Original::Strategy(Strategy::OnDelete) => "OnDelete".to_owned(),
-        Original::Strategy(Strategy::RollingUpdate { partition: 0 }) => "RollingUpdate".to_owned(),
-        Original::Strategy(Strategy::RollingUpdate { partition }) => {
-            format!("RollingUpdate and the partition {partition}")
-        }
-        Original::Rolling(Rolling { max_surge, max_unavailable }) => {
-            format!("RollingUpdate, maxSurge {max_surge} and maxUnavailable {max_unavailable}")
-        }
-    };
-    let Release { kind, workload_name: name, .. } = &world.release;
-    Some(format!(
-        "annotation {annotation} of {kind} {name} cannot be read, and with it the strategy is lost that was put \
-         aside there: it will be given back with {own}; apply its own strategy to the {kind} again, and that one \
-         is kept"
-    ))
+    let cause =
+        ReleaseCause::StrategyLost { annotation: annotation.clone(), fallback: original(body) };
+    Some(world.explain(cause).remedy(Remedy::ReapplyStrategy))
 }
 
 /// The conditions that follow from where the release stands.
@@ -87,7 +77,7 @@ pub(super) fn conditions(
 ) -> Vec<Condition> {
     let remark = &progress.remark;
     let mut conditions = Vec::new();
-    let mut push = |kind, holds: bool, reason: &str, message: &str| {
+    let mut push = |kind, holds: bool, reason: Reason, message: &str| {
         let before = world.status.condition(kind);
         let same = before.filter(|before| {
             before.holds == holds && before.reason == reason && before.message == message
@@ -98,26 +88,26 @@ pub(super) fn conditions(
         }
         let since =
             before.filter(|before| before.holds == holds).map_or(now, |before| before.since);
-        let (reason, message) = (reason.to_owned(), message.to_owned());
+        let message = message.to_owned();
         conditions.push(Condition { kind, holds, reason, message, since, updated: now });
     };
     let over = status.phase == Some(Phase::Completed);
-    let goes_on = matches!(remark.course, Course::On | Course::Rest) && !over;
-    push(ConditionKind::Progressing, goes_on, &remark.word, &remark.message);
+    let goes_on = matches!(remark.course(), Course::On | Course::Rest) && !over;
+    push(ConditionKind::Progressing, goes_on, remark.reason(), &status.message);
     let stuck = stuck_at(world, status).is_some_and(|at| at <= now);
     if stuck {
         let message = format!(
             "no progress for {} s: {}",
             world.release.progress_deadline.as_secs(),
-            remark.message
+            status.message
         );
-        push(ConditionKind::Stuck, true, "ProgressDeadlineExceeded", &message);
+        push(ConditionKind::Stuck, true, Reason::ProgressDeadlineExceeded, &message);
     }
-    if remark.course == Course::Degraded {
-        push(ConditionKind::Degraded, true, &remark.word, &remark.message);
+    if remark.course() == Course::Degraded {
+        push(ConditionKind::Degraded, true, remark.reason(), &status.message);
     }
-    if let Some(message) = lost(world).filter(|_| !over) {
-        push(ConditionKind::StrategyLost, true, "AnnotationSpoilt", &message);
+    if let Some(lost) = lost(world).filter(|_| !over) {
+        push(ConditionKind::StrategyLost, true, lost.reason(), &lost.to_string());
     }
     if let Some(surplus) = &progress.surplus {
         push(ConditionKind::Surplus, true, surplus.reason(), &surplus.to_string());

@@ -7,6 +7,7 @@
 
 use jiff::Timestamp;
 
+use super::cause::ReleaseCause;
 use super::count::restarts;
 use super::decision::{Action, Original};
 use super::mover::{BatchMover, Next};
@@ -19,7 +20,7 @@ use crate::world::Strategy;
 /// Gives the workload back, or says that it is.
 pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
     let release = &world.release;
-    let name = format!("{} {}", release.kind, release.workload_name);
+
     // Taken away by somebody else in mid-release, our name says nothing.
     let ours = body.control == Control::Ours || world.status.phase == Some(Phase::Progressing);
     // A Rollout that replaces one release by another holds the workload all the while.
@@ -34,19 +35,19 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     let changed = body.in_progressing && other && !at_once;
     if replaced || changed || (world.keep_paused && release.immediate && !back) {
         if body.control != Control::Ours {
-            return completed(status, format!("{name} is let go as it is held"));
+            return completed(status, world.explain(ReleaseCause::LeftHeld));
         }
-        let message = format!("letting {name} go as it is held");
+
         let action = Action::Release { restore: None };
-        return Progress::act(Remark::on("LettingGo", message), action);
+        return Progress::act(world.explain(ReleaseCause::LeavingHeld), action);
     }
     if !ours && !is_held(body) {
-        return completed(status, format!("{name} is given back"));
+        return completed(status, world.explain(ReleaseCause::HandedBack));
     }
     // What bears no name of ours and a Rollout's mark is the Rollout's: what we wrote to it would be taken
     // for somebody who lets go of it.
     if body.control == Control::Free && body.in_progressing {
-        return completed(status, format!("{name} is its Rollout's to give back"));
+        return completed(status, world.explain(ReleaseCause::LeftToRollout));
     }
     // Without a Rollout, removing batchPartition is the last approval. It waits for crashing Pods like any other.
     let approved = !(release.deleted || body.in_progressing || back || other);
@@ -61,9 +62,9 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     {
         return progress;
     }
-    let message = format!("giving {name} back with its own strategy");
+
     let action = Action::Release { restore: Some(restore) };
-    Progress::act(Remark::on("GivingBack", message), action)
+    Progress::act(world.explain(ReleaseCause::HandingBack), action)
 }
 
 /// The workload has its own strategy again, so it is neither held nor restored. Once the Rollout ends the
@@ -75,14 +76,13 @@ pub(super) fn after_abort(
     now: Timestamp,
 ) -> Progress {
     let release = &world.release;
-    let message =
-        format!("`sluice abort` has handed {} {} back", release.kind, release.workload_name);
     if status.phase != Some(Phase::Finalizing) {
-        return Progress::new(Remark::on("GivingBack", message));
+        return Progress::new(world.explain(ReleaseCause::Aborted { done: false }));
     }
     let own = Original::Strategy(body.workload.strategy);
     let evicting = first(world, status, body, own, now).filter(|_| !release.deleted);
-    evicting.unwrap_or_else(|| completed(status, message))
+    evicting
+        .unwrap_or_else(|| completed(status, world.explain(ReleaseCause::Aborted { done: true })))
 }
 
 /// The user's own strategy by which nobody moves a Pod.
@@ -102,29 +102,28 @@ fn first(
     now: Timestamp,
 ) -> Option<Progress> {
     if body.workload.observed_generation < body.workload.generation {
-        let message = format!(
-            "waiting for the controller of {} {} to see generation {}",
-            world.release.kind, world.release.workload_name, body.workload.generation
-        );
-        return Some(Progress::new(Remark::on("WaitingForController", message)));
+        let generation = body.workload.generation;
+        return Some(Progress::new(world.explain(ReleaseCause::NotObserved { generation })));
     }
     let mover = BatchMover::new(world, status, body, body.workload.replicas, now);
     if restore != ON_DELETE {
         return match mover.broken() {
             Next::Act(remark, action) => Some(Progress::act(remark, action)),
-            Next::Wait(remark) => Some(Progress::new(remark)),
+            Next::Wait(hold) => Some(Progress::new(hold.into())),
             Next::Rest => None,
         };
     }
     match mover.advance() {
         Next::Act(remark, action) => Some(Progress::act(remark, action)),
-        Next::Wait(remark) if mover.moved() < body.workload.replicas => Some(Progress::new(remark)),
+        Next::Wait(hold) if mover.moved() < body.workload.replicas => {
+            Some(Progress::new(hold.into()))
+        }
         Next::Wait(_) | Next::Rest => None,
     }
 }
 
 /// Nothing is left to do.
-pub(super) fn completed(status: &mut Status, message: String) -> Progress {
+pub(super) fn completed(status: &mut Status, remark: Remark) -> Progress {
     status.phase = Some(Phase::Completed);
-    Progress::new(Remark::rest("Completed", message))
+    Progress::new(remark)
 }

@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 
 use super::status::{Phase, Status};
 use super::world::{Body, Mechanism, Release, World};
+use crate::explain::Remedy;
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::quantity::IntOrPercent;
@@ -11,9 +12,9 @@ use crate::traits::{Holds, KindTraits, Replaced};
 use crate::world::{Discovery, Strategy, UnhealthyPods};
 
 const REMEDIES: Remedies = Remedies {
-    unready: ", or delete the Pod",
-    locked_in: "; delete the Pods above it by hand, or roll back",
-    cannot_hold: "roll back",
+    unready: Remedy::AllowUnhealthyOrDelete,
+    locked_in: Remedy::DeleteHigherPods,
+    cannot_hold: Remedy::RollBack,
 };
 
 /// How many Pods a batch comes to by now, as it is labelled: its own and those of the batches before.

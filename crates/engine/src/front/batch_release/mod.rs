@@ -8,6 +8,7 @@
 pub mod world;
 pub mod status;
 pub mod decision;
+mod cause;
 mod begin;
 mod limits;
 mod baseline;
@@ -24,6 +25,7 @@ mod clock;
 mod describe;
 mod tell;
 
+use crate::explain::Remedy;
 use jiff::Timestamp;
 
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
@@ -36,6 +38,7 @@ pub use world::{
 
 use advance::advance;
 use begin::begin;
+use cause::ReleaseCause;
 use clock::{gate, run_clock, wake};
 use count::Count;
 use describe::{announce, conditions};
@@ -51,7 +54,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     let early = gate(world, &mut progress, now);
     announce(&mut status, world, progress.action.as_ref(), now);
     run_clock(&mut status, world, &progress, now);
-    status.message.clone_from(&progress.remark.message);
+    status.message = progress.remark.to_string();
     status.conditions = conditions(world, &status, &progress, now);
     let wake = wake(world, &status, &progress, early, now);
     Decision { status, action: progress.action, wake }
@@ -62,43 +65,38 @@ fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
     let phase = status.phase.unwrap_or(Phase::Preparing);
     if phase == Phase::Completed {
         let message = world.status.message.clone();
-        let remark = Remark::rest("Completed", message);
+        let remark = world.explain(ReleaseCause::Stored { message });
         return match release.deleted && release.finalizer {
             true => Progress::act(remark, Action::RemoveFinalizer),
             false => Progress::new(remark),
         };
     }
     if !release.finalizer && !release.deleted {
-        return Progress::act(Remark::on("Beginning", "begins"), Action::AddFinalizer);
+        return Progress::act(world.explain(ReleaseCause::Starting), Action::AddFinalizer);
     }
     match served(world, phase) {
         Ok(body) => go(world, status, body, phase, now),
         // What cannot be served needs not be given back.
-        Err(remark) if phase == Phase::Finalizing => completed(status, remark.message),
+        Err(remark) if phase == Phase::Finalizing => completed(
+            status,
+            remark.map(|cause| ReleaseCause::Abandoned { cause: Box::new(cause) }),
+        ),
         Err(remark) => Progress::new(remark),
     }
 }
 
 /// The workload, if it can be served, and is ours or free.
 fn served(world: &World, phase: Phase) -> Result<&Body, Remark> {
-    let release = &world.release;
-    let name = format!("{} {}/{}", release.kind, release.namespace, release.workload_name);
     match &world.target {
-        Target::Unsupported => {
-            let message = format!("{name} is not of a kind that can be released in batches");
-            Err(Remark::degraded("UnsupportedWorkload", message))
-        }
-        Target::Missing => {
-            let message = format!("{name} does not exist; the release goes on when it is back");
-            Err(Remark::degraded("WorkloadNotFound", message))
-        }
+        Target::Unsupported => Err(world.explain(ReleaseCause::UnsupportedKind)),
+        Target::Missing => Err(world.explain(ReleaseCause::Missing)),
         Target::Found(body) if body.workload.terminating => {
-            Err(Remark::degraded("WorkloadNotFound", format!("{name} is being deleted")))
+            Err(world.explain(ReleaseCause::Deleting))
         }
-        Target::Found(body) => match (&body.control, wrong(release)) {
+        Target::Found(body) => match (&body.control, wrong(world)) {
             (Control::Other { owner }, _) => {
-                let message = format!("{name} belongs to {owner}; delete that one first");
-                Err(Remark::degraded("OwnedByAnother", message))
+                let cause = ReleaseCause::Owned { owner: owner.clone() };
+                Err(world.explain(cause).remedy(Remedy::DeleteOwner))
             }
             // However wrong a plan may have become, what was taken is given back.
             (Control::Ours, Some(_)) if phase == Phase::Finalizing => Ok(body),
@@ -109,23 +107,21 @@ fn served(world: &World, phase: Phase) -> Result<&Body, Remark> {
 }
 
 /// What is wrong with what is asked for.
-fn wrong(release: &Release) -> Option<Remark> {
-    if let Some(style) = &release.other_style {
-        let message = format!(
-            "rollingStyle {style} is not served: only batches by partition are; set it to Partition"
+fn wrong(world: &World) -> Option<Remark> {
+    let release = &world.release;
+    if let Some(style) = release.other_style.clone() {
+        return Some(
+            world
+                .explain(ReleaseCause::UnsupportedStyle { style })
+                .remedy(Remedy::UsePartitionStyle),
         );
-        return Some(Remark::degraded("UnsupportedStyle", message));
     }
     // Where it is let go, nothing is asked for.
     release.batch_partition?;
     if let Some(error) = &release.plan_error {
-        let message = format!("releasePlan cannot be followed: {error}");
-        return Some(Remark::degraded("InvalidPlan", message));
+        return Some(world.explain(ReleaseCause::InvalidPlan { error: error.clone() }));
     }
-    release.batches.is_empty().then(|| {
-        let message = "releasePlan.batches is empty: there is nothing to release";
-        Remark::degraded("NoBatches", message)
-    })
+    release.batches.is_empty().then(|| world.explain(ReleaseCause::NoBatches))
 }
 
 /// The workload is there, and ours to move.
@@ -143,11 +139,8 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
         return finish(world, status, body, now);
     }
     if !seen {
-        let message = format!(
-            "waiting for the controller of {} {} to see generation {}",
-            world.release.kind, world.release.workload_name, body.workload.generation
-        );
-        return Progress::new(Remark::on("WaitingForController", message));
+        let generation = body.workload.generation;
+        return Progress::new(world.explain(ReleaseCause::NotObserved { generation }));
     }
     let other = phase == Phase::Progressing && !body.is_at(&status.update_revision);
     let turns_back = world.release.rollback_in_batches
@@ -174,18 +167,15 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
 /// The template is no longer the one that this is a release of: nothing of it moves, and whoever changed it
 /// replaces this release.
 fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
-    let release = &world.release;
-    let message = format!(
-        "{} {} is at revision {} by now, and this is a release of {}: what has not moved stays, until \
-         another release takes over; a Rollout sees to that by itself, without one delete this BatchRelease \
-         and create another",
-        release.kind, release.workload_name, body.workload.update_revision, status.update_revision
-    );
+    let cause = ReleaseCause::Superseded {
+        current: body.workload.update_revision.clone(),
+        released: status.update_revision.clone(),
+    };
     let seen = status.clone();
     let mover = BatchMover::new(world, &seen, body, 0, now);
     status.batch_state = Some(BatchState::Upgrading);
     status.batch_ready_time = None;
-    let mut progress = Progress::new(Remark::held("TemplateChanged", message));
+    let mut progress = Progress::new(world.explain(cause).remedy(Remedy::ReplaceRelease));
     progress.action = mover.freeze().map(|(_, action)| action);
     progress
 }

@@ -3,6 +3,7 @@
 
 use jiff::Timestamp;
 
+use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::limits::{approved, inputs, revert_to};
 use super::progress::Remark;
@@ -10,23 +11,24 @@ use super::status::Status;
 use super::world::{Body, Deployment, Mechanism, World};
 use crate::account::Account;
 use crate::action::Action as PodAction;
-use crate::front::report::{describe, pods};
+use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
 use crate::inputs::Inputs;
 use crate::mover::replica_sets::{self, Bounds};
 use crate::mover::{Move, MoveContext, Mover};
+use crate::quantity::IntOrPercent;
 
 /// What moves the Pods of a workload, and where they stand.
 pub(super) enum BatchMover<'a> {
     /// One by one.
     Pods(Box<Inputs<'a>>, Account<'a>, Timestamp),
     /// By the sizes of ReplicaSets.
-    Sizes(replica_sets::Deployment),
+    Sizes(replica_sets::Deployment, ObjectName),
 }
 
 /// What comes next.
 pub(super) enum Next {
     Act(Remark, Action),
-    Wait(Remark),
+    Wait(Hold),
     /// As many have moved as may.
     Rest,
 }
@@ -44,7 +46,10 @@ impl<'a> BatchMover<'a> {
             Mechanism::Deployment(deployment) => {
                 let approved =
                     revert_to(status, body).map(|_| approved(&world.release, status, body));
-                return Self::Sizes(sizes(deployment, body.workload.replicas, target, approved));
+                return Self::Sizes(
+                    sizes(deployment, body.workload.replicas, target, approved),
+                    world.object(),
+                );
             }
         };
         let inputs = inputs(world, status, body, traits, target);
@@ -56,7 +61,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn account(&self) -> Option<(&Inputs<'a>, &Account<'a>)> {
         match self {
             Self::Pods(inputs, account, _) => Some((inputs, account)),
-            Self::Sizes(_) => None,
+            Self::Sizes(..) => None,
         }
     }
 
@@ -64,7 +69,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn moved(&self) -> u32 {
         match self {
             Self::Pods(_, account, _) => account.moved(),
-            Self::Sizes(deployment) => deployment.new.as_ref().map_or(0, |set| set.size),
+            Self::Sizes(deployment, _) => deployment.new.as_ref().map_or(0, |set| set.size),
         }
     }
 
@@ -75,7 +80,7 @@ impl<'a> BatchMover<'a> {
                 let context = MoveContext { inputs, account, now: *now };
                 next(account, Mover::of(inputs).advance(&context))
             }
-            Self::Sizes(deployment) => sized(deployment),
+            Self::Sizes(deployment, object) => sized(deployment, object.clone()),
         }
     }
 
@@ -88,14 +93,29 @@ impl<'a> BatchMover<'a> {
                 let action = Mover::of(inputs).freeze(&context)?;
                 Some((moving(account, &action), Action::Move(action)))
             }
-            Self::Sizes(deployment) => {
+            Self::Sizes(deployment, object) => {
                 let still = replica_sets::Deployment { paused: true, ..deployment.clone() };
-                match sized(&still) {
+                match sized(&still, object.clone()) {
                     Next::Act(remark, action) => Some((remark, action)),
                     Next::Wait(_) | Next::Rest => None,
                 }
             }
         }
+    }
+
+    /// The next write while the update revision is crashing: it gets no more Pods, but a Deployment's
+    /// superseded Pods still go back.
+    pub(super) fn contain(&self) -> Next {
+        let Self::Sizes(deployment, object) = self else {
+            return self.freeze().map_or(Next::Rest, |(remark, action)| Next::Act(remark, action));
+        };
+        let mut capped = deployment.clone();
+        capped.target = capped.target.min(self.moved());
+        if let Some(new) = &mut capped.new {
+            // Pods that are ready between two crashes are no reason to remove healthy ones.
+            new.available = 0;
+        }
+        sized(&capped, object.clone())
     }
 
     /// The eviction of broken Pods of another revision that would come back at the update revision.
@@ -105,15 +125,15 @@ impl<'a> BatchMover<'a> {
     }
 
     /// The Pod to name when it does not get on.
-    pub(super) fn worst(&self) -> Option<String> {
-        self.account()?.1.worst().map(describe)
+    pub(super) fn worst(&self) -> Option<Box<PodProblem>> {
+        self.account()?.1.worst().map(PodProblem::of_slot)
     }
 }
 
 fn next(account: &Account<'_>, of: Move) -> Next {
     match of {
         Move::Act(action) => Next::Act(moving(account, &action), Action::Move(action)),
-        Move::Wait(hold) => Next::Wait(hold.into()),
+        Move::Wait(hold) => Next::Wait(hold),
         Move::Rest => Next::Rest,
     }
 }
@@ -137,41 +157,39 @@ fn sizes(
     }
 }
 
-fn sized(deployment: &replica_sets::Deployment) -> Next {
+fn sized(deployment: &replica_sets::Deployment, object: ObjectName) -> Next {
     match replica_sets::next(deployment) {
         replica_sets::Next::Write(write) => {
-            let message = match &write {
+            let cause = match write.clone() {
                 replica_sets::ReplicaSetWrite::Create { size } => {
-                    format!("creating the new ReplicaSet with {}", pods(*size))
-                }
-                replica_sets::ReplicaSetWrite::Unsaturate { name } => {
-                    format!("preparing to scale down ReplicaSet {name}")
+                    ReleaseCause::CreatingReplicaSet { size }
                 }
                 replica_sets::ReplicaSetWrite::Size { name, size } => {
-                    format!("sizing ReplicaSet {name} to {}", pods(*size))
+                    ReleaseCause::ScalingReplicaSet { name, size }
+                }
+                replica_sets::ReplicaSetWrite::Unsaturate { name } => {
+                    ReleaseCause::Unsaturating { name }
                 }
             };
-            Next::Act(Remark::on("Sizing", message), Action::Size(write))
+            Next::Act(cause.about(object), Action::Size(write))
         }
-        replica_sets::Next::Wait(wait) => {
-            Next::Wait(Remark::on("WaitingForPods", wait.to_string()))
-        }
+        replica_sets::Next::Wait(wait) => Next::Wait(Cause::ReplicaSets { wait }.about(object)),
         replica_sets::Next::Rest => Next::Rest,
     }
 }
 
 fn moving(account: &Account<'_>, action: &PodAction) -> Remark {
-    let names: Vec<&str> = action.victims().iter().map(|pod| pod.name.as_str()).collect();
-    let (first, more) = names.split_at(names.len().min(5));
-    let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-    let (moved, target) = (account.moved(), account.target);
-    let deed = match action {
-        PodAction::Open { percent: Some(percent), .. } => {
-            format!("opening the partition down to {percent}%")
+    let (updated, target) = (account.moved(), account.target);
+    let cause = match *action {
+        PodAction::Open { partition, percent } => {
+            let to = percent.map_or(IntOrPercent::Int(partition), IntOrPercent::Percent);
+            ReleaseCause::LoweringPartition { to, updated, target }
         }
-        PodAction::Open { partition, .. } => format!("opening the partition down to {partition}"),
-        PodAction::SetStrategy { .. } => "drawing the partition back".to_owned(),
-        _ => format!("moving {}{more}", first.join(", ")),
+        PodAction::SetStrategy { .. } => ReleaseCause::RaisingPartition { updated, target },
+        _ => {
+            let names = action.victims().iter().map(|pod| pod.name.clone()).collect();
+            ReleaseCause::Evicting { names, updated, target }
+        }
     };
-    Remark::on("Moving", format!("{deed}; {moved} Pods have moved or may, {target} wanted"))
+    cause.about(account.workload.clone())
 }

@@ -3,11 +3,12 @@
 use jiff::Timestamp;
 
 use super::begin::restart;
+use super::cause::ReleaseCause;
 use super::count::Count;
 use super::decision::Action;
 use super::labels::no_need_update;
 use super::mover::BatchMover;
-use super::progress::{Progress, Remark};
+use super::progress::Progress;
 use super::status::{Phase, Status};
 use super::take;
 use super::world::{Body, World};
@@ -19,19 +20,17 @@ pub(super) fn prepare(
     body: &Body,
     now: Timestamp,
 ) -> Option<Progress> {
-    let name = &world.release.workload_name;
     let mover = BatchMover::new(world, status, body, 0, now);
     if let Some(action) = take::missing(body, mover.account(), true) {
-        let message = format!("taking over {} {name} and holding its Pods", world.release.kind);
-        return Some(Progress::act(Remark::on("TakingOver", message), action));
+        return Some(Progress::act(world.explain(ReleaseCause::TakingOver), action));
     }
     let back = world.release.rollback_in_batches
         && status.stable(body) == Some(&body.workload.update_revision);
     if back {
         let pods = no_need_update(world, body);
         if !pods.is_empty() {
-            let message = format!("marking {} Pods that need no update", pods.len());
-            return Some(Progress::act(Remark::on("Labelling", message), Action::Label { pods }));
+            let remark = world.explain(ReleaseCause::LabellingUpToDate { count: pods.len() });
+            return Some(Progress::act(remark, Action::Label { pods }));
         }
     }
     status.no_need_update = back.then(|| Count::take(world, body, now).updated);

@@ -1,17 +1,13 @@
 //! Where a release stands after one look.
 
+use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::surplus::Surplus;
-use crate::budget::Hold;
+use crate::explain::{Explanation, Hold};
+use crate::reason::Reason;
 
-/// Why it stands there: a word for conditions and events, and a sentence.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Remark {
-    pub(super) word: String,
-    pub(super) message: String,
-    /// How it can go on.
-    pub(super) course: Course,
-}
+/// Why the release is where it is.
+pub(super) type Remark = Explanation<ReleaseCause>;
 
 /// How a release can go on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,36 +23,31 @@ pub(super) enum Course {
 }
 
 impl Remark {
-    fn new(course: Course, word: &str, message: impl Into<String>) -> Self {
-        Self { word: word.to_owned(), message: message.into(), course }
+    pub(super) fn course(&self) -> Course {
+        match self.reason() {
+            Reason::UnsupportedWorkload
+            | Reason::WorkloadNotFound
+            | Reason::OwnedByAnother
+            | Reason::UnsupportedStyle
+            | Reason::InvalidPlan
+            | Reason::NoBatches
+            | Reason::CannotWriteWorkload => Course::Degraded,
+            Reason::BatchReady | Reason::Completed => Course::Rest,
+            Reason::Paused | Reason::TemplateChanged => Course::Held,
+            reason if reason.blocks() => Course::Held,
+            _ => Course::On,
+        }
     }
 
-    pub(super) fn on(word: &str, message: impl Into<String>) -> Self {
-        Self::new(Course::On, word, message)
-    }
-
-    pub(super) fn rest(word: &str, message: impl Into<String>) -> Self {
-        Self::new(Course::Rest, word, message)
-    }
-
-    pub(super) fn held(word: &str, message: impl Into<String>) -> Self {
-        Self::new(Course::Held, word, message)
-    }
-
-    /// Whether somebody has told it to stand still, and nothing is waited for but his word.
+    /// Whether a user paused the release, so that only a user can resume it.
     pub(super) fn is_paused(&self) -> bool {
-        matches!(self.word.as_str(), "Paused" | "WorkloadPaused")
-    }
-
-    pub(super) fn degraded(word: &str, message: impl Into<String>) -> Self {
-        Self::new(Course::Degraded, word, message)
+        matches!(self.reason(), Reason::Paused | Reason::WorkloadPaused)
     }
 }
 
 impl From<Hold> for Remark {
     fn from(hold: Hold) -> Self {
-        let course = if hold.reason.blocks() { Course::Held } else { Course::On };
-        Self { word: hold.reason.name().to_owned(), message: hold.message, course }
+        hold.map(|cause| ReleaseCause::Held { cause })
     }
 }
 

@@ -5,6 +5,7 @@ use jiff::Timestamp;
 use super::world::Body;
 use crate::names::names;
 use crate::quantity::IntOrPercent;
+use crate::reason::Reason;
 use crate::world::Uid;
 
 names!(
@@ -148,8 +149,8 @@ pub struct Condition {
     pub kind: ConditionKind,
     /// `True` or `False`.
     pub holds: bool,
-    /// CamelCase word.
-    pub reason: String,
+    /// The reason code.
+    pub reason: Reason,
     /// A sentence.
     pub message: String,
     /// `lastTransitionTime`: when `holds` last changed.
@@ -160,10 +161,10 @@ pub struct Condition {
 
 impl Condition {
     /// What of it is more than a sentence: of a release that goes on, not what it is at just now.
-    fn said(&self) -> (ConditionKind, bool, &str) {
+    fn said(&self) -> (ConditionKind, bool, Reason) {
         let word = match self.kind {
-            ConditionKind::Progressing if self.holds => "",
-            _ => self.reason.as_str(),
+            ConditionKind::Progressing if self.holds => Reason::None,
+            _ => self.reason,
         };
         (self.kind, self.holds, word)
     }

@@ -13,9 +13,9 @@ use super::progress::Progress;
 use super::status::Status;
 use super::world::{Body, World};
 use crate::action::Action as PodAction;
-use crate::budget::Hold;
-use crate::front::report::pods;
+use crate::explain::{Hold, pods};
 use crate::mover::{self, Move, MoveContext};
+use crate::reason::Reason;
 
 /// Pods beyond the current batch.
 #[derive(Clone, Debug)]
@@ -67,7 +67,7 @@ pub(super) fn revert(
             let context = MoveContext { inputs: &inputs, account: &account, now };
             by_eviction(world, &context, stable, approved, paused)
         }
-        (Some(_), BatchMover::Sizes(deployment)) if deployment.stable.is_some() => {
+        (Some(_), BatchMover::Sizes(deployment, _)) if deployment.stable.is_some() => {
             (if paused { Outlook::Paused } else { Outlook::Reverting }, None)
         }
         _ => (Outlook::NoStableRevision, None),
@@ -109,7 +109,7 @@ fn by_eviction(
     let (outlook, action) = match next {
         _ if paused => (Outlook::Paused, None),
         Move::Act(action) => (Outlook::Reverting, Some(action)),
-        Move::Wait(hold) if hold.reason.blocks() => (Outlook::Blocked(hold), None),
+        Move::Wait(hold) if hold.reason().blocks() => (Outlook::Blocked(hold), None),
         Move::Wait(_) | Move::Rest => (Outlook::Reverting, None),
     };
     if context.inputs.facts.workload.current_revision == stable {
@@ -135,8 +135,8 @@ fn by_eviction(
 
 impl Surplus {
     /// The reason of the condition `Surplus`.
-    pub(super) fn reason(&self) -> &'static str {
-        if self.updated > 0 { "MoreThanTheBatch" } else { "SupersededPods" }
+    pub(super) fn reason(&self) -> Reason {
+        if self.updated > 0 { Reason::MoreThanTheBatch } else { Reason::SupersededPods }
     }
 
     /// Whether Pods are still to go back, so that a ready batch has to be reconciled again.
@@ -156,7 +156,7 @@ impl std::fmt::Display for Surplus {
             write!(f, "{} on a superseded revision; ", pods(superseded))?;
         }
         f.write_str(match &self.outlook {
-            Outlook::Blocked(hold) => return write!(f, "cannot revert yet: {}", hold.message),
+            Outlook::Blocked(hold) => return write!(f, "cannot revert yet: {hold}"),
             Outlook::Reverting => "reverting to the stable revision",
             Outlook::Paused => "nothing is reverted until the release is resumed",
             Outlook::Approved => "not reverted: approved earlier, or updated before this release",

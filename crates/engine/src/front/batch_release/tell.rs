@@ -32,7 +32,7 @@ pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
         let Some(now) = new.condition(kind).filter(|now| now.holds) else { continue };
         let before = old.condition(kind).filter(|before| before.holds);
         if before.is_none_or(|before| before.reason != now.reason) {
-            tell(&now.reason, true, &now.message);
+            tell(now.reason.name(), true, &now.message);
         }
     }
     news

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 
 use super::status::Status;
+use crate::explain::{Explain, Explanation, ObjectName};
 use crate::health::Probation;
 use crate::mover::replica_sets::ReplicaSet;
 use crate::quantity::IntOrPercent;
@@ -42,6 +43,18 @@ pub struct World {
     pub aborted: bool,
     /// How the operator is set.
     pub settings: Settings,
+}
+
+impl World {
+    /// The workload, as explanations name it.
+    pub(super) fn object(&self) -> ObjectName {
+        ObjectName::new(&self.release.kind, &self.release.namespace, &self.release.workload_name)
+    }
+
+    /// Attaches the workload to a cause.
+    pub(super) fn explain<C: Explain>(&self, cause: C) -> Explanation<C> {
+        cause.about(self.object())
+    }
 }
 
 /// A `BatchRelease`: what is asked for.

@@ -3,9 +3,10 @@
 //! The command has handed the workload back already. Without this module the missing marks would look like
 //! an accident, and the old template would be held and released as a new change.
 
-use super::status::{ConditionKind, Phase, Reason};
+use super::status::{ConditionKind, Phase};
 use super::world::Workload;
 use super::{Action, Flow, Reconcile, change};
+use crate::reason::Reason;
 
 /// Cancels the aborted release; `None` if there is nothing to do about an abort.
 pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {

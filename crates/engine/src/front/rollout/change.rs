@@ -1,9 +1,10 @@
 //! What may change under a release: its template, forth or back, and its plan. All of it is seen while
 //! paused too.
 
-use super::status::{ConditionKind, Reason, StepState};
+use super::cause::Stage;
+use super::status::{ConditionKind, StepState};
 use super::world::Workload;
-use super::{Flow, Reconcile, progress};
+use super::{Flow, Reconcile, release};
 
 /// Whether the template is another than the one that is released.
 pub(super) fn changed(cx: &Reconcile<'_>, workload: &Workload) -> bool {
@@ -40,8 +41,7 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<
 pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     take(cx, workload);
     cx.tell("Progressing", false, "workload has been rollback, then rollout is canceled");
-    let message = "The workload has been rolled back and the rollout process will be canceled";
-    cx.go_on(Reason::Cancelling, message)
+    cx.go_on(Stage::Cancelling)
 }
 
 /// Back to the stable revision, through the steps.
@@ -70,16 +70,15 @@ pub(super) fn take(cx: &mut Reconcile<'_>, workload: &Workload) {
 /// Another change on top: the BatchRelease goes, without letting the workload go, and all begins again.
 /// The old revision stays in the status until then, so that a crash in between changes nothing.
 fn released_again(cx: &mut Reconcile<'_>) -> Flow {
-    let message = "Workload is continuous release";
     if let Some(release) = cx.release() {
-        cx.status.message = message.to_owned();
-        return progress::delete(cx, release.deleting);
+        cx.status.message = cx.explain(Stage::Restarting).to_string();
+        return release::delete(cx, release);
     }
     let text = "workload continuous publishing canaryRevision, then restart publishing";
     cx.tell("Progressing", false, text);
     cx.status.canary = None;
     cx.status.unsay(ConditionKind::Progressing);
-    cx.go_on(Reason::Initializing, message)
+    cx.go_on(Stage::Restarting)
 }
 
 /// Other steps: on with the first that is not behind what the batches allow already, the current one

@@ -3,9 +3,10 @@
 //! The BatchRelease lets it go, then it goes itself, and the mark is the last that goes: until then the
 //! webhook holds what a user changes.
 
+use super::cause::Awaited;
 use super::status::Finalising;
 use super::world::Policy;
-use super::{Action, Reconcile, ReleasePhase, change, progress};
+use super::{Action, Reconcile, ReleasePhase, change, release};
 
 /// Why it is given back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +30,7 @@ pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
         let done = release.phase == Some(ReleasePhase::Completed) || cx.workload().is_none();
         if done || release.deleting {
             at(cx, Finalising::ReleaseWorkloadControl);
-            progress::delete(cx, release.deleting);
+            release::delete(cx, release);
             return false;
         }
         warn(cx, why, freeze);
@@ -37,7 +38,7 @@ pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
         if release.plan.partition.is_some() {
             cx.act(Action::Promote(policy));
         } else {
-            cx.wait("the BatchRelease is to let the workload go".to_owned());
+            cx.wait(Awaited::HandBack);
         }
         return false;
     }
@@ -77,7 +78,7 @@ fn warn(cx: &mut Reconcile<'_>, why: FinaliseCause, freeze: bool) {
         ),
         FinaliseCause::Disabled | FinaliseCause::Deleted => format!(
             "{old} of {replicas} Pods of {name} run the old revision: its own controller updates them from \
-             here on, without steps"
+             now on, without steps"
         ),
     };
     cx.tell("WorkloadReleased", true, text);

@@ -6,10 +6,12 @@
 use jiff::SignedDuration;
 
 use super::Reconcile;
-use super::status::{Canary, ConditionKind, Reason, StepState};
+use super::cause::Awaited;
+use super::status::{Canary, ConditionKind, StepState};
 use super::world::{Pause, Rollout, Workload};
 use crate::health::{HealthCheck, Probation};
 use crate::quantity::IntOrPercent;
+use crate::reason::Reason;
 
 /// Pod events don't wake a Rollout, so a closed gate checks the cache again at this interval.
 const RECHECK: SignedDuration = SignedDuration::from_secs(5);
@@ -49,7 +51,7 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &Workload) -> bool {
         check.outage(|pod| paused_at.is_none_or(|at| pod.created.as_second() >= at.as_second()))
     });
     let Some(hold) = hold else { return false };
-    cx.wait("the updated Pods are not healthy".to_owned());
+    cx.wait(Awaited::Health);
     cx.wake_at(cx.now.checked_add(RECHECK).ok());
     cx.unhealthy = Some(hold);
     true
@@ -65,9 +67,10 @@ pub(super) fn extends(cx: &mut Reconcile<'_>, workload: &Workload, pause: Signed
     extends
 }
 
-fn check<'a>(cx: &Reconcile<'_>, workload: &'a Workload) -> HealthCheck<'a> {
+fn check<'a>(cx: &Reconcile<'a>, workload: &'a Workload) -> HealthCheck<'a> {
     let updated = &workload.updated_pods;
     HealthCheck {
+        namespace: &cx.world.rollout.namespace,
         pods: updated.pods.iter().collect(),
         min_ready: updated.min_ready,
         failure_threshold: cx.world.rollout.failure_threshold,

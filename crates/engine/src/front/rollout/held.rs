@@ -2,12 +2,13 @@
 //! it too.
 
 use super::Reconcile;
-use super::status::{ConditionKind, Phase, Reason};
+use super::status::{ConditionKind, Phase};
+use crate::reason::Reason;
 
 /// Keeps the condition Blocked, as far as it speaks of the BatchRelease, and the message beside it.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
     let of_release = |status: &super::Status| {
-        status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.is_of_release())
+        status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
     };
     let (was, held) = (of_release(&cx.world.status), why(cx));
     if held.is_none() && of_release(&cx.status) {
@@ -27,7 +28,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 /// Only while something is waited for of it, and of what is asked for now.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     if let Some(hold) = &cx.unhealthy {
-        return Some((Reason::of_release(hold.reason.name())?, hold.message.clone()));
+        return hold.reason().blocks().then(|| (hold.reason(), hold.to_string()));
     }
     cx.waits.as_ref()?;
     let release = cx.release()?;

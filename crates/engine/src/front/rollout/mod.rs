@@ -8,6 +8,7 @@
 mod world;
 mod status;
 mod decision;
+mod cause;
 mod phase;
 mod protection;
 mod progress;
@@ -23,17 +24,19 @@ mod held;
 mod tell;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
+pub use crate::reason::Reason;
 pub use decision::{Action, Decision};
 pub use health::probation;
-pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Reason, Status, StepState};
+pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use world::{
     BatchRelease, Pause, Policy, ReleasePlan, Rollout, Settings, Step, UpdatedPods, Workload, World,
 };
 
 use jiff::Timestamp;
 
-use crate::budget::Hold;
+use crate::explain::{Explain, Explanation, Hold, ObjectName};
 use crate::front::Notice;
+use cause::{Awaited, Stage};
 
 /// Decides about one Rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
@@ -85,7 +88,7 @@ struct Reconcile<'a> {
     told: Vec<Notice>,
     wake: Option<Timestamp>,
     /// What is waited for that ought to come by itself, and how far it has got.
-    waits: Option<String>,
+    waits: Option<Awaited>,
     /// Why the health gate is closed.
     unhealthy: Option<Hold>,
 }
@@ -97,7 +100,7 @@ impl<'a> Reconcile<'a> {
     }
 
     /// Rests until something that ought to come by itself.
-    fn wait(&mut self, what: String) -> Flow {
+    fn wait(&mut self, what: Awaited) -> Flow {
         self.waits = Some(what);
         Flow::Rest
     }
@@ -122,18 +125,30 @@ impl<'a> Reconcile<'a> {
         Flow::Again
     }
 
-    /// Goes on to another reason of the condition Progressing.
-    fn go_on(&mut self, reason: Reason, message: &str) -> Flow {
-        message.clone_into(&mut self.status.message);
-        let holds = reason != Reason::Completed;
-        self.status.say(ConditionKind::Progressing, holds, reason, message, self.now);
+    /// Moves to another stage, which is reconciled at once.
+    fn go_on(&mut self, stage: Stage) -> Flow {
+        self.set_stage(stage);
         Flow::Again
     }
 
-    /// Says where the release stands, in the status and in its condition.
-    fn stands(&mut self, reason: Reason, message: String) {
-        self.status.say(ConditionKind::Progressing, true, reason, message.clone(), self.now);
-        self.status.message = message;
+    fn set_stage(&mut self, stage: Stage) {
+        let in_progress = stage.reason() != Reason::Completed;
+        self.report(ConditionKind::Progressing, in_progress, &self.explain(stage));
+    }
+
+    /// Sets a condition, and `status.message` with it.
+    fn report(&mut self, kind: ConditionKind, holds: bool, why: &Explanation<impl Explain>) {
+        self.status.message = why.to_string();
+        self.status.say(kind, holds, why.reason(), self.status.message.clone(), self.now);
+    }
+
+    /// Attaches the Rollout to a cause.
+    fn explain<C: Explain>(&self, cause: C) -> Explanation<C> {
+        cause.about(ObjectName::new(
+            "Rollout",
+            &self.world.rollout.namespace,
+            &self.world.rollout.name,
+        ))
     }
 
     fn workload(&self) -> Option<&'a Workload> {

@@ -1,11 +1,14 @@
 //! The phases, and what is looked at before any of them.
 
-use super::status::{Canary, ConditionKind, Phase, Reason, StepState};
+use super::cause::{Obstacle, Stage};
+use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::Workload;
 use super::{Action, Flow, Reconcile, abort, change, finalise, progress, protection, release};
+use crate::explain::{Explain, Explanation, ObjectName, Remedy};
+use crate::reason::Reason;
 
 /// The message while there is no workload.
-pub(super) const NOT_FOUND: &str = "Workload Not Found";
+const NOT_FOUND: &str = "Workload Not Found";
 const HEALTHY: &str = "rollout is healthy";
 
 /// Where the Rollout goes from here.
@@ -14,6 +17,10 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     let seen = cx.workload().filter(|w| w.seen() && !w.update_revision.is_empty());
     if let Some(workload) = seen {
         refresh(cx, workload);
+    }
+    let was_missing = cx.status.condition(ConditionKind::WorkloadFound).is_some();
+    if cx.workload().is_some() {
+        cx.status.unsay(ConditionKind::WorkloadFound);
     }
     if rollout.deleted {
         return terminate(cx);
@@ -35,18 +42,17 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
             (false, _) => cx.enter(Phase::Disabled, "Rollout is disabled"),
         };
     }
-    if let Some((reason, message)) = obstacle(cx) {
-        cx.status.message.clone_from(&message);
-        cx.status.say(ConditionKind::Blocked, true, reason, message, cx.now);
+    if let Some(obstacle) = obstacle(cx) {
+        cx.report(ConditionKind::Blocked, true, &obstacle);
         return Flow::Rest;
     }
     let blocked = cx.status.condition(ConditionKind::Blocked);
-    let blocked = blocked.is_some_and(|it| !it.reason.is_of_release());
+    let blocked = blocked.is_some_and(|it| !it.reason.blocks());
     if blocked {
         cx.status.unsay(ConditionKind::Blocked);
     }
     let Some(workload) = cx.workload() else { return missing(cx, phase) };
-    if blocked || cx.status.message == NOT_FOUND {
+    if blocked || was_missing {
         speak_again(cx, phase);
     }
     if protection::label_first(cx, workload, phase) {
@@ -80,48 +86,39 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
 
 /// Says that somebody else drives this Rollout, and leaves all else as it is.
 pub(super) fn stand_aside(cx: &mut Reconcile<'_>, manager: &str) {
-    let message = format!(
-        "the manager of OpenKruise Rollouts runs on this cluster ({manager}): stop it, and Sluice goes on from \
-         where it leaves off"
-    );
-    cx.status.say(ConditionKind::Blocked, true, Reason::OtherManager, message, cx.now);
+    let why = cx
+        .explain(Obstacle::OtherManager { holder: manager.to_owned() })
+        .remedy(Remedy::StopOtherManager);
+    cx.status.say(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
 }
 
 /// What a user has to mend first.
-fn obstacle(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     let rollout = &cx.world.rollout;
     if let Some(what) = &rollout.not_served {
-        return Some((Reason::NotServed, what.clone()));
+        return Some(cx.explain(Obstacle::NotServed { error: what.clone() }));
     }
     if let Err(why) = &rollout.steps {
-        return Some((Reason::InvalidPlan, why.clone()));
+        return Some(cx.explain(Obstacle::InvalidPlan { error: why.clone() }));
     }
     if let Some(rival) = &rollout.rival {
-        let text =
-            format!("Rollout {rival} releases {} already: delete one of the two", rollout.workload);
-        return Some((Reason::WorkloadTaken, text));
+        let cause =
+            Obstacle::WorkloadTaken { rival: rival.clone(), workload: rollout.workload.clone() };
+        return Some(cx.explain(cause).remedy(Remedy::KeepOneRollout));
     }
     let workload = cx.workload()?;
     if let Some(why) = &workload.unsupported {
-        return Some((Reason::UnsupportedWorkload, why.clone()));
+        return Some(cx.explain(Obstacle::UnsupportedWorkload { error: why.clone() }));
     }
     // The label first: by it the webhook is asked, which refuses such a change.
     if workload.recreates && workload.labelled {
-        let text = format!(
-            "{} has the strategy Recreate, by which its own controller replaces all Pods at once: set \
-             spec.strategy.type to RollingUpdate, or no change of it can be released in steps",
-            rollout.workload
-        );
-        return Some((Reason::UnsupportedWorkload, text));
+        let cause = Obstacle::Recreates { workload: rollout.workload.clone() };
+        return Some(cx.explain(cause).remedy(Remedy::UseRollingUpdate));
     }
     let foreign = cx.world.release.as_ref().is_some_and(|release| !release.ours);
     (foreign && workload.marked).then(|| {
-        let (namespace, name) = (&rollout.namespace, &rollout.name);
-        let text = format!(
-            "BatchRelease {namespace}/{name} is not this Rollout's: delete it, or give the Rollout another \
-             name"
-        );
-        (Reason::ReleaseTaken, text)
+        let release = ObjectName::new("BatchRelease", &rollout.namespace, &rollout.name);
+        Obstacle::ReleaseTaken.about(release).remedy(Remedy::DeleteOrRenameRollout)
     })
 }
 
@@ -131,6 +128,7 @@ fn missing(cx: &mut Reconcile<'_>, phase: Phase) -> Flow {
         cx.status.phase = Some(Phase::Initial);
     }
     NOT_FOUND.clone_into(&mut cx.status.message);
+    cx.status.say(ConditionKind::WorkloadFound, false, Reason::WorkloadNotFound, NOT_FOUND, cx.now);
     Flow::Rest
 }
 
@@ -160,7 +158,7 @@ fn healthy(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     if workload.marked {
         cx.status.unsay(ConditionKind::Succeeded);
         cx.status.phase = Some(Phase::Progressing);
-        return cx.go_on(Reason::Initializing, "Rollout is in Progressing");
+        return cx.go_on(Stage::Initializing);
     }
     let Some(canary) = &cx.status.canary else {
         let last = cx.step_count();

@@ -1,9 +1,11 @@
 //! A release, by the reason of the condition Progressing.
 
+use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};
-use super::status::{Canary, ConditionKind, Phase, Reason, StepState};
+use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::Workload;
 use super::{Action, Flow, Reconcile, change, health, release, step};
+use crate::reason::Reason;
 
 /// Where the release goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
@@ -16,9 +18,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
             cx.status.phase = Some(Phase::Healthy);
             Flow::Again
         }
-        _ if cx.status.canary.is_none() => {
-            cx.go_on(Reason::Initializing, "Rollout is in Progressing")
-        }
+        _ if cx.status.canary.is_none() => cx.go_on(Stage::Initializing),
         _ => roll(cx, workload, before == Some(Reason::Paused)),
     }
 }
@@ -30,7 +30,7 @@ fn initialise(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     }
     if let Some(release) = cx.release() {
         // Of a release before this one.
-        return delete(cx, release.deleting);
+        return release::delete(cx, release);
     }
     if let Some(flow) = change::taken_back(cx, workload) {
         return flow;
@@ -56,7 +56,7 @@ fn initialise(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
         cx.wake_at(until);
         return Flow::Rest;
     }
-    cx.go_on(Reason::InRolling, "Rollout is in Progressing")
+    cx.go_on(Stage::Rolling)
 }
 
 /// Goes through the steps, unless something else has come.
@@ -69,19 +69,17 @@ fn roll(cx: &mut Reconcile<'_>, workload: &Workload, was_paused: bool) -> Flow {
         return hold_again(cx);
     }
     if cx.world.rollout.paused {
-        let message = "Rollout has been paused, you can resume it by kube-cli";
-        cx.stands(Reason::Paused, message.to_owned());
+        cx.set_stage(Stage::Paused);
         health::holds(cx, workload);
         // A paused release reports unhealthy Pods, but has no deadline.
         cx.waits = None;
         return release::pause(cx);
     }
     if was_paused {
-        return cx.go_on(Reason::InRolling, "Rollout is in Progressing");
+        return cx.go_on(Stage::Rolling);
     }
     if cx.status.canary.as_ref().is_some_and(|canary| canary.state == StepState::Completed) {
-        let message = "Rollout has been completed and some closing work is being done";
-        return cx.go_on(Reason::Finalising, message);
+        return cx.go_on(Stage::Finalising);
     }
     step::next(cx, workload)
 }
@@ -91,7 +89,7 @@ fn complete(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     let held = cx.release().is_some_and(|it| it.plan.partition.is_some() && !it.deleting);
     if held && change::changed(cx, workload) {
         // Another change before this one was let go: letting go would let that one go too.
-        return cx.go_on(Reason::InRolling, "Rollout is in Progressing");
+        return cx.go_on(Stage::Rolling);
     }
     end(cx, workload, FinaliseCause::Succeeded)
 }
@@ -110,17 +108,10 @@ fn end(cx: &mut Reconcile<'_>, workload: &Workload, why: FinaliseCause) -> Flow 
     }
     if !workload.promoted() && !change::changed(cx, workload) {
         let (updated, replicas) = (workload.updated, workload.replicas);
-        return cx.wait(format!("{updated} of {replicas} Pods run what was released"));
+        return cx.wait(Awaited::RemainingPods { updated, replicas });
     }
 
-    cx.go_on(
-        Reason::Completed,
-        if succeeded {
-            "Rollout progressing has been completed"
-        } else {
-            "Rollout progressing has been canceled"
-        },
-    );
+    cx.set_stage(if succeeded { Stage::Succeeded } else { Stage::Cancelled });
     cx.status.say(ConditionKind::Succeeded, succeeded, Reason::None, "", cx.now);
     cx.status.phase = Some(Phase::Healthy);
     if workload.marked {
@@ -133,17 +124,9 @@ fn end(cx: &mut Reconcile<'_>, workload: &Workload, why: FinaliseCause) -> Flow 
 /// Somebody took the mark away, and with it what protects the release: a replace of the whole object.
 fn hold_again(cx: &mut Reconcile<'_>) -> Flow {
     let text = format!(
-        "the annotation of the release was removed from {}: it is put back",
+        "the in-progressing annotation was removed from {}; restoring it",
         cx.world.rollout.workload
     );
     cx.tell("MarkRemoved", true, text);
     cx.act(Action::Hold)
-}
-
-/// Has the BatchRelease gone, or going.
-pub(super) fn delete(cx: &mut Reconcile<'_>, deleting: bool) -> Flow {
-    match cx.release() {
-        Some(release) if !deleting => cx.act(Action::Delete(release.uid.clone())),
-        _ => cx.wait("the BatchRelease is to go".to_owned()),
-    }
 }

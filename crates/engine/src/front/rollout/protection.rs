@@ -3,9 +3,11 @@
 //! The API server only calls the webhook for labelled workloads. Another writer can remove that label, and an
 //! operator may run without a webhook. Holding a change therefore never waits for the label.
 
-use super::status::{ConditionKind, Phase, Reason};
+use super::cause::Gap;
+use super::status::{ConditionKind, Phase};
 use super::world::Workload;
 use super::{Action, Flow, Reconcile};
+use crate::explain::{Explanation, Remedy};
 
 /// Whether the label has to be written before anything else happens.
 pub(super) fn label_first(cx: &Reconcile<'_>, workload: &Workload, phase: Phase) -> bool {
@@ -62,10 +64,11 @@ pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &Workload) 
 /// Maintains the condition `ChangesHeld`, which is either false or absent.
 pub(super) fn report(cx: &mut Reconcile<'_>) {
     let kind = ConditionKind::ChangesHeld;
-    let Some((reason, message)) = gap(cx) else {
+    let Some(gap) = gap(cx) else {
         cx.status.unsay(kind);
         return;
     };
+    let (reason, message) = (gap.reason(), gap.to_string());
     if cx.status.condition(kind).is_none_or(|before| before.reason != reason) {
         cx.tell(reason.name(), true, message.clone());
     }
@@ -73,25 +76,16 @@ pub(super) fn report(cx: &mut Reconcile<'_>) {
 }
 
 /// Why the next change may reach more Pods than the first step allows.
-fn gap(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+fn gap(cx: &Reconcile<'_>) -> Option<Explanation<Gap>> {
     let rollout = &cx.world.rollout;
-    let workload = &rollout.workload;
+    let workload = rollout.workload.clone();
     if rollout.disabled || rollout.deleted || cx.status.phase.is_none() {
         return None;
     }
     if !cx.world.settings.webhook {
-        let message = format!(
-            "the operator runs without its webhook, so a change of {workload} can reach more Pods than the \
-             first step allows; start the operator with --webhook-bind-address"
-        );
-        return Some((Reason::NoWebhook, message));
+        return Some(cx.explain(Gap::NoWebhook { workload }).remedy(Remedy::EnableWebhook));
     }
-    cx.world.label_contested.then(|| {
-        let message = format!(
-            "another writer keeps removing the label rollouts.kruise.io/workload-type from {workload}, so a \
-             change can reach more Pods than the first step allows; add that label, with any value, to the \
-             manifest of {workload}"
-        );
-        (Reason::LabelRemoved, message)
-    })
+    cx.world
+        .label_contested
+        .then(|| cx.explain(Gap::LabelRemoved { workload }).remedy(Remedy::AddLabelToManifest))
 }

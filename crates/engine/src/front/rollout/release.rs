@@ -1,10 +1,9 @@
 //! The BatchRelease that a release stands on: what is asked of it, and what it says.
 
-use crate::front::report::pods;
-
+use super::cause::Awaited;
 use super::status::StepState;
 use super::world::{BatchRelease, ReleasePlan, Workload};
-use super::{Action, BatchState, Flow, Reconcile, ReleasePhase, progress};
+use super::{Action, BatchState, Flow, Reconcile, ReleasePhase};
 
 /// What the current step asks for.
 fn wanted(cx: &Reconcile<'_>, workload: &Workload) -> Option<ReleasePlan> {
@@ -36,7 +35,7 @@ pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> 
     // One that lets the workload go cannot be held back any more.
     let over = matches!(release.phase, Some(ReleasePhase::Finalizing | ReleasePhase::Completed));
     if release.deleting || over {
-        return Some(progress::delete(cx, release.deleting));
+        return Some(delete(cx, release));
     }
     (!release.as_written || release.plan != wanted).then(|| cx.act(Action::Update(wanted)))
 }
@@ -55,8 +54,16 @@ pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow>
         return None;
     }
     let (updated, ready, count) = (release.updated, release.updated_ready, cx.step_count());
-    let text = format!("step {step}/{count}: {} updated, {ready} of them ready", pods(updated));
-    Some(cx.wait(text))
+    Some(cx.wait(Awaited::Batch { step, of: count, updated, ready }))
+}
+
+/// Deletes the BatchRelease, or waits until it is gone.
+pub(super) fn delete(cx: &mut Reconcile<'_>, release: &BatchRelease) -> Flow {
+    if release.deleting {
+        cx.wait(Awaited::ReleaseDeletion)
+    } else {
+        cx.act(Action::Delete(release.uid.clone()))
+    }
 }
 
 /// Has the batch that is under way stop where it is.

@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use crate::front::batch_release::Change;
 use crate::history::ReleaseHistory;
 use crate::names::names;
+use crate::reason::Reason;
 
 /// What is remembered of a Rollout between two looks, and told.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -134,113 +135,12 @@ names!(
         Stuck,
         /// Something has to be mended before anything can go on.
         Blocked,
+        /// False while the workload does not exist, absent otherwise.
+        WorkloadFound,
         /// False when the next change of the workload may not be held in time.
         ChangesHeld,
     }
 );
-
-names!(
-    /// `reason` of a condition.
-    Reason {
-        /// A release begins.
-        Initializing,
-        /// Steps are gone through.
-        InRolling,
-        /// `paused: true`.
-        Paused,
-        /// All steps are done, the workload is given back.
-        Finalising,
-        /// Rolled back, the workload is given back.
-        Cancelling,
-        /// It has come to its end.
-        Completed,
-        /// Deletion is under way.
-        InTerminating,
-        /// Ended by `disabled: true`.
-        Disabled,
-        /// Something is waited for, and not for long.
-        Waiting,
-        /// Something has been waited for too long.
-        ProgressDeadlineExceeded,
-        /// The Rollout asks for what is not served.
-        NotServed,
-        /// The plan cannot be followed.
-        InvalidPlan,
-        /// Another Rollout is there for the workload.
-        WorkloadTaken,
-        /// The workload is of a kind that cannot be released.
-        UnsupportedWorkload,
-        /// The original's manager runs.
-        OtherManager,
-        /// A BatchRelease of this name belongs to somebody else.
-        ReleaseTaken,
-        /// The operator runs without its webhook.
-        NoWebhook,
-        /// Another writer keeps removing the label that the webhook selects by.
-        LabelRemoved,
-        /// Of the BatchRelease: the budget has no room.
-        BudgetExhausted,
-        /// Of the BatchRelease: the budget can never have room.
-        BudgetNeverAllows,
-        /// Of the BatchRelease: the budget's own controller has not computed it.
-        BudgetNotReady,
-        /// Of the BatchRelease: more than one budget selects the Pods.
-        AmbiguousBudget,
-        /// Of the BatchRelease: unready Pods use up the budget that their own eviction asks for.
-        UnhealthyPodsHoldBudget,
-        /// Of the BatchRelease: under OrderedReady no Pod would come back above one that is not ready.
-        LowerPodNotReady,
-        /// Of the BatchRelease: something other than a budget refuses the eviction.
-        EvictionRefused,
-        /// Of the BatchRelease: the API server is overloaded.
-        ApiServerBusy,
-        /// Of the BatchRelease: what it would write on the workload is refused.
-        CannotWriteWorkload,
-        /// Of the BatchRelease: somebody has paused the workload itself.
-        WorkloadPaused,
-        /// Of the BatchRelease: another one has the workload.
-        OwnedByAnother,
-        /// Too many updated Pods keep restarting.
-        PodsRestarting,
-        /// Too many Pods of a step that is waiting are down.
-        PodsNotReady,
-        /// None: of a condition that has no reason.
-        None = "",
-    }
-);
-
-impl Reason {
-    /// The one by which a BatchRelease says that it waits for somebody else.
-    pub fn of_release(word: &str) -> Option<Self> {
-        Self::of(word).filter(|reason| reason.is_of_release())
-    }
-
-    /// Whether it is the BatchRelease that says it: the release stands where it stands, and its Pods wait
-    /// for somebody else.
-    pub fn is_of_release(self) -> bool {
-        matches!(
-            self,
-            Self::BudgetExhausted
-                | Self::BudgetNeverAllows
-                | Self::BudgetNotReady
-                | Self::AmbiguousBudget
-                | Self::UnhealthyPodsHoldBudget
-                | Self::LowerPodNotReady
-                | Self::EvictionRefused
-                | Self::ApiServerBusy
-                | Self::CannotWriteWorkload
-                | Self::WorkloadPaused
-                | Self::OwnedByAnother
-                | Self::PodsRestarting
-                | Self::PodsNotReady
-        )
-    }
-
-    /// Whether it mostly passes by itself, and so may come and go with every Pod.
-    pub(super) fn passes(self) -> bool {
-        matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
-    }
-}
 
 /// One condition.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,9 +2,10 @@
 
 use jiff::SignedDuration;
 
+use super::cause::{Stage, StepActivity};
 use crate::quantity::IntOrPercent;
 
-use super::status::{Canary, Reason, StepState};
+use super::status::{Canary, StepState};
 use super::world::{Pause, Step, Workload};
 use super::{Flow, Reconcile, change, health, release};
 
@@ -21,7 +22,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     match state {
         StepState::BeforeStepUpgrade => enter(cx, StepState::StepUpgrade),
         StepState::StepUpgrade => {
-            stands(cx, index, "upgrade workload to new version");
+            stands(cx, index, StepActivity::Updating);
             if let Some(flow) = release::reach(cx, workload) {
                 return flow;
             }
@@ -49,7 +50,7 @@ fn jump(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
     }
     let to = u32::try_from(asked).ok().filter(|step| (1..=count).contains(step));
     if let Some(step) = to {
-        cx.tell("Jumped", false, format!("from step {current} to step {step}, as asked for"));
+        cx.tell("Jumped", false, format!("from step {current} to step {step}, as requested"));
         return Some(change::go_to(cx, workload, step));
     }
     if let Some(canary) = &mut cx.status.canary {
@@ -67,9 +68,8 @@ fn enter(cx: &mut Reconcile<'_>, state: StepState) -> Flow {
     Flow::Again
 }
 
-fn stands(cx: &mut Reconcile<'_>, index: u32, what: &str) {
-    let count = cx.step_count();
-    cx.stands(Reason::InRolling, format!("Rollout is in step({index}/{count}), and {what}"));
+fn stands(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
+    cx.set_stage(Stage::Step { step: index, of: cx.step_count(), activity });
 }
 
 /// Waits for approval or for the clock, but for the end of a plan that ends with all Pods.
@@ -82,23 +82,21 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
     match step.pause {
         Pause::Seconds(0) => return enter(cx, StepState::StepReady),
         Pause::Seconds(seconds) => {
-            let mut what = format!("wait duration({seconds} seconds) to enter the next step");
+            let mut what = StepActivity::TimedPause { seconds };
             let pause = SignedDuration::from_secs(i64::from(seconds));
             let until = since.and_then(|since| since.checked_add(pause).ok());
             let unhealthy = health::holds(cx, workload);
             if until.is_some_and(|until| until > cx.now) {
                 cx.wake_at(until);
             } else if health::extends(cx, workload, pause) {
-                what = format!(
-                    "waits until its restarted Pods have stayed ready for {seconds} seconds"
-                );
+                what = StepActivity::ExtendedPause { seconds };
             } else if !unhealthy {
                 return enter(cx, StepState::StepReady);
             }
-            stands(cx, index, &what);
+            stands(cx, index, what);
         }
         Pause::Approval => {
-            stands(cx, index, "you need manually confirm to enter the next step");
+            stands(cx, index, StepActivity::AwaitingApproval);
             health::holds(cx, workload);
         }
     }
@@ -111,7 +109,7 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
 fn ready(cx: &mut Reconcile<'_>, workload: &Workload, index: u32) -> Flow {
     let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
     if let Some(flow) = release::reach(cx, workload).or(unhealthy) {
-        stands(cx, index, "goes on when its Pods are ready");
+        stands(cx, index, StepActivity::Approved);
         return flow;
     }
     if index >= cx.step_count() {

@@ -1,12 +1,13 @@
-//! What ought to come by itself and does not.
+//! Detects a release that makes no progress.
 //!
-//! The condition Stuck stands while something is waited for. Its text says how far that has got, so that
-//! the time of its last change is the time of the last progress: nothing else has to be remembered.
+//! The condition `Stuck` exists while the release waits for something other than a user. Until it turns true,
+//! its `lastUpdateTime` is the time of the last progress, so nothing else has to be stored.
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 
 use super::Reconcile;
-use super::status::{ConditionKind, Reason};
+use super::status::{ConditionKind, Status};
+use crate::reason::Reason;
 
 /// Keeps the condition.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
@@ -15,26 +16,44 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
         return;
     };
     let limit = cx.world.settings.stuck_after;
-    let stuck = format!("no progress for {}: {waits}", words(limit));
     let (kind, now) = (ConditionKind::Stuck, cx.now);
-    let same = |text: &str| text == waits || text.starts_with(&stuck);
-    match cx.status.condition(kind).filter(|it| same(&it.message)) {
-        Some(condition) if condition.holds => (),
-        Some(condition) => {
-            let until = condition.updated.checked_add(limit).ok();
-            if until.is_some_and(|until| until > now) {
-                cx.wake_at(until);
-                return;
-            }
-            let text = format!("{stuck}{}", remedy(cx));
-            cx.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
+    let position = |status: &Status| {
+        status.canary.as_ref().map(|it| (it.current_step, it.state, it.finalising))
+    };
+    let before =
+        cx.status.condition(kind).filter(|_| position(&cx.status) == position(&cx.world.status));
+    let progress = last_progress(cx).filter(|at| *at <= now);
+    let since = match before {
+        None => now,
+        Some(before) => match progress.filter(|at| *at > before.updated) {
+            Some(at) => at,
+            None if before.holds => return,
+            None => before.updated,
+        },
+    };
+    let waits = cx.explain(waits);
+    if now.duration_since(since) >= limit {
+        let text = format!("no progress for {}: {waits}{}", words(limit), remedy(cx));
+        cx.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
+        if cx.world.status.condition(kind).is_none_or(|before| !before.holds) {
             cx.tell("Stuck", true, text);
         }
-        None => {
-            cx.status.say(kind, false, Reason::Waiting, waits, now);
-            cx.wake_at(now.checked_add(limit).ok());
-        }
+        return;
     }
+    cx.status.say(kind, false, waits.reason(), waits.to_string(), now);
+    if let Some(condition) = cx.status.conditions.iter_mut().find(|it| it.kind == kind) {
+        condition.updated = since;
+    }
+    cx.wake_at(since.checked_add(limit).ok());
+}
+
+/// When the last Pod was updated or became ready. A Pod that comes back from a crash is no progress.
+fn last_progress(cx: &Reconcile<'_>) -> Option<Timestamp> {
+    if let Some(release) = cx.release() {
+        return release.last_progress;
+    }
+    let pods = cx.workload()?.updated_pods.pods.iter();
+    pods.map(|pod| pod.ready_since.filter(|_| pod.restart.is_none()).unwrap_or(pod.created)).max()
 }
 
 /// Where to look: the BatchRelease knows why.

@@ -1,8 +1,8 @@
 //! What is told besides: what is new in the status, as Events.
 
 use super::Reconcile;
-use super::phase::NOT_FOUND;
-use super::status::{Canary, ConditionKind, Phase, Reason, Status, StepState};
+use super::status::{Canary, ConditionKind, Phase, Status, StepState};
+use crate::reason::Reason;
 
 /// Adds what follows from the status before and after.
 pub(super) fn news(cx: &mut Reconcile<'_>) {
@@ -12,7 +12,7 @@ pub(super) fn news(cx: &mut Reconcile<'_>) {
         cx.tell("Paused", false, new.message.clone());
     }
     if is(old, Reason::Paused) && is(&new, Reason::InRolling) {
-        cx.tell("Resumed", false, "Rollout goes on");
+        cx.tell("Resumed", false, "Rollout resumed");
     }
     if began(Reason::Completed) {
         let done = new.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
@@ -30,15 +30,15 @@ pub(super) fn news(cx: &mut Reconcile<'_>) {
         }
     }
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
-    if let Some(now) = blocked(&new).filter(|now| !now.reason.passes())
+    if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
         && blocked(old).is_none_or(|before| before.reason != now.reason)
     {
         cx.tell(now.reason.name(), true, now.message);
     }
-    let gone = |status: &Status| status.message == NOT_FOUND;
+    let gone = |status: &Status| status.condition(ConditionKind::WorkloadFound).is_some();
     if gone(&new) && !gone(old) {
         let name = &cx.world.rollout.workload;
-        let text = format!("{name} is not there; what is known of its release is kept");
+        let text = format!("{name} does not exist; the release keeps its status and step");
         cx.tell("WorkloadNotFound", true, text);
     }
 }

@@ -1,13 +1,14 @@
 //! What is seen of a Rollout: the resource, its workload, its BatchRelease.
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
 use crate::label;
 use crate::quantity::IntOrPercent;
+use crate::reason::Reason;
 use crate::world::{Pod, Uid};
 
-use super::status::{Reason, Status};
+use super::status::Status;
 
 /// Everything that a decision about a Rollout may look at.
 #[derive(Clone, Debug, PartialEq)]
@@ -196,6 +197,8 @@ pub struct BatchRelease {
     pub updated: u32,
     /// `status.canaryStatus.updatedReadyReplicas`.
     pub updated_ready: u32,
+    /// `status.lastProgressTime`.
+    pub last_progress: Option<Timestamp>,
     /// `status.observedRolloutID`.
     pub observed_rollout_id: String,
     /// `status.message`.

@@ -1,11 +1,12 @@
 //! The StatefulSet stands as asked: reached, paused, or which move comes next.
 
+use super::cause::PhaseCause;
 use super::report::completed;
 use super::{Assessment, Phase, Status, VersionLeak, World};
 use crate::account::Account;
 use crate::action::Action;
-use crate::budget::{self, Hold};
-use crate::front::report::{pods, them};
+use crate::budget;
+use crate::explain::{Explanation, Pacing, Remedy};
 use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::reason::Reason;
 use crate::world::Workload;
@@ -20,8 +21,8 @@ pub(super) fn advance(
     let MoveContext { inputs, account, .. } = *context;
     let (rollout, workload) = (&world.rollout, inputs.facts.workload);
     let mover = Mover::of(inputs);
-    if let Some(hold) = stopped_by_leak(world, workload, account, status) {
-        return frozen(mover, context, hold);
+    if let Some(why) = stopped_by_leak(world, workload, account, status) {
+        return frozen(mover, context, why);
     }
     let reached = account.left() == 0;
     let good = account.awaited() == 0 && !opened(account);
@@ -32,108 +33,61 @@ pub(super) fn advance(
     }
     if reached && good {
         if let Some(action) = partition::settle(inputs, account) {
-            let message = format!(
-                "preparing StatefulSet {}/{} to hold revision {} when the next template comes",
-                rollout.namespace, rollout.workload_name, workload.update_revision
-            );
-            return Assessment::act(Hold::new(Reason::Settling, message), action);
+            let cause = PhaseCause::Settling { revision: workload.update_revision.clone() };
+            return Assessment::act(world.explain(cause), action);
         }
         // What cannot be seen is not yet true.
-        if let Some(hold) = budget::unseen(inputs).filter(|_| account.moved() > 0) {
-            return Assessment::new(Phase::InProgress, hold);
+        if let Some(why) = budget::unseen(inputs).filter(|_| account.moved() > 0) {
+            return Assessment::new(Phase::InProgress, why.into());
         }
         return Assessment::new(Phase::Done, completed(account, rollout.percent));
     }
+    let (updated, replicas, target) = (account.moved(), account.replicas(), account.target);
     if rollout.pause_requested {
-        let message = format!(
-            "pauseRequested is true; {} of {} Pods moved, {} wanted",
-            account.moved(),
-            account.replicas(),
-            account.target
+        return frozen(
+            mover,
+            context,
+            world.explain(PhaseCause::Paused { updated, replicas, target }),
         );
-        return frozen(mover, context, Hold::new(Reason::PauseRequested, message));
     }
-    // How Pods are paced is of interest only while some are still to be moved.
-    let remark = budget::room(inputs, account, context.now).remark.filter(|_| account.left() > 0);
-    let remarked = |mut hold: Hold| {
-        if let Some(remark) = &remark {
-            hold.message = format!("{}; {remark}", hold.message);
-        }
-        hold
-    };
-    match mover.advance(context) {
+    // The pace matters only while Pods are left to update.
+    let pacing = budget::room(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
+    let held = match mover.advance(context) {
         Move::Act(action) => {
-            let hold = match action {
-                Action::SetStrategy { .. } => drawing_back(context),
-                Action::Open { partition, .. } => {
-                    remarked(Hold::new(Reason::Evicting, opening(context, partition)))
-                }
-                _ => {
-                    let pods = action.victims().iter().map(|pod| pod.name.as_str());
-                    let pods: Vec<&str> = pods.collect();
-                    remarked(Hold::new(Reason::Evicting, moving(context, &pods)))
-                }
-            };
-            Assessment::act(hold, action)
+            return Assessment::act(world.explain(acting(context, &action, pacing)), action);
         }
-        // Where somebody else's turn it is, that is the news; the pace is not.
-        Move::Wait(hold) if hold.reason.blocks() => Assessment::new(Phase::InProgress, hold),
-        Move::Wait(hold) => Assessment::new(Phase::InProgress, remarked(hold)),
-        Move::Rest => Assessment::new(Phase::InProgress, remarked(budget::waiting(account))),
-    }
+        Move::Wait(held) => held,
+        Move::Rest => budget::waiting(account),
+    };
+    let pacing = pacing.filter(|_| !held.reason().blocks());
+    Assessment::new(Phase::InProgress, held.map(|cause| PhaseCause::Held { cause, pacing }))
 }
 
 fn opened(account: &Account<'_>) -> bool {
     account.slots.iter().any(|slot| slot.open && slot.movable())
 }
 
-fn frozen(mover: Mover, context: &MoveContext<'_>, hold: Hold) -> Assessment {
-    Assessment { phase: Phase::Paused, hold, action: mover.freeze(context) }
+fn frozen(mover: Mover, context: &MoveContext<'_>, why: Explanation<PhaseCause>) -> Assessment {
+    Assessment { phase: Phase::Paused, why, action: mover.freeze(context) }
 }
 
-fn drawing_back(context: &MoveContext<'_>) -> Hold {
+fn acting(context: &MoveContext<'_>, action: &Action, pacing: Option<Pacing>) -> PhaseCause {
     let MoveContext { inputs, account, .. } = *context;
-    Hold::new(
-        Reason::Applying,
-        format!(
-            "drawing back the partition of StatefulSet {}/{}: {} Pods have moved or may, {} wanted",
-            inputs.facts.namespace,
-            inputs.facts.name,
-            account.moved(),
-            account.target
-        ),
-    )
-}
-
-fn opening(context: &MoveContext<'_>, partition: u32) -> String {
-    let from = context.inputs.facts.workload.first_ordinal.saturating_add(partition);
-    let slots = context.account.slots.iter().rev();
-    let opened = slots.filter(|slot| slot.movable() && slot.ordinal >= from);
-    let names: Vec<&str> = opened.map(|slot| slot.name.as_str()).collect();
-    format!("opening the partition down to {partition}: {}", moving(context, &names))
-}
-
-fn moving(context: &MoveContext<'_>, pods: &[&str]) -> String {
-    let names: Vec<&str> = pods.iter().copied().take(5).collect();
-    let more = pods.len().saturating_sub(names.len());
-    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    let account = context.account;
-    let budget = match context.inputs.facts.budgets {
-        [budget] => {
-            format!(
-                "; PodDisruptionBudget {} ({}) allows {}",
-                budget.name, budget.limit, budget.allowed
-            )
+    let (updated, replicas, target) = (account.moved(), account.replicas(), account.target);
+    let (names, partition) = match *action {
+        Action::SetStrategy { .. } => return PhaseCause::RaisingPartition { updated, target },
+        Action::Open { partition, .. } => {
+            let opened =
+                account.slots.iter().rev().filter(|slot| slot.movable() && slot.index >= partition);
+            (opened.map(|slot| slot.name.clone()).collect(), Some(partition))
         }
-        _ => String::new(),
+        _ => (action.victims().iter().map(|pod| pod.name.clone()).collect(), None),
     };
-    format!(
-        "moving {}{more}; {} of {} moved before, {} wanted{budget}",
-        names.join(", "),
-        account.moved(),
-        account.replicas(),
-        account.target
-    )
+    let budget = match inputs.facts.budgets {
+        [budget] => Some((budget.name.clone(), budget.limit, budget.allowed)),
+        _ => None,
+    };
+    PhaseCause::Updating { names, partition, updated, replicas, target, budget, pacing }
 }
 
 /// That the hold was lost is known from the status alone: no look in between may write another word
@@ -146,8 +100,9 @@ pub(super) fn still_lost(world: &World, assessment: Assessment) -> Assessment {
     {
         return assessment;
     }
-    let hold = Hold::new(Reason::HoldLost, world.status.reason.clone());
-    Assessment { phase: Phase::Paused, hold, ..assessment }
+    let message = world.status.reason.clone();
+    let why = world.explain(PhaseCause::Stored { reason: Reason::HoldLost, message });
+    Assessment { phase: Phase::Paused, why, ..assessment }
 }
 
 fn lost_before(world: &World) -> bool {
@@ -161,48 +116,25 @@ fn stopped_by_leak(
     workload: &Workload,
     account: &Account<'_>,
     status: &Status,
-) -> Option<Hold> {
+) -> Option<Explanation<PhaseCause>> {
     let rollout = &world.rollout;
     if rollout.percent.is_all() {
         return None;
     }
-    let go_on = "it goes on with a new rolloutIdentity, or when versionLeak is changed";
-    match rollout.version_leak {
+    let cause = match rollout.version_leak {
         VersionLeak::Pause if account.leaked() > 0 => {
-            let names: Vec<&str> = account
-                .slots
-                .iter()
-                .filter(|slot| slot.leaked)
-                .map(|slot| slot.name.as_str())
-                .take(5)
-                .collect();
-            Some(Hold::new(
-                Reason::LeakFound,
-                format!(
-                    "{} came back at the update revision though no step released {} ({}); {go_on}",
-                    pods(account.leaked()),
-                    them(account.leaked()),
-                    names.join(", ")
-                ),
-            ))
+            let leaked = account.slots.iter().filter(|slot| slot.leaked);
+            Some(PhaseCause::Leaked { names: leaked.map(|slot| slot.name.clone()).collect() })
         }
         VersionLeak::Prevent => {
             let two = !status.stable_revision.is_empty()
                 && status.stable_revision != workload.update_revision;
-            (lost_before(world) || (two && workload.replicas == 0)).then(|| {
-                Hold::new(
-                    Reason::HoldLost,
-                    format!(
-                        "StatefulSet {}/{} was scaled to 0, so its partition no longer holds revision {}: \
-                         Pods come up at {}; {go_on}",
-                        rollout.namespace,
-                        rollout.workload_name,
-                        status.stable_revision,
-                        workload.update_revision
-                    ),
-                )
+            (lost_before(world) || (two && workload.replicas == 0)).then(|| PhaseCause::HoldLost {
+                stable: status.stable_revision.clone(),
+                update: workload.update_revision.clone(),
             })
         }
         _ => None,
-    }
+    };
+    Some(world.explain(cause?).remedy(Remedy::AcceptLeak))
 }

@@ -2,11 +2,11 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::cause::PhaseCause;
 use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
 use crate::account::{Account, PodState, Slot};
-use crate::budget::Hold;
-use crate::front::describe;
+use crate::explain::{PodProblem, Remedy};
 use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
@@ -74,17 +74,15 @@ pub(super) fn deadline(
         return None;
     }
     deadline_at(world, status).filter(|at| *at <= now)?;
-    let worst = account.worst().map(describe).unwrap_or_default();
-    let message = format!(
-        "no progress for {} s with {} of {} Pods not good; {worst}; roll back by applying the earlier \
-         template, or try again with a new rolloutIdentity",
-        world.rollout.progress_deadline.as_secs(),
-        account.awaited(),
-        account.replicas()
-    );
-    let hold = Hold::new(Reason::ProgressDeadlineExceeded, message);
+    let cause = PhaseCause::NoProgress {
+        seconds: world.rollout.progress_deadline.as_secs(),
+        awaited: account.awaited(),
+        replicas: account.replicas(),
+        pod: account.worst().map(PodProblem::of_slot),
+    };
+    let why = world.explain(cause).remedy(Remedy::RollBackOrRetry);
     let action = super::given_up(world, context);
-    Some(Assessment { phase: Phase::Failed, hold, action })
+    Some(Assessment { phase: Phase::Failed, why, action })
 }
 
 /// The next action comes no earlier than one interval after the last; a change of the rollout at once.
@@ -119,7 +117,7 @@ pub(super) fn wake(
         Probation::DEFAULT.ends(slot.updated()?, world.workload.as_ref()?.min_ready)
     });
     let recovered = recovered.filter(|at| *at > now).min();
-    if assessment.phase.is_final() && assessment.hold.reason != Reason::OwnedByAnother {
+    if assessment.phase.is_final() && assessment.why.reason() != Reason::OwnedByAnother {
         return recovered;
     }
     let idle = account.is_none_or(|account| account.awaited() == 0);

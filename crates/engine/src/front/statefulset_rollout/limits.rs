@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{VersionLeak, World};
+use crate::explain::Remedy;
 use crate::health::Probation;
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::traits::KindTraits;
@@ -12,9 +13,9 @@ use crate::world::{Uid, Workload};
 static NO_COSTS: BTreeMap<Uid, i32> = BTreeMap::new();
 
 const REMEDIES: Remedies = Remedies {
-    unready: ", or unhealthyPods: Replace in the rollout",
-    locked_in: "; with percent 100, or versionLeak Report, it is moved first",
-    cannot_hold: "set percent to 100, or versionLeak to Report for this rollout",
+    unready: Remedy::AllowUnhealthyOrReplace,
+    locked_in: Remedy::StopPreventingLeaks,
+    cannot_hold: Remedy::StopPreventingLeaks,
 };
 
 /// The ground of a rollout over its StatefulSet.

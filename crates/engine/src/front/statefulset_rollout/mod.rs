@@ -7,6 +7,7 @@
 mod world;
 mod status;
 mod decision;
+mod cause;
 pub mod limits;
 mod begin;
 mod spec;
@@ -27,7 +28,8 @@ use jiff::Timestamp;
 
 use crate::account::Account;
 use crate::action::Action;
-use crate::budget::{self, Hold};
+use crate::budget;
+use crate::explain::{Explanation, Remedy};
 use crate::mover::{MoveContext, Mover};
 use crate::reason::Reason;
 use crate::world::Claim;
@@ -35,6 +37,7 @@ use report::conditions;
 
 use advance::{advance, still_lost};
 use begin::begin;
+use cause::PhaseCause;
 use clock::{deadline, run_clock, too_early, wake};
 use describe::{announce, describe_world};
 use limits::inputs;
@@ -55,17 +58,17 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
 /// Where a rollout stands after one look.
 struct Assessment {
     phase: Phase,
-    hold: Hold,
+    why: Explanation<PhaseCause>,
     action: Option<Action>,
 }
 
 impl Assessment {
-    fn new(phase: Phase, hold: Hold) -> Self {
-        Self { phase, hold, action: None }
+    fn new(phase: Phase, why: Explanation<PhaseCause>) -> Self {
+        Self { phase, why, action: None }
     }
 
-    fn act(hold: Hold, action: Action) -> Self {
-        Self { phase: Phase::InProgress, hold, action: Some(action) }
+    fn act(why: Explanation<PhaseCause>, action: Action) -> Self {
+        Self { phase: Phase::InProgress, why, action: Some(action) }
     }
 }
 
@@ -77,8 +80,8 @@ fn step(world: &World, now: Timestamp) -> Decision {
     let mut status = world.status.clone();
     describe_world(&mut status, world, account.as_ref(), now);
     let mut assessment = stand(world, &status, context.as_ref(), now);
-    if let Some(hold) = tried_again(world, &assessment) {
-        assessment.hold = hold;
+    if let Some(why) = tried_again(world, &assessment) {
+        assessment.why = why;
     }
     run_clock(&mut status, account.as_ref(), &assessment, now);
     if let Some(given_up) = deadline(world, &status, context.as_ref(), &assessment, now) {
@@ -86,10 +89,10 @@ fn step(world: &World, now: Timestamp) -> Decision {
     }
     let mut early = too_early(world, now).filter(|_| assessment.action.is_some());
     let busy = budget::busy(&world.outcome, now).filter(|_| assessment.action.is_some());
-    if let Some((until, hold)) = busy {
+    if let Some((until, cause)) = busy {
         early = Some(until);
         if !assessment.phase.is_final() {
-            assessment.hold = hold;
+            assessment.why = world.explain(cause).into();
         }
     }
     if early.is_some() {
@@ -98,12 +101,12 @@ fn step(world: &World, now: Timestamp) -> Decision {
     announce(&mut status, world, assessment.action.as_ref(), now);
     status.paused = assessment.phase == Phase::Paused;
     let given_up = assessment.phase == Phase::Failed;
-    status.deleted = given_up && assessment.hold.reason == Reason::StatefulSetDeleted;
+    status.deleted = given_up && assessment.why.reason() == Reason::StatefulSetDeleted;
     status.phase = Some(assessment.phase);
-    status.reason.clone_from(&assessment.hold.message);
-    status.reason_code = Some(assessment.hold.reason);
+    status.reason = assessment.why.to_string();
+    status.reason_code = Some(assessment.why.reason());
     history::record(&mut status, world);
-    status.conditions = conditions(world, &status, &assessment.hold, now);
+    status.conditions = conditions(world, &status, assessment.why.reason(), now);
     let wake = wake(world, &status, account.as_ref(), &assessment, early, now);
     status.reconcile_after = wake;
     status.last_updated = Some(now);
@@ -120,37 +123,24 @@ fn stand(
     let before = world.status.phase.unwrap_or(Phase::Pending);
     if before == Phase::Failed {
         let reason = world.status.reason_code.unwrap_or(Reason::ProgressDeadlineExceeded);
-        let mut assessment =
-            Assessment::new(before, Hold::new(reason, world.status.reason.clone()));
+        let stored = PhaseCause::Stored { reason, message: world.status.reason.clone() };
+        let mut assessment = Assessment::new(before, world.explain(stored));
         assessment.action = given_up(world, context);
         return assessment;
     }
-    if let Some(owner) = world.other_owner() {
-        let message = format!(
-            "StatefulSet {}/{} belongs to {owner}; delete that one, or name another StatefulSet",
-            rollout.namespace, rollout.workload_name
-        );
+    if let Some(conflict) = world.conflict() {
         let phase = if before.is_final() { before } else { Phase::Pending };
-        return Assessment::new(phase, Hold::new(Reason::OwnedByAnother, message));
-    }
-    if let Some(message) = world.taken() {
-        let phase = if before.is_final() { before } else { Phase::Pending };
-        return Assessment::new(phase, Hold::new(Reason::OwnedByAnother, message));
+        return Assessment::new(phase, conflict);
     }
     if let Some(refused) = apply_refused(world).filter(|refused| refused.invalid) {
-        let message = format!(
-            "the API server refuses StatefulSet {}/{}: {}; correct spec.statefulset",
-            rollout.namespace, rollout.workload_name, refused.message
-        );
-        return Assessment::new(Phase::Failed, Hold::new(Reason::InvalidStatefulSet, message));
+        let why = world.explain(PhaseCause::Invalid { error: refused.message.clone() });
+        return Assessment::new(Phase::Failed, why.remedy(Remedy::CorrectStatefulSet));
     }
     let (Some(workload), Some(context)) = (&world.workload, context) else {
         return absent(world, now);
     };
     if workload.terminating {
-        let message =
-            format!("StatefulSet {}/{} is being deleted", rollout.namespace, rollout.workload_name);
-        return Assessment::new(Phase::InProgress, Hold::new(Reason::StatefulSetDeleted, message));
+        return Assessment::new(Phase::InProgress, world.explain(PhaseCause::Deleting));
     }
     let ours = applied(world).is_none_or(|applied| workload.generation >= applied.generation);
     let behind = !(ours || caught_up(world, now));
@@ -160,12 +150,8 @@ fn stand(
         return still_lost(world, assessment);
     }
     if behind || workload.observed_generation < workload.generation {
-        let message = format!(
-            "waiting for the StatefulSet controller to see generation {} of StatefulSet {}/{}",
-            workload.generation, rollout.namespace, rollout.workload_name
-        );
-        let hold = Hold::new(Reason::WaitingForController, message);
-        return still_lost(world, Assessment::new(Phase::InProgress, hold));
+        let why = world.explain(PhaseCause::NotObserved { generation: workload.generation });
+        return still_lost(world, Assessment::new(Phase::InProgress, why));
     }
     advance(world, context, status, before)
 }

@@ -79,7 +79,7 @@ pub fn levels(status: &Status) -> Vec<Notice> {
         if let Some(condition) = status.conditions.iter().find(|c| c.kind == kind && c.holds) {
             notices.push(Notice {
                 topic,
-                reason: condition.reason.clone(),
+                reason: condition.reason.name().to_owned(),
                 warning: true,
                 text: condition.message.clone(),
             });
@@ -95,16 +95,20 @@ pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
     let same_rollout = old.update_revision == new.update_revision
         && old.percent_requested == new.percent_requested
         && old.identity == new.identity;
+    let unchanged = |topic| match topic {
+        Topic::Phase => same_rollout && old.phase == new.phase,
+        Topic::Group => {
+            old.last_eviction == new.last_eviction
+                && new.evicting.iter().all(|uid| old.evicting.contains(uid))
+        }
+        Topic::Leaked => {
+            old.leaked_replicas == new.leaked_replicas && old.update_revision == new.update_revision
+        }
+        Topic::Blocked => old.reason_code == new.reason_code,
+        Topic::NotGated => true,
+    };
     let told = |notice: &Notice| {
-        before.iter().any(|other| {
-            other.topic == notice.topic
-                && other.reason == notice.reason
-                && match notice.topic {
-                    Topic::Phase => same_rollout,
-                    Topic::Group | Topic::Leaked => other.text == notice.text,
-                    Topic::Blocked | Topic::NotGated => true,
-                }
-        })
+        before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
     levels(new).into_iter().filter(|notice| !told(notice)).collect()
 }

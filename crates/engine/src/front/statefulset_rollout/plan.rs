@@ -5,7 +5,8 @@ use jiff::Timestamp;
 use super::limits::inputs;
 use super::{VersionLeak, World};
 use crate::account::{Account, PodState};
-use crate::budget::{self, Hold};
+use crate::budget;
+use crate::explain::Hold;
 use crate::mover::{MoveContext, Mover, evict, partition, slices};
 use crate::world::PodManagement;
 
@@ -95,7 +96,13 @@ fn pace(world: &World, management: PodManagement) -> (u32, String) {
         }
         several => {
             let names: Vec<&str> = several.iter().map(|budget| budget.name.as_str()).collect();
-            (0, format!("PodDisruptionBudgets {} conflict: none moves", names.join(", ")))
+            (
+                0,
+                format!(
+                    "PodDisruptionBudgets {} conflict: no Pod can be evicted",
+                    names.join(", ")
+                ),
+            )
         }
     };
     let interval = world.rollout.min_eviction_interval;

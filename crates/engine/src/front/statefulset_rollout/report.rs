@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
+use super::cause::PhaseCause;
 use super::{Condition, ConditionKind, Phase, Status, World};
 use crate::account::{Account, PodRow, PodState, Slot};
-use crate::budget::Hold;
-use crate::front::report::{pods, them};
+use crate::explain::{Explain, Explanation, pods};
 use crate::reason::Reason;
 use crate::world::{Discovery, Uid};
 
@@ -70,50 +70,44 @@ pub(super) fn rows(
 pub(super) fn conditions(
     world: &World,
     status: &Status,
-    hold: &Hold,
+    reason: Reason,
     now: Timestamp,
 ) -> Vec<Condition> {
     let mut conditions = Vec::new();
-    let mut push = |kind: ConditionKind, holds: bool, reason: &str, message: String| {
+    let mut push = |kind: ConditionKind, holds: bool, reason: Reason, message: String| {
         let before = world.status.conditions.iter().find(|condition| condition.kind == kind);
         let since = before.filter(|c| c.holds == holds).map_or(now, |c| c.since);
-        let (reason, observed_generation) = (reason.to_owned(), world.rollout.generation);
+        let observed_generation = world.rollout.generation;
         conditions.push(Condition { kind, holds, reason, message, since, observed_generation });
     };
     let phase = status.phase.unwrap_or(Phase::Pending);
-    let goes_on = !hold.reason.blocks() && !matches!(phase, Phase::Failed | Phase::Paused);
-    push(ConditionKind::Progressing, goes_on, hold.reason.name(), hold.message.clone());
+    let goes_on = !reason.blocks() && !matches!(phase, Phase::Failed | Phase::Paused);
+    push(ConditionKind::Progressing, goes_on, reason, status.reason.clone());
     let (available, replicas) = (status.available_replicas, status.replicas);
     let all = available == replicas && !status.workload_name.is_empty();
-    let word = if all { "AllPodsAvailable" } else { "PodsNotAvailable" };
+    let word = if all { Reason::AllPodsAvailable } else { Reason::PodsNotAvailable };
     push(
         ConditionKind::Available,
         all,
         word,
         format!("{available} of {replicas} Pods are available"),
     );
-    let blocked = hold.reason.blocks();
-    let (word, message) = if blocked {
-        (hold.reason.name(), hold.message.clone())
-    } else {
-        ("NotBlocked", String::new())
-    };
+    let blocked = reason.blocks();
+    let (word, message) =
+        if blocked { (reason, status.reason.clone()) } else { (Reason::NotBlocked, String::new()) };
     push(ConditionKind::Blocked, blocked, word, message);
     let leaked = status.leaked_replicas;
-    let word = if leaked > 0 { "PodsLeaked" } else { "NoLeak" };
+    let word = if leaked > 0 { Reason::PodsLeaked } else { Reason::NoLeak };
     let message = match leaked {
         0 => String::new(),
-        n => format!(
-            "{} came back at revision {} though no step released {}",
-            pods(n),
-            status.update_revision,
-            them(n)
-        ),
+        n => {
+            format!("{} came back at revision {} outside any step", pods(n), status.update_revision)
+        }
     };
     push(ConditionKind::Leaked, leaked > 0, word, message);
     let ungated = ungated(world);
     if !ungated.is_empty() {
-        push(ConditionKind::NotGated, true, "NotConfigured", ungated.join("; "));
+        push(ConditionKind::NotGated, true, Reason::NotConfigured, ungated.join("; "));
     }
     conditions
 }
@@ -123,13 +117,13 @@ fn ungated(world: &World) -> Vec<String> {
     let mut said = Vec::new();
     if world.discovery == Discovery::NotConfigured {
         said.push(format!(
-            "service discovery is not configured in this operator, so services {} gate nothing",
+            "service discovery is not configured in this operator, so services {} are not checked",
             world.rollout.services.join(", ")
         ));
     }
     if let (Some(channel), false) = (&world.rollout.channel, world.settings.channel_configured) {
         said.push(format!(
-            "Slack is not configured in this operator, so {channel} is told nothing"
+            "Slack is not configured in this operator, so {channel} gets no messages"
         ));
     }
     if let (Some(stage), false) =
@@ -142,18 +136,18 @@ fn ungated(world: &World) -> Vec<String> {
     said
 }
 
-/// That a rollout has come to its end, in a sentence.
-pub(super) fn completed(account: &Account<'_>, percent: crate::quantity::Percent) -> Hold {
-    let (moved, target, replicas) = (account.moved(), account.target, account.replicas());
-    let message = if replicas == 0 {
-        "the StatefulSet is scaled to 0, nothing to move".to_owned()
-    } else if moved > target {
-        format!(
-            "{moved} of {replicas} Pods run the update revision, more than the {target} of {percent}; \
-             nothing is moved back"
-        )
+/// How a finished rollout compares with its target.
+pub(super) fn completed(
+    account: &Account<'_>,
+    percent: crate::quantity::Percent,
+) -> Explanation<PhaseCause> {
+    let (updated, target, replicas) = (account.moved(), account.target, account.replicas());
+    let cause = if replicas == 0 {
+        PhaseCause::Empty
+    } else if updated > target {
+        PhaseCause::Exceeded { updated, replicas, target, percent }
     } else {
-        format!("{moved} of {replicas} Pods run the update revision ({percent})")
+        PhaseCause::Reached { updated, replicas, percent }
     };
-    Hold::new(Reason::Completed, message)
+    cause.about(account.workload.clone())
 }

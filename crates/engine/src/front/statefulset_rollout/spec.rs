@@ -2,11 +2,11 @@
 
 use jiff::Timestamp;
 
+use super::cause::PhaseCause;
 use super::{Assessment, Phase, VersionLeak, World};
 use crate::action::Action;
-use crate::budget::Hold;
+use crate::explain::{Explanation, Remedy};
 use crate::mover::{self, MoveContext, partition};
-use crate::reason::Reason;
 use crate::world::{Applied, ApplyRefused, Claim, Strategy};
 
 /// What was last applied to this StatefulSet, by the latest word.
@@ -28,43 +28,40 @@ pub(super) fn apply_refused(world: &World) -> Option<&ApplyRefused> {
 
 /// That a write to the StatefulSet is tried again. It is cheap and may help; the pace is that of
 /// `too_early`.
-pub(super) fn tried_again(world: &World, assessment: &Assessment) -> Option<Hold> {
+pub(super) fn tried_again(
+    world: &World,
+    assessment: &Assessment,
+) -> Option<Explanation<PhaseCause>> {
     let refused = apply_refused(world).filter(|_| !assessment.phase.is_final())?;
     let writes = match assessment.action.as_ref()? {
         Action::Apply { .. } | Action::SetStrategy { .. } | Action::Open { .. } => true,
         Action::Evict { .. } | Action::Delete { .. } => false,
     };
-    let (namespace, name) = (&world.rollout.namespace, &world.rollout.workload_name);
-    let message = format!("StatefulSet {namespace}/{name} cannot be written: {}", refused.message);
-    writes.then(|| Hold::new(Reason::CannotWriteStatefulSet, message))
+    writes.then(|| world.explain(PhaseCause::WriteRefused { error: refused.message.clone() }))
 }
 
 /// No StatefulSet: it is created, unless somebody deleted it.
 pub(super) fn absent(world: &World, now: Timestamp) -> Assessment {
     let rollout = &world.rollout;
-    let place = format!("{}/{}", rollout.namespace, rollout.workload_name);
+
     let was_there =
         !world.status.workload_name.is_empty() && world.status.phase != Some(Phase::Pending);
     let made = world.outcome.applied.as_ref().is_some_and(|a| a.hash == rollout.desired_hash);
     // One that was seen since is not on its way: somebody deleted it.
     let seen = world.status.workload_name == rollout.workload_name;
     if made && !seen && !caught_up(world, now) {
-        let message = format!("StatefulSet {place} was created and is not seen yet");
-        return Assessment::new(Phase::InProgress, Hold::new(Reason::Creating, message));
+        return Assessment::new(Phase::InProgress, world.explain(PhaseCause::Created));
     }
     if was_there {
-        let message = format!(
-            "StatefulSet {place} was deleted; it is created again when the rollout's spec or \
-             rolloutIdentity changes"
-        );
-        return Assessment::new(Phase::Failed, Hold::new(Reason::StatefulSetDeleted, message));
+        let why = world.explain(PhaseCause::Deleted).remedy(Remedy::Recreate);
+        return Assessment::new(Phase::Failed, why);
     }
     let strategy = match rollout.version_leak {
         VersionLeak::Prevent => Strategy::RollingUpdate { partition: 0 },
         _ => Strategy::OnDelete,
     };
-    let hold = Hold::new(Reason::Creating, format!("creating StatefulSet {place}"));
-    Assessment::act(hold, Action::Apply { strategy })
+    let why = world.explain(PhaseCause::Creating);
+    Assessment::act(why, Action::Apply { strategy })
 }
 
 /// The apply that is due, if one is.
@@ -80,37 +77,37 @@ pub(super) fn apply(world: &World, context: &MoveContext<'_>) -> Option<Assessme
     if !(asked || drifted || unclaimed || strategy_drifted) {
         return None;
     }
-    let place = format!("{}/{}", rollout.namespace, rollout.workload_name);
-    let hold = Hold::new(Reason::Applying, format!("applying the spec of StatefulSet {place}"));
+
+    let why = world.explain(PhaseCause::Applying);
     if strategy_drifted {
-        return Some(Assessment::act(hold, partition::LET_GO));
+        return Some(Assessment::act(why, partition::LET_GO));
     }
     if !prevent {
-        return Some(Assessment::act(hold, Action::Apply { strategy: Strategy::OnDelete }));
+        return Some(Assessment::act(why, Action::Apply { strategy: Strategy::OnDelete }));
     }
     if workload.matches {
         // Nothing of it changes.
-        return Some(Assessment::act(hold, Action::Apply { strategy: workload.strategy }));
+        return Some(Assessment::act(why, Action::Apply { strategy: workload.strategy }));
     }
     let grows = rollout.replicas.is_some_and(|replicas| replicas > workload.replicas);
     if workload.template_matches && !grows {
         // There is nothing to hold that is not held: drawn up above Pods that have moved, the partition
         // would bring a lost one of them back at the old revision.
         let strategy = mover::keep(context.inputs, account);
-        return Some(Assessment::act(hold, Action::Apply { strategy }));
+        return Some(Assessment::act(why, Action::Apply { strategy }));
     }
     Some(match partition::hold(context.inputs, rollout.replicas, account) {
         partition::TemplateApply::Apply(strategy) => {
-            Assessment::act(hold, Action::Apply { strategy })
+            Assessment::act(why, Action::Apply { strategy })
         }
         partition::TemplateApply::First(action) => {
-            let message = if action == partition::LET_GO {
-                format!("letting go of the partition of StatefulSet {place}, which holds nothing")
+            let cause = if action == partition::LET_GO {
+                PhaseCause::RemovingPartition
             } else {
-                format!("settling StatefulSet {place} before its partition can hold it")
+                PhaseCause::Settling { revision: workload.update_revision.clone() }
             };
-            Assessment::act(Hold::new(Reason::Settling, message), action)
+            Assessment::act(world.explain(cause), action)
         }
-        partition::TemplateApply::Wait(hold) => Assessment::new(Phase::InProgress, hold),
+        partition::TemplateApply::Wait(why) => Assessment::new(Phase::InProgress, why.into()),
     })
 }

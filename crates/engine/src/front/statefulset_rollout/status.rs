@@ -126,8 +126,8 @@ pub struct Condition {
     pub kind: ConditionKind,
     /// `True` or `False`; a condition that is not known is absent.
     pub holds: bool,
-    /// CamelCase word.
-    pub reason: String,
+    /// The reason code.
+    pub reason: Reason,
     /// A sentence.
     pub message: String,
     /// When `holds` last changed.

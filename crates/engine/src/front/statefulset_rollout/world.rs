@@ -2,7 +2,9 @@
 
 use jiff::SignedDuration;
 
+use super::cause::PhaseCause;
 use super::status::Status;
+use crate::explain::{Explain, Explanation, ObjectName, Remedy};
 use crate::quantity::Percent;
 use crate::world::{
     Budget, Claim, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
@@ -35,16 +37,26 @@ pub struct World {
 }
 
 impl World {
-    /// That the StatefulSet cannot have its Pods, since another workload has them; and what to do.
-    pub fn taken(&self) -> Option<String> {
-        // Where it has Pods already, it is the other that can have none.
-        let other = self.namesake.as_ref().filter(|_| self.pods.is_empty())?;
-        let Rollout { namespace, workload_name: name, .. } = &self.rollout;
-        Some(format!(
-            "{other} is there in namespace {namespace}, and Pods {name}-0, {name}-1, … are its own, so \
-             StatefulSet {name} can have none: delete the {other}, or name another StatefulSet; to release the \
-             {other} as it is, create a Rollout (rollouts.kruise.io) with that workloadRef in place of this one"
+    /// Attaches the StatefulSet to a cause.
+    pub(super) fn explain<C: Explain>(&self, cause: C) -> Explanation<C> {
+        cause.about(ObjectName::new(
+            "StatefulSet",
+            &self.rollout.namespace,
+            &self.rollout.workload_name,
         ))
+    }
+
+    /// Why this rollout cannot have its StatefulSet, or the StatefulSet its Pods.
+    pub(crate) fn conflict(&self) -> Option<Explanation<PhaseCause>> {
+        if let Some(owner) = self.other_owner().map(str::to_owned) {
+            return Some(self.explain(PhaseCause::Owned { owner }).remedy(Remedy::DeleteOwner));
+        }
+        // If the StatefulSet has Pods already, it is the other workload that can have none.
+        let other = self.namesake.clone().filter(|_| self.pods.is_empty())?;
+        Some(
+            self.explain(PhaseCause::PodNamesTaken { other })
+                .remedy(Remedy::DeleteNamesakeOrUseRollout),
+        )
     }
 
     /// Whose the StatefulSet is, if it is not ours: who claims it, or who came first.

@@ -54,14 +54,14 @@ pub enum ReplicaSetWrite {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Wait {
     /// Paused: only a change of the Deployment's own replicas is followed.
-    #[error("paused, nothing is moved")]
+    #[error("paused, no Pod is updated")]
     Paused,
     /// The ReplicaSet's controller has not seen the last write, so its counts are of before.
     #[error("ReplicaSet {0} has not been seen by its controller yet")]
     Unseen(String),
     /// One Pod fewer would be one too few.
     #[error(
-        "{available} of at least {least} Pods are available: the next one goes when more are; look at \
+        "{available} of at least {least} Pods are available: no more are removed until more are; check \
          the Pods of the new revision that are not ready"
     )]
     Available {
@@ -71,7 +71,7 @@ pub enum Wait {
         least: u32,
     },
     /// As many Pods as may be at once.
-    #[error("{pods} Pods, of at most {most} with maxSurge: the next one comes when one has gone")]
+    #[error("{pods} Pods, of at most {most} with maxSurge: no more are added until one is removed")]
     Surge {
         /// Pods there are.
         pods: u32,

@@ -132,3 +132,34 @@ async fn the_end_is_one_json_document_and_no_field_is_in_it_twice() {
     let lines = text.lines().filter(|line| line.starts_with("  \"")).count();
     assert_eq!(lines, fields, "{text}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_step_with_crashing_pods_is_not_reached() {
+    let (mut rollout, deployment) = at("StepPaused");
+    let blocked = json!({"type": "Blocked", "status": "True", "reason": "PodsRestarting"});
+    rollout["status"]["conditions"].as_array_mut().unwrap().push(blocked);
+    for goal in ["--for=paused", "--for=step=2", "--for=percent=60"] {
+        assert_eq!(waited(&[goal], &[(rollout.clone(), deployment.clone())]).await.0, 3, "{goal}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_finished_release_is_not_done_between_two_crashes() {
+    for (crashed, code) in [("2026-11-29T11:59:58Z", 3), ("2026-11-29T11:58:00Z", 0)] {
+        let owner = json!({"kind": "ReplicaSet", "uid": "u-bbb", "controller": true});
+        let container =
+            json!({"restartCount": 4, "lastState": {"terminated": {"finishedAt": crashed}}});
+        let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": crashed});
+        let pod = json!({
+            "metadata": {"name": "web-bbb-x", "ownerReferences": [owner]},
+            "status": {"phase": "Running", "conditions": [ready], "containerStatuses": [container]},
+        });
+        let api = FakeApi::in_steps()
+            .with(PATH, &healthy("True"))
+            .with(WORKLOAD, &deployment_done())
+            .with("/api/v1/namespaces/default/pods", &json!({"items": [pod]}));
+        let out = &mut Out::to(OutputBuffer::default());
+        let exit = wait(&api.session(), &flags(&["rollout/web"]), out).await.unwrap();
+        assert_eq!(exit.code(), code, "{crashed}");
+    }
+}

@@ -1,0 +1,119 @@
+//! The causes for which a budget, a mover or the health check holds a rollout.
+
+use std::fmt;
+
+use jiff::Timestamp;
+
+use super::{PodProblem, causes, clause, listed, pods};
+use crate::mover::replica_sets::Wait;
+use crate::reason::Reason;
+use crate::world::BudgetLimit;
+
+causes! {
+    /// Why no more Pods are updated right now.
+    pub enum Cause about object;
+
+    // Pods
+    PodsPending { awaited: u32, replicas: u32, pod: Option<Box<PodProblem>> } => Reason::WaitingForPods,
+        "waiting for {awaited} of {}{}", pods(*replicas), clause(pod.as_ref());
+    LowerPod { awaited: u32, replicas: u32, pod: Box<PodProblem> }
+        => if pod.is_ready() { Reason::WaitingForPods } else { Reason::LowerPodNotReady },
+        "{}{pod}, and podManagementPolicy OrderedReady creates no higher Pod until it is available",
+        if *awaited > 0 { format!("waiting for {awaited} of {replicas} Pods; ") } else { String::new() };
+    ControllersTurn { opened: usize, unavailable: Option<Box<PodProblem>> } => Reason::WaitingForPods,
+        "waiting for the controller of {object} to replace {}{}", pods(*opened),
+        clause(unavailable.as_ref().map(|pod| format!("{pod}, and counts as unavailable")));
+    ReplicaSets { wait: Wait } => Reason::WaitingForPods,
+        "{wait}";
+    Restarted { failing: usize, updated: usize, seconds: i64, crashing: bool, pod: Box<PodProblem> }
+        => if *crashing { Reason::PodsRestarting } else { Reason::WaitingForPods },
+        "{failing} of {updated} updated Pods restarted and must stay ready for {seconds} s; {pod}";
+    PodsDown { failing: usize, updated: usize, pod: Box<PodProblem> } => Reason::PodsNotReady,
+        "{failing} of {updated} updated Pods are down; {pod}";
+
+    // Disruption budgets
+    BudgetSyncFailed { error: String } => Reason::BudgetNotReady,
+        "{object} cannot be computed by its controller: {error}";
+    BudgetNotObserved => Reason::BudgetNotReady,
+        "{object} has changed and its controller has not seen it yet";
+    BudgetWithoutLimit => Reason::BudgetNeverAllows,
+        "{object} has {}, so it never allows a disruption", BudgetLimit::Unset;
+    BudgetNeedsAll { limit: BudgetLimit, needed: u32, expected: u32 } => Reason::BudgetNeverAllows,
+        "{object} ({limit}) wants {needed} of {expected} Pods healthy, so it never allows a disruption";
+    BudgetLags { limit: BudgetLimit, replicas: u32, healthy: u32, needed: u32 } => Reason::WaitingForPods,
+        "waiting for the controller of {object} ({limit}) to see that all {replicas} Pods are ready; it \
+         counts {healthy} healthy, {needed} needed";
+    BudgetUsed { limit: BudgetLimit, healthy: u32, needed: u32, unready: Vec<String> }
+        => Reason::BudgetExhausted,
+        "{object} ({limit}) allows no disruption now: {healthy} healthy, {needed} needed; not ready: {}",
+        listed(unready);
+    BudgetUsedByOthers { limit: BudgetLimit, healthy: u32, needed: u32, kind: &'static str }
+        => Reason::BudgetExhausted,
+        "{object} ({limit}) allows no disruption now: {healthy} healthy, {needed} needed; Pods that do not \
+         belong to this {kind} use it up";
+    BudgetProtectsUnready { pod: String, healthy: u32, needed: u32 } => Reason::UnhealthyPodsHoldBudget,
+        "Pod {pod} runs an old revision and is not ready, but {object} refuses its eviction: {healthy} \
+         healthy, {needed} needed";
+    SeveralBudgets { names: Vec<String> } => Reason::AmbiguousBudget,
+        "PodDisruptionBudgets {} all select the Pods of {object}, and the Eviction API refuses such Pods",
+        listed(names);
+
+    // Evictions
+    Interval { seconds: i64, next: Timestamp } => Reason::WaitingForInterval,
+        "minPodEvictionIntervalSeconds is {seconds}: the next Pod may be evicted at {next:.0}";
+    EvictionRefused { reason: Reason, answer: String } => *reason,
+        "the eviction of Pod {} was refused: {answer}", object.name;
+    ApiServerBusy { until: Timestamp } => Reason::ApiServerBusy,
+        "the API server is busy and asked for no requests until {until:.0}";
+
+    // Partitions
+    Settling { revision: String } => Reason::Settling,
+        "waiting for {object} to finish at revision {revision} before a partition can hold it";
+    MixedRevisions => Reason::CannotHold,
+        "the Pods of {object} are not all ready at one revision, so no partition can hold them";
+    BrokenBelowPartition { hold: Box<super::Hold> } => hold.reason(),
+        "{hold}; Pod {} is broken at the revision that the partition holds, so it would come back broken",
+        object.name;
+
+    // Service discovery
+    DiscoveryUnreachable { error: String } => Reason::DiscoveryUnreachable,
+        "no more Pods are updated while service discovery cannot be reached: {error}";
+    ServiceVanished { service: String } => Reason::ServiceVanished,
+        "service {service} has disappeared from service discovery, so no more Pods are updated";
+}
+
+impl Cause {
+    /// The Pod whose problem this cause reports.
+    pub(crate) fn pod(&self) -> Option<&PodProblem> {
+        match self {
+            Self::PodsPending { pod, .. } | Self::ControllersTurn { unavailable: pod, .. } => {
+                pod.as_deref()
+            }
+            Self::LowerPod { pod, .. }
+            | Self::Restarted { pod, .. }
+            | Self::PodsDown { pod, .. } => Some(pod),
+            Self::BrokenBelowPartition { hold } => hold.cause.pod(),
+            _ => None,
+        }
+    }
+}
+
+/// Why Pods are updated one at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pacing {
+    /// No disruption budget selects them.
+    NoBudget,
+    /// The StatefulSet creates them in order.
+    OrderedReady,
+}
+
+impl fmt::Display for Pacing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NoBudget => "no PodDisruptionBudget selects the Pods, so they are updated one at a time; create one to \
+                 go faster",
+            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time; with Parallel, the budget \
+                 sets the pace",
+        })
+    }
+}

@@ -1,0 +1,154 @@
+//! Why a rollout is where it is, as data.
+//!
+//! Decisions build and match on an [`Explanation`]. It becomes a sentence once, when a front fills in its
+//! status, and no decision reads that sentence back.
+//!
+//! Causes are declared in tables, each row with its data, reason code and wording: [`Cause`] for budgets,
+//! movers and Pod health, and a `cause.rs` in each front.
+
+mod cause;
+mod pod;
+mod remedy;
+
+use std::fmt;
+
+use jiff::Timestamp;
+
+use crate::reason::Reason;
+pub use cause::{Cause, Pacing};
+pub use pod::PodProblem;
+pub use remedy::Remedy;
+
+/// A cause, the object it concerns, since when, and what to do about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explanation<C> {
+    /// What is the case.
+    pub cause: C,
+    /// The object to inspect.
+    pub object: Box<ObjectName>,
+    /// When it began, if the cluster records that. Otherwise the condition's own times say it.
+    pub since: Option<Timestamp>,
+    /// What a user can do; `None` if waiting is enough.
+    pub remedy: Option<Remedy>,
+}
+
+/// Why no more Pods are updated right now.
+pub type Hold = Explanation<Cause>;
+
+/// A table of causes.
+pub trait Explain: Sized {
+    /// The code for conditions, events and metrics.
+    fn reason(&self) -> Reason;
+
+    /// The cause in words, without the remedy.
+    fn text(&self, object: &ObjectName) -> String;
+
+    /// Attaches the object that the cause concerns.
+    fn about(self, object: ObjectName) -> Explanation<Self> {
+        Explanation { cause: self, object: Box::new(object), since: None, remedy: None }
+    }
+}
+
+impl<C: Explain> Explanation<C> {
+    /// The code for conditions, events and metrics.
+    pub fn reason(&self) -> Reason {
+        self.cause.reason()
+    }
+
+    pub(crate) fn since(self, since: impl Into<Option<Timestamp>>) -> Self {
+        Self { since: since.into(), ..self }
+    }
+
+    pub(crate) fn remedy(self, remedy: impl Into<Option<Remedy>>) -> Self {
+        Self { remedy: remedy.into(), ..self }
+    }
+
+    /// Wraps the cause in another one.
+    pub(crate) fn map<D>(self, wrap: impl FnOnce(C) -> D) -> Explanation<D> {
+        let Self { cause, object, since, remedy } = self;
+        Explanation { cause: wrap(cause), object, since, remedy }
+    }
+}
+
+impl<C: Explain> fmt::Display for Explanation<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.cause.text(&self.object))?;
+        if let Some(since) = self.since {
+            write!(f, " since {since:.0}")?;
+        }
+        if let Some(remedy) = self.remedy {
+            write!(f, "; {}", remedy.text(&self.object))?;
+        }
+        Ok(())
+    }
+}
+
+/// An object in the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObjectName {
+    /// The kind, as messages name it.
+    pub kind: String,
+    /// The namespace.
+    pub namespace: String,
+    /// The name.
+    pub name: String,
+}
+
+impl ObjectName {
+    pub(crate) fn new(kind: &str, namespace: &str, name: &str) -> Self {
+        Self { kind: kind.to_owned(), namespace: namespace.to_owned(), name: name.to_owned() }
+    }
+}
+
+impl fmt::Display for ObjectName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}/{}", self.kind, self.namespace, self.name)
+    }
+}
+
+/// Declares an enum of causes. A row is `Variant { fields } => reason, "format string", arguments;`.
+macro_rules! causes {
+    (
+        $(#[$doc:meta])* $vis:vis enum $type:ident about $object:ident;
+        $($(#[$row_doc:meta])* $name:ident $({ $($field:ident: $data:ty),+ })?
+            => $reason:expr, $text:literal $(, $argument:expr)*;)+
+    ) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "each row's wording explains its fields")]
+        $vis enum $type { $($(#[$row_doc])* $name $({ $($field: $data),+ })?,)+ }
+
+        #[allow(unused_variables, reason = "a row may use a field for its reason or its text alone")]
+        impl $crate::explain::Explain for $type {
+            fn reason(&self) -> $crate::reason::Reason {
+                match self { $(Self::$name $({ $($field),+ })? => $reason,)+ }
+            }
+
+            fn text(&self, $object: &$crate::explain::ObjectName) -> String {
+                match self { $(Self::$name $({ $($field),+ })? => format!($text $(, $argument)*),)+ }
+            }
+        }
+    };
+}
+pub(crate) use causes;
+
+/// `1 Pod`, `2 Pods`.
+pub(crate) fn pods(number: impl TryInto<u32>) -> String {
+    match number.try_into().unwrap_or(u32::MAX) {
+        1 => "1 Pod".to_owned(),
+        number => format!("{number} Pods"),
+    }
+}
+
+/// The first few names, and how many more there are.
+pub(crate) fn listed(names: &[String]) -> String {
+    match names.split_at(names.len().min(5)) {
+        (all, []) => all.join(", "),
+        (first, more) => format!("{} and {} more", first.join(", "), more.len()),
+    }
+}
+
+/// An optional clause, with its semicolon.
+pub(crate) fn clause(text: Option<impl fmt::Display>) -> String {
+    text.map(|text| format!("; {text}")).unwrap_or_default()
+}

@@ -1,0 +1,114 @@
+//! What a user can do about a cause.
+
+use super::ObjectName;
+
+/// A way out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the wording below explains each variant")]
+pub enum Remedy {
+    FixPod,
+    FixPodOrRaiseMaxUnavailable,
+    ReadCrashLog,
+    DescribePod,
+    RollBack,
+    RollBackOrRetry,
+    RaiseMaxUnavailable,
+    LowerMinAvailable,
+    UseAbsoluteMinAvailable,
+    KeepOneBudget,
+    AllowUnhealthyOrDelete,
+    AllowUnhealthyOrReplace,
+    DeleteHigherPods,
+    StopPreventingLeaks,
+    AcceptLeak,
+    RestoreService,
+    CorrectStatefulSet,
+    Recreate,
+    DeleteOwner,
+    DeleteNamesakeOrUseRollout,
+    KeepOneRollout,
+    DeleteOrRenameRollout,
+    UseRollingUpdate,
+    UsePartitionStyle,
+    UnpauseWorkload,
+    ReplaceRelease,
+    ReapplyStrategy,
+    StopOtherManager,
+    EnableWebhook,
+    AddLabelToManifest,
+}
+
+impl Remedy {
+    /// The remedy in words, for the object that the cause concerns.
+    pub fn text(self, object: &ObjectName) -> String {
+        let ObjectName { kind, namespace, name } = object;
+        match self {
+            Self::FixPod => "fix that Pod".into(),
+            Self::FixPodOrRaiseMaxUnavailable => {
+                format!("fix that Pod, or raise maxUnavailable of the {kind}")
+            }
+            Self::ReadCrashLog => {
+                format!("check `kubectl logs --previous {name} -n {namespace}`, or roll back")
+            }
+            Self::DescribePod => {
+                format!("check `kubectl describe pod {name} -n {namespace}`, or roll back")
+            }
+            Self::EnableWebhook => "start the operator with --webhook-bind-address".into(),
+            Self::AddLabelToManifest => {
+                "add that label, with any value, to the workload's manifest".into()
+            }
+            Self::RollBack => "roll back".into(),
+            Self::RollBackOrRetry => {
+                "roll back by applying the earlier template, or try again with a new \
+                     rolloutIdentity"
+                    .into()
+            }
+            Self::RaiseMaxUnavailable => "set maxUnavailable to at least 1".into(),
+            Self::LowerMinAvailable => {
+                "lower minAvailable, or put maxUnavailable of at least 1 in its place".into()
+            }
+            Self::UseAbsoluteMinAvailable => "give it minAvailable as a number".into(),
+            Self::KeepOneBudget => "delete one or narrow its selector".into(),
+            Self::AllowUnhealthyOrDelete => {
+                "set its unhealthyPodEvictionPolicy to AlwaysAllow, or delete the Pod".into()
+            }
+            Self::AllowUnhealthyOrReplace => {
+                "set its unhealthyPodEvictionPolicy to AlwaysAllow, or unhealthyPods: Replace in \
+                     the rollout"
+                    .into()
+            }
+            Self::DeleteHigherPods => "delete the Pods above it by hand, or roll back".into(),
+            Self::StopPreventingLeaks => {
+                "set percent to 100, or versionLeak to Report for this rollout".into()
+            }
+            Self::AcceptLeak => {
+                "to continue, set a new rolloutIdentity or change versionLeak".into()
+            }
+            Self::RestoreService => {
+                "bring it back, or remove it from serviceDiscovery.serviceNames".into()
+            }
+            Self::CorrectStatefulSet => "correct spec.statefulset".into(),
+            Self::Recreate => {
+                "to create it again, change the rollout's spec or rolloutIdentity".into()
+            }
+            Self::DeleteOwner => format!("delete that one, or name another {kind}"),
+            Self::DeleteNamesakeOrUseRollout => {
+                "delete that workload, or name another StatefulSet; to release it as it is, \
+                     create a Rollout (rollouts.kruise.io) for it in place of this resource"
+                    .into()
+            }
+            Self::KeepOneRollout => "delete one of the two".into(),
+            Self::DeleteOrRenameRollout => "delete it, or give the Rollout another name".into(),
+            Self::UseRollingUpdate => "set spec.strategy.type to RollingUpdate".into(),
+            Self::UsePartitionStyle => "set it to Partition".into(),
+            Self::UnpauseWorkload => "remove `paused: true` from its updateStrategy".into(),
+            Self::ReplaceRelease => {
+                "a Rollout starts the next release by itself; without one, delete this \
+                     BatchRelease and create another"
+                    .into()
+            }
+            Self::ReapplyStrategy => format!("apply its own strategy to the {kind} again"),
+            Self::StopOtherManager => "stop it, and Sluice continues where it left off".into(),
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! Why a BatchRelease is where it is.
+
+use super::decision::Original;
+use super::world::Rolling;
+use crate::explain::{Cause, PodProblem, causes, clause, listed, pods};
+use crate::reason::Reason;
+use crate::world::Strategy;
+
+causes! {
+    /// The cause behind `status.message` and the conditions.
+    pub(super) enum ReleaseCause about object;
+
+    // The release cannot run
+    UnsupportedKind => Reason::UnsupportedWorkload,
+        "{object} is not of a kind that can be released in batches";
+    Missing => Reason::WorkloadNotFound,
+        "{object} does not exist; the release continues when it is back";
+    Deleting => Reason::WorkloadNotFound,
+        "{object} is being deleted";
+    Owned { owner: String } => Reason::OwnedByAnother,
+        "{object} belongs to {owner}";
+    UnsupportedStyle { style: String } => Reason::UnsupportedStyle,
+        "rollingStyle {style} is not supported";
+    InvalidPlan { error: String } => Reason::InvalidPlan,
+        "releasePlan is invalid: {error}";
+    NoBatches => Reason::NoBatches,
+        "releasePlan.batches is empty: there is nothing to release";
+    WriteRefused { error: String } => Reason::CannotWriteWorkload,
+        "{object} cannot be written: {error}";
+
+    // It writes
+    Starting => Reason::Beginning,
+        "starting the release";
+    TakingOver => Reason::TakingOver,
+        "taking over {object} and holding its Pods";
+    TakingOverAgain => Reason::TakingOver,
+        "another writer removed the hold from {object}; taking it over again";
+    Evicting { names: Vec<String>, updated: u32, target: u32 } => Reason::Moving,
+        "updating {}; {updated} of {target} Pods are updated or about to be", listed(names);
+    LoweringPartition { to: crate::quantity::IntOrPercent, updated: u32, target: u32 } => Reason::Moving,
+        "lowering the partition to {to}; {updated} of {target} Pods are updated or about to be";
+    RaisingPartition { updated: u32, target: u32 } => Reason::Moving,
+        "raising the partition; {updated} of {target} Pods are updated or about to be";
+    CreatingReplicaSet { size: u32 } => Reason::Sizing,
+        "creating the new ReplicaSet with {}", pods(*size);
+    ScalingReplicaSet { name: String, size: u32 } => Reason::Sizing,
+        "scaling ReplicaSet {name} to {}", pods(*size);
+    Unsaturating { name: String } => Reason::Sizing,
+        "preparing to scale down ReplicaSet {name}";
+    Labelling { count: usize } => Reason::Labelling,
+        "labelling {} with the batch number", pods(*count);
+    LabellingUpToDate { count: usize } => Reason::Labelling,
+        "labelling {} as needing no update", pods(*count);
+    Publishing => Reason::Labelling,
+        "writing the batch's counts to {object}";
+
+    // It waits
+    NotObserved { generation: i64 } => Reason::WaitingForController,
+        "waiting for the controller of {object} to see generation {generation}";
+    Held { cause: Cause } => cause.reason(),
+        "{}", cause.text(object);
+    BatchPending {
+        batch: u32, of: usize, lacks: Shortfall, held: Option<Box<Cause>>, pod: Option<Box<PodProblem>>
+    } => held.as_deref().map_or(lacks.reason(), Cause::reason),
+        "batch {batch} of {of}: {}{}{}", lacks.text(object),
+        clause(held.as_ref().map(|cause| cause.text(object))), clause(pod.as_ref());
+    Paused { updated: u32, target: u32 } => Reason::Paused,
+        "the Rollout is paused; {updated} of {target} Pods run the new revision";
+    WorkloadPaused { updated: u32, target: u32 } => Reason::WorkloadPaused,
+        "{object} was paused during the release; {updated} of {target} Pods run the new revision";
+    Superseded { current: String, released: String } => Reason::TemplateChanged,
+        "{object} is now at revision {current}, but this is a release of {released}, so no more Pods are \
+         updated";
+    BatchReady { batch: u32, of: usize, last_allowed: bool } => Reason::BatchReady,
+        "batch {batch} of {of} is ready{}", clause(last_allowed.then_some("batchPartition allows no more"));
+    NextBatch { batch: u32, of: usize } => Reason::NextBatch,
+        "starting batch {batch} of {of}";
+
+    // It ends
+    LeavingHeld => Reason::LettingGo,
+        "ending the release; {object} stays held";
+    HandingBack => Reason::GivingBack,
+        "handing {object} back with its own strategy";
+    StrategyLost { annotation: String, fallback: Original } => Reason::AnnotationSpoilt,
+        "annotation {annotation} of {object} cannot be read, so the strategy saved in it is lost: it will be \
+         handed back with {}", strategy(*fallback);
+    LeftHeld => Reason::Completed,
+        "the release has ended; {object} stays held";
+    LeftToRollout => Reason::Completed,
+        "the release has ended; the Rollout hands {object} back";
+    HandedBack => Reason::Completed,
+        "{object} was handed back";
+    Aborted { done: bool } => if *done { Reason::Completed } else { Reason::GivingBack },
+        "`sluice abort` has handed {object} back";
+    Abandoned { cause: Box<ReleaseCause> } => Reason::Completed,
+        "{}", cause.text(object);
+    /// Completed earlier: the stored message stays.
+    Stored { message: String } => Reason::Completed,
+        "{message}";
+}
+
+causes! {
+    /// What a batch lacks to be ready.
+    pub(super) enum Shortfall about object;
+
+    Updated { updated: u32, desired: u32 } => Reason::WaitingForPods,
+        "{updated} of {desired} Pods run the new revision";
+    Available { available: u32, desired: u32, tolerated: u32 } => Reason::WaitingForPods,
+        "{available} of {desired} Pods of the new revision are available{}",
+        clause((*tolerated > 0).then(|| format!("{tolerated} may be missing")));
+    AnyAvailable => Reason::WaitingForPods,
+        "no Pod of the new revision is available";
+    Labelled { labelled: u32, planned: u32 } => Reason::WaitingForPods,
+        "{labelled} of {planned} Pods have their batch label";
+}
+
+fn strategy(original: Original) -> String {
+    match original {
+        Original::Strategy(Strategy::OnDelete) => "OnDelete".to_owned(),
+        Original::Strategy(Strategy::RollingUpdate { partition: 0 }) => "RollingUpdate".to_owned(),
+        Original::Strategy(Strategy::RollingUpdate { partition }) => {
+            format!("RollingUpdate and the partition {partition}")
+        }
+        Original::Rolling(Rolling { max_surge, max_unavailable }) => {
+            format!("RollingUpdate, maxSurge {max_surge} and maxUnavailable {max_unavailable}")
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Why a Rollout is where it is.
+
+use crate::explain::{causes, pods};
+use crate::reason::Reason;
+
+causes! {
+    /// The condition `Progressing`. Where OpenKruise Rollouts has the same stage, the wording is theirs on
+    /// purpose: scripts match on it.
+    pub(super) enum Stage about object;
+
+    Initializing => Reason::Initializing,
+        "Rollout is in Progressing";
+    Restarting => Reason::Initializing,
+        "Workload is continuous release";
+    Rolling => Reason::InRolling,
+        "Rollout is in Progressing";
+    Step { step: u32, of: u32, activity: StepActivity } => activity.reason(),
+        "Rollout is in step({step}/{of}), and {}", activity.text(object);
+    Paused => Reason::Paused,
+        "Rollout has been paused, you can resume it by kube-cli";
+    Finalising => Reason::Finalising,
+        "Rollout has been completed and some closing work is being done";
+    Cancelling => Reason::Cancelling,
+        "The workload has been rolled back and the rollout process will be canceled";
+    Succeeded => Reason::Completed,
+        "Rollout progressing has been completed";
+    Cancelled => Reason::Completed,
+        "Rollout progressing has been canceled";
+}
+
+causes! {
+    /// What the current step is doing.
+    pub(super) enum StepActivity about object;
+
+    Updating => Reason::InRolling,
+        "upgrade workload to new version";
+    TimedPause { seconds: u32 } => Reason::InRolling,
+        "wait duration({seconds} seconds) to enter the next step";
+    ExtendedPause { seconds: u32 } => Reason::InRolling,
+        "waits until its restarted Pods have stayed ready for {seconds} seconds";
+    AwaitingApproval => Reason::InRolling,
+        "you need manually confirm to enter the next step";
+    Approved => Reason::InRolling,
+        "continues when its Pods are ready";
+}
+
+causes! {
+    /// The condition `Blocked`, for problems that a user must fix before any release can run.
+    pub(super) enum Obstacle about object;
+
+    OtherManager { holder: String } => Reason::OtherManager,
+        "the manager of OpenKruise Rollouts runs on this cluster ({holder})";
+    NotServed { error: String } => Reason::NotServed,
+        "{error}";
+    InvalidPlan { error: String } => Reason::InvalidPlan,
+        "{error}";
+    UnsupportedWorkload { error: String } => Reason::UnsupportedWorkload,
+        "{error}";
+    Recreates { workload: String } => Reason::UnsupportedWorkload,
+        "{workload} has the strategy Recreate, which replaces all Pods at once and allows no steps";
+    WorkloadTaken { rival: String, workload: String } => Reason::WorkloadTaken,
+        "Rollout {rival} already manages {workload}";
+    ReleaseTaken => Reason::ReleaseTaken,
+        "{object} is not this Rollout's";
+}
+
+causes! {
+    /// The condition `Stuck`: what should happen without a user's help.
+    pub(super) enum Awaited about object;
+
+    Batch { step: u32, of: u32, updated: u32, ready: u32 } => Reason::Waiting,
+        "step {step}/{of}: {} updated, {ready} of them ready", pods(*updated);
+    Health => Reason::Waiting,
+        "the updated Pods are not healthy";
+    HandBack => Reason::Waiting,
+        "waiting for the BatchRelease to hand the workload back";
+    ReleaseDeletion => Reason::Waiting,
+        "waiting for the BatchRelease to be deleted";
+    RemainingPods { updated: u32, replicas: u32 } => Reason::Waiting,
+        "{updated} of {replicas} Pods run the current template";
+}
+
+causes! {
+    /// The condition `ChangesHeld`: why the next change may not be held.
+    pub(super) enum Gap about object;
+
+    NoWebhook { workload: String } => Reason::NoWebhook,
+        "the operator runs without its webhook, so a change of {workload} can reach more Pods than the first \
+         step allows";
+    LabelRemoved { workload: String } => Reason::LabelRemoved,
+        "another writer keeps removing the label rollouts.kruise.io/workload-type from {workload}, so a \
+         change can reach more Pods than the first step allows";
+}
