@@ -15,15 +15,15 @@ use crate::exit::Failure;
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Cluster")]
 pub(crate) struct Connection {
-    /// Kubeconfig of the cluster; without it KUBECONFIG, ~/.kube/config, or the account of the Pod
+    /// The kubeconfig; by default KUBECONFIG, ~/.kube/config, or the Pod's service account
     #[arg(long, value_name = "FILE")]
     pub(crate) kubeconfig: Option<PathBuf>,
 
-    /// Context of the kubeconfig; without it the current one
+    /// The kubeconfig context; by default the current one
     #[arg(long, value_name = "NAME")]
     pub(crate) context: Option<String>,
 
-    /// Namespace; without it that of the context
+    /// The namespace; by default that of the context
     #[arg(short, long, value_name = "NAME", value_parser = verbs::name::namespace)]
     pub(crate) namespace: Option<String>,
 }

@@ -21,26 +21,26 @@ use tokio::net::TcpListener;
 use crate::exit::Failure;
 use crate::webhook;
 
-/// What the cluster is made of.
+/// The flags of the embedded cluster.
 #[derive(clap::Args, Clone, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct EmbeddedArgs {
     /// Where the kubeconfig is written
     #[arg(long, value_name = "FILE", default_value = "sluice.kubeconfig")]
     pub(crate) kubeconfig: PathBuf,
 
-    /// How many Nodes there are
+    /// Number of Nodes
     #[arg(long, value_name = "NUMBER", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=5000))]
     pub(crate) nodes: u16,
 
-    /// How long a Pod takes to come up, as in 500ms or 10s
+    /// How long a Pod takes to start, such as 500ms or 10s
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = operator::flags::go::duration)]
     pub(crate) start_up: Duration,
 
-    /// Have Kruise's CloneSets, StatefulSets and DaemonSets, and what runs behind them
+    /// Also run Kruise's CloneSets, Advanced StatefulSets and Advanced DaemonSets
     #[arg(long)]
     pub(crate) kruise: bool,
 
-    /// Where it listens, on loopback only since whoever comes may do everything; port 0 is any free one
+    /// Listen address; loopback only, because every client is an admin. Port 0 picks a free port
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:0", value_parser = loopback)]
     pub(crate) listen: SocketAddr,
 }
@@ -55,7 +55,7 @@ fn loopback(text: &str) -> Result<SocketAddr, String> {
     if address.ip().is_loopback() {
         return Ok(address);
     }
-    Err("everybody who reaches it may do everything, so it listens on loopback only".to_owned())
+    Err("every client is an admin, so the cluster listens on loopback only".to_owned())
 }
 
 /// A cluster that listens.
@@ -70,7 +70,7 @@ pub(crate) struct Embedded {
 
 impl Embedded {
     /// Listens and writes the kubeconfig.
-    pub(crate) async fn start(flags: &Flags) -> Result<Self, Failure> {
+    pub(crate) async fn start(flags: &EmbeddedArgs) -> Result<Self, Failure> {
         let listener = TcpListener::bind(flags.listen).await.map_err(|error| {
             Failure::Failed(format!("--listen {}: cannot listen: {error}", flags.listen))
         })?;
@@ -150,7 +150,8 @@ fn write(path: &Path, text: &str) -> Result<(), Failure> {
     if let Ok(there) = std::fs::metadata(path)
         && !(there.is_file() && ours(path))
     {
-        let why = "what is there is not from an embedded cluster; --kubeconfig names another place";
+        let why =
+            "it exists and is not from an embedded cluster; choose another path with --kubeconfig";
         return Err(failed(why));
     }
     let beside = path.with_extension("kubeconfig.new");
@@ -248,7 +249,7 @@ mod tests {
     async fn who_comes_with_a_token_is_heard_since_it_comes_over_tls() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("kubeconfig");
-        let flags = Flags {
+        let flags = EmbeddedArgs {
             kubeconfig: path.clone(),
             nodes: 1,
             start_up: Duration::ZERO,

@@ -1,4 +1,4 @@
-//! Exit codes, and what ends a command before its end: the one place where a code is decided.
+//! Exit codes, and the mapping from errors to them.
 
 use std::io;
 use std::process::ExitCode;
@@ -26,11 +26,11 @@ pub(crate) enum Exit {
 /// The codes as `sluice --help` shows them.
 pub(crate) const TABLE: &str = "\
 Exit codes, the same for every command:
-  0  done, or the state that was asked for is reached
-  1  failed: the rollout, or what the command tried
+  0  done, or the requested state is reached
+  1  the rollout or the command failed
   2  wrong usage
-  3  blocked: the rollout cannot go on until something else is changed
-  4  time-out
+  3  blocked: the rollout cannot continue until something else changes
+  4  timed out
   5  not found or forbidden";
 
 impl Exit {
@@ -47,7 +47,7 @@ impl Exit {
     }
 }
 
-/// What ends a command early. Each names the object and, where there is one, the remedy.
+/// The error of a command. Each message names the object and, where there is one, the remedy.
 #[derive(Debug, Error)]
 pub(crate) enum Failure {
     /// It could not be done.
@@ -68,8 +68,7 @@ pub(crate) enum Failure {
 }
 
 impl Failure {
-    /// The exit code that it comes to. A reader that has seen enough (`sluice … | head`) is no
-    /// failure.
+    /// The exit code. A closed pipe (`sluice … | head`) is not a failure.
     pub(crate) fn exit(&self) -> Exit {
         match self {
             Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Done,
@@ -84,16 +83,16 @@ impl Failure {
 }
 
 /// How a command ended.
-pub(crate) type Outcome = Result<Exit, Failure>;
+pub(crate) type CommandResult = Result<Exit, Failure>;
 
-/// Says what went wrong on standard error, and gives the code.
-pub(crate) fn conclude(outcome: &Outcome) -> ExitCode {
+/// Prints the error, if any, and returns the exit code.
+pub(crate) fn conclude(outcome: &CommandResult) -> ExitCode {
     let exit = match outcome {
         Ok(exit) => *exit,
         Err(failure) => {
             let exit = failure.exit();
             if exit != Exit::Done {
-                crate::out::complain(&format!("error: {failure}"));
+                crate::out::print_error(&format!("error: {failure}"));
             }
             exit
         }

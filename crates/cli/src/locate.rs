@@ -1,19 +1,19 @@
-//! Where in a YAML file a field is, so that a finding can be clicked on.
+//! Finds the line and column of a field in a YAML file.
 
 use granit_parser::{Event, Marker, Parser};
 
 /// Line and column, both from 1.
-pub(crate) type Place = (usize, usize);
+pub(crate) type Position = (usize, usize);
 
 /// An object of a file, with the places of its fields.
 #[derive(Debug)]
 pub(crate) struct Located {
-    place: Place,
-    node: Node,
+    place: Position,
+    node: YamlNode,
 }
 
 #[derive(Debug)]
-enum Node {
+enum YamlNode {
     Map(Vec<(String, Located)>),
     List(Vec<Located>),
     Scalar(String),
@@ -22,7 +22,7 @@ enum Node {
 /// The objects of a file in the order of [`api::parse`]: documents that are not empty, and the items
 /// of a `List`. What cannot be parsed has none.
 pub(crate) fn objects(yaml: &str) -> Vec<Located> {
-    let mut reader = Reader { events: Parser::new_from_str(yaml) };
+    let mut reader = YamlReader { events: Parser::new_from_str(yaml) };
     let mut objects = Vec::new();
     while let Some((event, _)) = reader.next() {
         if matches!(event, Event::DocumentStart(..))
@@ -35,16 +35,16 @@ pub(crate) fn objects(yaml: &str) -> Vec<Located> {
 }
 
 fn flatten(object: Located, objects: &mut Vec<Located>) {
-    let Node::Map(fields) = &object.node else { return };
+    let YamlNode::Map(fields) = &object.node else { return };
     let is_list = fields.iter().any(|(key, value)| {
-        key == "kind" && matches!(&value.node, Node::Scalar(text) if text == "List")
+        key == "kind" && matches!(&value.node, YamlNode::Scalar(text) if text == "List")
     });
     let has_items =
-        fields.iter().any(|(key, value)| key == "items" && matches!(value.node, Node::List(_)));
+        fields.iter().any(|(key, value)| key == "items" && matches!(value.node, YamlNode::List(_)));
     match object.node {
-        Node::Map(fields) if is_list && has_items => {
+        YamlNode::Map(fields) if is_list && has_items => {
             for (_, value) in fields.into_iter().filter(|(key, _)| key == "items") {
-                if let Node::List(items) = value.node {
+                if let YamlNode::List(items) = value.node {
                     items.into_iter().for_each(|item| flatten(item, objects));
                 }
             }
@@ -56,9 +56,9 @@ fn flatten(object: Located, objects: &mut Vec<Located>) {
 impl Located {
     /// Place of a field by its path, as in `spec.template.spec.containers[0].image`; of what is
     /// nearest above where the field is missing.
-    pub(crate) fn find(&self, path: &str) -> Place {
+    pub(crate) fn find(&self, path: &str) -> Position {
         match &self.node {
-            Node::Map(fields) => {
+            YamlNode::Map(fields) => {
                 // A key may have dots in it: the longest that fits is meant.
                 let fits = fields.iter().filter_map(|(key, value)| {
                     let rest = path.strip_prefix(key.as_str())?;
@@ -73,7 +73,7 @@ impl Located {
                     None => self.place,
                 }
             }
-            Node::List(items) => {
+            YamlNode::List(items) => {
                 let index = path.strip_prefix('[').and_then(|path| path.split_once(']'));
                 let item = index.and_then(|(number, rest)| {
                     Some((items.get(number.parse::<usize>().ok()?)?, rest))
@@ -83,16 +83,16 @@ impl Located {
                     None => self.place,
                 }
             }
-            Node::Scalar(_) => self.place,
+            YamlNode::Scalar(_) => self.place,
         }
     }
 }
 
-struct Reader<'a> {
+struct YamlReader<'a> {
     events: Parser<'a, granit_parser::StrInput<'a>>,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> YamlReader<'a> {
     fn next(&mut self) -> Option<(Event<'a>, Marker)> {
         loop {
             let (event, span) = self.events.next()?.ok()?;
@@ -107,16 +107,16 @@ impl<'a> Reader<'a> {
         let (event, start) = self.next()?;
         let place = (start.line(), start.col() + 1);
         let node = match event {
-            Event::MappingStart(..) => Node::Map(self.map()),
+            Event::MappingStart(..) => YamlNode::Map(self.map()),
             Event::SequenceStart(..) => {
                 let mut items = Vec::new();
                 while let Some(item) = self.node() {
                     items.push(item);
                 }
-                Node::List(items)
+                YamlNode::List(items)
             }
-            Event::Scalar(text, ..) => Node::Scalar(text.into_owned()),
-            event if event.is_node() => Node::Scalar(String::new()),
+            Event::Scalar(text, ..) => YamlNode::Scalar(text.into_owned()),
+            event if event.is_node() => YamlNode::Scalar(String::new()),
             _ => return None,
         };
         Some(Located { place, node })
@@ -128,7 +128,7 @@ impl<'a> Reader<'a> {
             let Some(mut value) = self.node() else { break };
             // A field is where its key is, whatever its value looks like.
             value.place = key.place;
-            if let Node::Scalar(text) = key.node {
+            if let YamlNode::Scalar(text) = key.node {
                 fields.push((text, value));
             }
         }
@@ -166,7 +166,7 @@ items:
     percent: 7
 ";
 
-    fn check(object: usize, path: &str, expect: Place) {
+    fn check(object: usize, path: &str, expect: Position) {
         assert_eq!(objects(FILE)[object].find(path), expect, "{path}");
     }
 

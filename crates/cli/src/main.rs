@@ -1,4 +1,5 @@
-//! The `sluice` binary: flags → one command per file → exit code.
+//! The `sluice` binary. [`command`] parses the arguments and calls the `verbs` crate, [`show`] renders
+//! the result, [`out`] prints it, and [`exit`] chooses the exit code.
 
 mod command;
 mod connection;
@@ -19,7 +20,7 @@ use clap::Parser;
 
 fn main() -> ExitCode {
     // Wrong usage ends here with code 2, help and version with 0.
-    let line = command::Line::parse();
+    let line = command::CommandLine::parse();
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
         Err(error) => return exit::conclude(&Err(error.into())),

@@ -1,4 +1,4 @@
-//! Where a command writes: plain text or documents, in colours on a terminal alone.
+//! Standard output: text, JSON or YAML, with colours only on a terminal.
 
 use std::io;
 use std::io::{IsTerminal, Write};
@@ -8,24 +8,24 @@ use serde::Serialize;
 
 use crate::show::paint::Paint;
 
-/// How the result is written.
+/// The output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// For people, with more columns.
+    /// Text with more columns.
     Wide,
-    /// A JSON document; where a command follows changes, one a line.
+    /// A JSON document; one per line with --watch.
     Json,
     /// A YAML document.
     Yaml,
 }
 
-/// How the result is written, for commands that write no columns.
+/// The output format of commands without tables.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum PlainFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
     /// A JSON document.
@@ -44,7 +44,7 @@ impl From<PlainFormat> for Format {
     }
 }
 
-/// Standard output, or a buffer in tests. Every write is flushed: what is shown is whole.
+/// Standard output, or a buffer in tests. Every write is flushed.
 pub(crate) struct Out {
     to: Box<dyn Write + Send>,
     terminal: bool,
@@ -76,7 +76,7 @@ impl Out {
         Self { to: Box::new(writer), terminal: false, paint: Paint { on: false } }
     }
 
-    /// Whether a person looks at it as it is written.
+    /// Whether the output is a terminal.
     pub(crate) fn is_terminal(&self) -> bool {
         self.terminal
     }
@@ -136,8 +136,8 @@ impl Out {
     }
 }
 
-/// A line on standard error. That nobody reads it is no reason to fail.
-pub(crate) fn complain(line: &str) {
+/// Prints a line on standard error, and ignores a closed pipe.
+pub(crate) fn print_error(line: &str) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 

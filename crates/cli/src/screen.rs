@@ -4,14 +4,14 @@ use std::io;
 
 use crate::out::{Out, size};
 
-/// What is on the terminal now.
+/// Remembers the height of the last frame.
 #[derive(Debug, Default)]
 pub(crate) struct Screen {
     lines: usize,
 }
 
 impl Screen {
-    /// Draws over what it drew before; what does not fit on the terminal is cut off.
+    /// Replaces the last frame; text that does not fit is cut off.
     pub(crate) fn draw(&mut self, out: &mut Out, text: &str) -> io::Result<()> {
         let (width, height) = size();
         let mut frame = match self.lines {

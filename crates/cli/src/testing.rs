@@ -7,7 +7,7 @@ use clap::{Args, Command};
 use fakeapi::FakeApi;
 use verbs::Session;
 
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
 /// Flags as clap reads them.
@@ -16,12 +16,12 @@ pub(crate) fn flags<F: Args>(arguments: &[&str]) -> F {
     F::from_arg_matches(&command.try_get_matches_from(arguments).unwrap()).unwrap()
 }
 
-/// Something to write on and to read afterwards.
+/// Captures the output of a command.
 #[derive(Clone, Default)]
 pub(crate) struct OutputBuffer(Arc<Mutex<Vec<u8>>>);
 
 impl OutputBuffer {
-    /// What is on it.
+    /// The output so far.
     pub(crate) fn text(&self) -> String {
         String::from_utf8(self.0.lock().unwrap().clone()).unwrap()
     }
@@ -39,7 +39,7 @@ impl io::Write for OutputBuffer {
 }
 
 /// Checks that a command prints each warning once, and none about an operator that is alive.
-pub(crate) async fn check_warnings(command: impl AsyncFn(&Session, &mut Out) -> Outcome) {
+pub(crate) async fn check_warnings(command: impl AsyncFn(&Session, &mut Out) -> CommandResult) {
     for (renewed, silent) in [("2026-11-29T11:56:00Z", 1), ("2026-11-29T11:59:58Z", 0)] {
         let buffer = OutputBuffer::default();
         let session = FakeApi::with_warnings(renewed).session();

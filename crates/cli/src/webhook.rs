@@ -29,9 +29,7 @@ pub(crate) fn caller() -> WebhookCaller {
 
 async fn answer(call: &WebhookCall) -> Result<Value, String> {
     let Some(url) = &call.url else {
-        return Err(
-            "no network leads to a Service of the embedded cluster; use clientConfig.url".into()
-        );
+        return Err("the embedded cluster cannot reach Services; use clientConfig.url".into());
     };
     let (server, path) = split(url)?;
     let client = client(server, &call.ca_bundle).await?;

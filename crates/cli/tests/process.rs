@@ -64,7 +64,7 @@ spec: {replicas: 10, selector: {}, template: {}}
     std::fs::write(&file, format!("{clones}{budget}")).unwrap();
     check(&["plan", "-f", path], 0, "as PodDisruptionBudget web (maxUnavailable: 3) allows");
     std::fs::write(&file, clones.replace("CloneSet", "DaemonSet")).unwrap();
-    check(&["plan", "-f", path], 1, "nobody has counted its Nodes: give --replicas NUMBER");
+    check(&["plan", "-f", path], 1, "its number of Nodes is unknown: give --replicas NUMBER");
     check(&["plan", "-f", path, "--replicas", "3"], 0, "daemonset.apps.kruise.io/web, 3 Pods");
     std::fs::write(&file, rollout.replace("20%", "0%")).unwrap();
     check(&["lint", "-f", path], 1, "web.yaml:6:");

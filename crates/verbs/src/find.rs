@@ -1,4 +1,4 @@
-//! Which rollout is meant: by its kind and name, by its name alone, or by the workload that it leads.
+//! Resolves a name to a rollout: by kind and name, by name alone, or by the workload that it manages.
 
 use api::batches::{Rollout, WorkloadRef};
 use cluster::Front;
@@ -9,13 +9,13 @@ use crate::facts::{decoded, kind, require_namespace, stored};
 use crate::name::{NamedKind, RolloutName};
 use crate::{RefusalReason, Session, VerbError, resource};
 
-/// A rollout that is there.
+/// A rollout as it was read from the cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FoundRollout {
     pub front: Front,
     pub namespace: String,
     pub name: String,
-    /// As it was read.
+    /// The object as the API server returned it.
     pub raw: Value,
 }
 
@@ -25,12 +25,12 @@ impl FoundRollout {
         Self { front, namespace: namespace.to_owned(), name, raw }
     }
 
-    /// `rollout shop/web`: what messages call it.
+    /// The name in messages: `rollout shop/web`.
     pub fn title(&self) -> String {
         format!("{} {}/{}", resource::word(self.front), self.namespace, self.name)
     }
 
-    /// `rollout/web`: what an argument calls it.
+    /// The name as a command argument: `rollout/web`.
     pub fn argument(&self) -> String {
         format!("{}/{}", resource::word(self.front), self.name)
     }
@@ -45,8 +45,8 @@ impl FoundRollout {
         self.raw["metadata"]["resourceVersion"].as_str().unwrap_or_default()
     }
 
-    /// Reads it again.
-    pub async fn again(&self, session: &Session) -> Result<Self, VerbError> {
+    /// Reads the rollout again.
+    pub async fn reload(&self, session: &Session) -> Result<Self, VerbError> {
         let raw = session.get(&self.path(), &self.title()).await?;
         Ok(Self { raw, ..self.clone() })
     }
@@ -57,14 +57,14 @@ impl FoundRollout {
     }
 }
 
-/// Finds it.
+/// Finds the rollout in the session's namespace.
 pub async fn find(session: &Session, named: &RolloutName) -> Result<FoundRollout, VerbError> {
     let name = &named.name;
     match named.kind {
         Some(NamedKind::StatefulsetRollout) => one(session, Front::StatefulsetRollout, name).await,
         Some(NamedKind::Rollout) => one(session, Front::Rollout, name).await,
         Some(NamedKind::BatchRelease) => release(session, name).await,
-        Some(NamedKind::Workload(kind)) => leading(session, kind, name).await,
+        Some(NamedKind::Workload(kind)) => by_workload(session, kind, name).await,
         None => either(session, name).await,
     }
 }
@@ -87,17 +87,17 @@ async fn one(session: &Session, front: Front, name: &str) -> Result<FoundRollout
 async fn absent(session: &Session, words: &str) -> Result<FoundRollout, VerbError> {
     require_namespace(session).await?;
     let namespace = &session.namespace;
-    Err(VerbError::NotFound(format!("{words}; `sluice list -n {namespace}` shows what is there")))
+    Err(VerbError::NotFound(format!("{words}; `sluice list -n {namespace}` lists the rollouts")))
 }
 
-/// A name alone: whichever of the two resources has it.
+/// Looks a bare name up in both resources.
 async fn either(session: &Session, name: &str) -> Result<FoundRollout, VerbError> {
     let (percent, steps) =
         join!(get(session, Front::StatefulsetRollout, name), get(session, Front::Rollout, name));
     let namespace = &session.namespace;
     match (percent, steps) {
         (Ok(_), Ok(_)) => Err(VerbError::BadName(format!(
-            "{name} is the name of two in namespace {namespace}: say statefulsetrollout/{name} or \
+            "{name} is ambiguous in namespace {namespace}: use statefulsetrollout/{name} or \
              rollout/{name}"
         ))),
         (Ok(found), _) | (_, Ok(found)) => Ok(found),
@@ -116,36 +116,36 @@ async fn either(session: &Session, name: &str) -> Result<FoundRollout, VerbError
     }
 }
 
-/// A BatchRelease; where a Rollout wrote it, that is meant.
+/// Finds a BatchRelease, or the Rollout that owns it.
 async fn release(session: &Session, name: &str) -> Result<FoundRollout, VerbError> {
     let found = one(session, Front::BatchRelease, name).await?;
-    match writer(&found.raw) {
+    match owning_rollout(&found.raw) {
         Some(rollout) => one(session, Front::Rollout, rollout).await,
         None => Ok(found),
     }
 }
 
-/// The Rollout that wrote a BatchRelease, if one did.
-pub fn writer(release: &Value) -> Option<&str> {
+/// The name of the Rollout that owns a BatchRelease.
+pub fn owning_rollout(release: &Value) -> Option<&str> {
     let owners = release["metadata"]["ownerReferences"].as_array()?;
     let mut rollouts =
         owners.iter().filter(|owner| owner["controller"] == true && owner["kind"] == "Rollout");
     rollouts.next()?["name"].as_str()
 }
 
-/// The rollout that leads a workload.
-async fn leading(
+/// The rollout that manages a workload.
+async fn by_workload(
     session: &Session,
     kind: cluster::Kind,
     name: &str,
 ) -> Result<FoundRollout, VerbError> {
     let namespace = session.namespace.as_str();
-    let mut leaders = Vec::new();
+    let mut rollouts = Vec::new();
     for raw in all(session, Front::Rollout, Some(namespace)).await? {
         let rollout: Rollout = decoded(&raw, "rollout")?;
         let reference = &rollout.spec.workload_ref;
         if kind::of(reference) == Some(kind) && reference.name == name {
-            leaders.push(FoundRollout::new(Front::Rollout, namespace, raw));
+            rollouts.push(FoundRollout::new(Front::Rollout, namespace, raw));
         }
     }
     if kind == cluster::Kind::StatefulSet {
@@ -153,16 +153,16 @@ async fn leading(
             let rollout: api::bedrock::StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
             let own = rollout.metadata.name.as_deref().unwrap_or_default();
             if rollout.spec.statefulset.name().unwrap_or(own) == name {
-                leaders.push(FoundRollout::new(Front::StatefulsetRollout, namespace, raw));
+                rollouts.push(FoundRollout::new(Front::StatefulsetRollout, namespace, raw));
             }
         }
     }
     let word = kind::word(kind);
-    let names: Vec<String> = leaders.iter().map(FoundRollout::argument).collect();
-    match (leaders.pop(), leaders.is_empty()) {
+    let names: Vec<String> = rollouts.iter().map(FoundRollout::argument).collect();
+    match (rollouts.pop(), rollouts.is_empty()) {
         (Some(found), true) => Ok(found),
         (Some(_), false) => Err(VerbError::BadName(format!(
-            "{word} {namespace}/{name} is led by several: say which, {}",
+            "{word} {namespace}/{name} has several rollouts: use {}",
             names.join(" or ")
         ))),
         (None, _) => {
@@ -172,14 +172,13 @@ async fn leading(
                 return Err(VerbError::NotFound(format!("{title} does not exist{other}")));
             }
             Err(VerbError::NotFound(format!(
-                "{title} is led by no rollout: nothing holds its changes; create a Rollout with this \
-                 workloadRef"
+                "{title} has no rollout, so its changes are not held; create a Rollout for it"
             )))
         }
     }
 }
 
-/// That there is one of this name of the kind that is called the same in another group.
+/// A hint if the workload exists in the other API group.
 async fn namesake(
     session: &Session,
     kind: cluster::Kind,
@@ -188,12 +187,11 @@ async fn namesake(
 ) -> Result<String, VerbError> {
     let Some(other) = kind::namesake(kind) else { return Ok(String::new()) };
     let found = stored::find(session, other, namespace, name).await?;
-    let words = || format!(", but {} {name} does: say {}/{name}", other.word(), kind::word(other));
+    let words = || format!(", but {} {name} does: use {}/{name}", other.word(), kind::word(other));
     Ok(found.map(|_| words()).unwrap_or_default())
 }
 
-/// The workload of a Rollout or BatchRelease as it came; `None` where there is none, or where its kind is
-/// not one that is shown.
+/// Reads the referenced workload; `None` if it is missing or of an unsupported kind.
 pub async fn workload(
     session: &Session,
     namespace: &str,
@@ -205,7 +203,7 @@ pub async fn workload(
     }
 }
 
-/// All of a resource; none where the cluster does not serve it.
+/// Lists a resource; empty if the cluster does not serve it.
 pub async fn all(
     session: &Session,
     front: Front,

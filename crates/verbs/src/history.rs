@@ -14,7 +14,7 @@ use crate::find::FoundRollout;
 use crate::session::escaped;
 use crate::{RefusalReason, Session, VerbError};
 
-/// All of it.
+/// The revisions and recorded releases of a rollout.
 #[derive(Debug, Serialize)]
 pub struct History {
     /// Newest first.
@@ -34,7 +34,7 @@ pub struct RevisionEntry {
     pub image: String,
     /// How many Pods run it.
     pub pods: usize,
-    /// Whether it is the one that is asked for now.
+    /// Whether it is the update revision.
     pub update: bool,
     /// Whether it is the revision that finished last.
     pub stable: bool,
@@ -48,7 +48,7 @@ pub struct ReleaseEntry {
     pub name: String,
     pub rollout_id: String,
     pub version: String,
-    /// `completed`, or empty while it goes on.
+    /// `completed`, or empty while in progress.
     pub phase: String,
     /// Pods of each step.
     pub steps: Vec<usize>,
@@ -76,7 +76,7 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
         Front::BatchRelease => {
             return found.refuse(
                 RefusalReason::Unsupported,
-                "keeps no history: its workload does; see `kubectl rollout history` of that",
+                "has no history; use `kubectl rollout history` on its workload",
             );
         }
     };

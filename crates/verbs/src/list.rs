@@ -7,13 +7,13 @@ use cluster::{Front, Kind};
 use serde_json::Value;
 
 use crate::facts::{decoded, kind, stored};
-use crate::find::{all, writer};
+use crate::find::{all, owning_rollout};
 use crate::view::RolloutSummary;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
 use crate::view::steps::StepsSummary;
 use crate::warning::OperatorLeases;
-use crate::{Session, VerbError, resource, warning};
+use crate::{Session, VerbError, resource};
 
 /// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
 pub async fn list(
@@ -26,7 +26,7 @@ pub async fn list(
     let steps = all(session, Front::Rollout, namespace).await?;
     let releases = all(session, Front::BatchRelease, namespace).await?;
     let (owned, releases): (Vec<_>, Vec<_>) =
-        releases.into_iter().partition(|release| writer(release).is_some());
+        releases.into_iter().partition(|release| owning_rollout(release).is_some());
     let percent = match percent {
         // One of the two resources is enough.
         Err(VerbError::NotServed(_)) if !(steps.is_empty() && releases.is_empty()) => Vec::new(),
@@ -51,11 +51,8 @@ pub async fn list(
     let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
     for raw in &steps {
         let rollout: Rollout = decoded(raw, "rollout")?;
-        let mut summary =
-            StepsSummary::of(&rollout, workloads.get(&key(raw, &rollout.spec.workload_ref)));
-        if let Some(release) = owned.get(&key_of(raw)) {
-            summary.warnings.extend(warning::from_release(release));
-        }
+        let workload = workloads.get(&key(raw, &rollout.spec.workload_ref));
+        let summary = StepsSummary::of(&rollout, workload, owned.get(&key_of(raw)).copied());
         add(Front::Rollout, raw, RolloutSummary::Steps(summary));
     }
     for raw in &releases {

@@ -1,4 +1,4 @@
-//! Names of objects as arguments: checked before they become part of a path.
+//! Parses and validates names before they become part of a request path.
 
 use std::fmt;
 
@@ -6,27 +6,27 @@ use cluster::Kind;
 
 use crate::facts::kind;
 
-/// What somebody calls a rollout: `NAME` or `TYPE/NAME`.
+/// A user's name for a rollout: `NAME` or `TYPE/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RolloutName {
-    /// Which kind, if it is said.
+    /// The `TYPE`, if given.
     pub kind: Option<NamedKind>,
     /// The name.
     pub name: String,
 }
 
-/// A kind that can be said before a name.
+/// The `TYPE` of `TYPE/NAME`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NamedKind {
     StatefulsetRollout,
     Rollout,
     BatchRelease,
-    /// The rollout that leads this workload is meant.
+    /// The rollout that manages this workload is meant.
     Workload(Kind),
 }
 
 impl NamedKind {
-    /// As kubectl writes it before a name.
+    /// The kind as kubectl writes it before a name.
     pub fn word(self) -> &'static str {
         match self {
             Self::StatefulsetRollout => "statefulsetrollout",
@@ -51,7 +51,7 @@ impl NamedKind {
         is_in(group, of).then_some(kind)
     }
 
-    /// A workload by the words that kubectl has for it; of one name without a group Kubernetes' own is meant.
+    /// Parses kubectl's names for workloads. Without a group, the built-in kind wins.
     fn workload(word: &str, group: &str) -> Option<Self> {
         let of: &[Kind] = match word {
             "deploy" | "deployment" | "deployments" => &[Kind::Deployment],
@@ -69,7 +69,7 @@ impl NamedKind {
     }
 }
 
-/// Whether what follows a kind means this group. kubectl takes a version in between as well.
+/// Whether the suffix of a kind names this group, with or without a version.
 fn is_in(said: &str, group: &str) -> bool {
     said.is_empty() || said == group || said.ends_with(&format!(".{group}"))
 }
@@ -83,17 +83,17 @@ impl fmt::Display for RolloutName {
     }
 }
 
-/// A DNS subdomain, as names of rollouts are, perhaps with a kind before it.
+/// Parses `NAME` or `TYPE/NAME`.
 ///
 /// # Errors
-/// Says what a name looks like; clap adds the argument and the value.
+/// The message describes a valid name.
 pub fn object(text: &str) -> Result<RolloutName, String> {
     let (kind, name) = match text.split_once('/') {
         Some((kind, name)) => match NamedKind::of(kind) {
             Some(kind) => (Some(kind), name),
             None => {
                 return Err(format!(
-                    "{kind:?} is no kind that Sluice releases; it is statefulsetrollout (ssr), rollout, \
+                    "{kind:?} is not a supported kind; use statefulsetrollout (ssr), rollout, \
                      batchrelease, deployment, statefulset, daemonset, cloneset, \
                      statefulset.apps.kruise.io or daemonset.apps.kruise.io"
                 ));
@@ -117,7 +117,7 @@ pub fn object(text: &str) -> Result<RolloutName, String> {
 /// A DNS label, as names of namespaces are.
 ///
 /// # Errors
-/// Says what a name looks like; clap adds the argument and the value.
+/// The message describes a valid name.
 pub fn namespace(text: &str) -> Result<String, String> {
     let inner = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     let dashed = text.starts_with('-') || text.ends_with('-');

@@ -1,4 +1,4 @@
-//! One look at a rollout, whichever resource it is: as much as a row and a verdict need.
+//! One poll of a rollout, for callers that wait.
 
 use api::batches::{BatchRelease, Rollout};
 use cluster::Front;
@@ -15,7 +15,7 @@ use crate::view::steps::StepsSummary;
 use crate::wait::{Goal, WaitState};
 use crate::{Session, VerbError, wait, warning};
 
-/// What was seen.
+/// A rollout's summary, and whether it has reached a goal.
 pub struct Observation {
     pub uid: Option<String>,
     pub summary: RolloutSummary,
@@ -24,40 +24,42 @@ pub struct Observation {
     pub direction: Direction,
 }
 
-/// Which way it goes.
+/// The direction of a release, by which a waiting caller notices a rollback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
     /// Through its steps.
     Forward,
     /// The last release ended at the stable revision.
     Back,
-    /// Neither, or that is not told apart.
+    /// Idle or unknown.
     Neither,
 }
 
 impl Observation {
-    /// Of what was read, with what has to be read besides.
+    /// Reads the rollout's workload and checks the goals.
     pub async fn at(
         session: &Session,
         found: &FoundRollout,
         goals: &[Goal],
     ) -> Result<Self, VerbError> {
         let uid = found.raw["metadata"]["uid"].as_str().map(str::to_owned);
-        let warnings = warning::read_related(session, found).await;
+        let warnings = warning::operator_silence(session, &found.namespace).await;
         match found.front {
             Front::StatefulsetRollout => {
                 let rollout = decoded(&found.raw, "statefulsetrollout")?;
                 let summary =
                     RolloutSummary::Percent(PercentSummary::of(&rollout)).with_warnings(warnings);
-                let verdict = wait::judge(&rollout, goals);
+                let verdict = wait::check_goals(&rollout, goals);
                 Ok(Self { uid, summary, verdict, direction: Direction::Neither })
             }
             Front::Rollout => {
                 let rollout: Rollout = decoded(&found.raw, "rollout")?;
                 let reference = &rollout.spec.workload_ref;
                 let workload = workload(session, &found.namespace, reference).await?;
-                let summary = StepsSummary::of(&rollout, workload.as_ref());
-                let mut verdict = wait::steps::judge(&rollout, workload.as_ref(), &summary, goals);
+                let release = crate::facts::steps::release(session, &rollout).await;
+                let summary = StepsSummary::of(&rollout, workload.as_ref(), release.as_ref());
+                let mut verdict =
+                    wait::steps::check_goals(&rollout, workload.as_ref(), &summary, goals);
                 if summary.state == RolloutState::Healthy
                     && matches!(verdict, WaitState::Reached(_))
                 {
@@ -77,7 +79,7 @@ impl Observation {
                 let summary = BatchSummary::of(&seen, workload.as_ref());
                 Ok(Self {
                     uid,
-                    verdict: wait::steps::judge_release(&summary, goals),
+                    verdict: wait::steps::check_release_goals(&summary, goals),
                     summary: RolloutSummary::Batch(summary).with_warnings(warnings),
                     direction: Direction::Neither,
                 })

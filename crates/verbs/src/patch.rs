@@ -1,4 +1,4 @@
-//! The writes of the verbs on a Rollout, each beside what `kubectl kruise` sends for the same verb.
+//! The patches that verbs send, compared with those of `kubectl kruise`.
 //!
 //! | verb | `kubectl kruise …` sends | here |
 //! | --- | --- | --- |
@@ -9,8 +9,7 @@
 //! | undo, others | strategic merge patch with the data of the ControllerRevision: its template, whole | the same template as a JSON patch |
 //! | restart | strategic merge patch of the template's annotation `kubectl.kubernetes.io/restartedAt` | the same as a merge patch |
 //!
-//! `describe`, `status` and `history` write nothing. `kubectl kruise` refuses to undo or restart a
-//! Deployment that a release has paused; here it is what a release is told by.
+//! `kubectl kruise` refuses to undo a Deployment that a release has paused; Sluice does not.
 
 use api::batches::names::PAUSED;
 use jiff::Timestamp;
@@ -21,12 +20,12 @@ use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::{Session, VerbError};
 
-/// One write.
+/// A PATCH request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PatchRequest {
     format: PatchFormat,
     path: String,
-    /// What errors call the object.
+    /// The object's name in errors.
     title: String,
     body: Value,
 }
@@ -43,7 +42,7 @@ impl PatchRequest {
         &self.body
     }
 
-    /// Sends it; answers with the object as it is then.
+    /// Sends the request and returns the patched object.
     pub async fn send(&self, session: &Session) -> Result<Value, VerbError> {
         match self.format {
             PatchFormat::Merge => session.merge(&self.path, &self.body, &self.title).await,
@@ -52,14 +51,14 @@ impl PatchRequest {
     }
 }
 
-/// A merge patch of a rollout, whichever it is.
+/// A merge patch of a rollout.
 pub fn merge(found: &FoundRollout, body: Value) -> PatchRequest {
     PatchRequest { format: PatchFormat::Merge, path: found.path(), title: found.title(), body }
 }
 
-/// A JSON patch of a rollout, refused if somebody has changed it since.
+/// A JSON patch of a rollout, guarded by the resourceVersion that was read.
 pub fn replace(found: &FoundRollout, fields: &[(&str, Value)]) -> PatchRequest {
-    let body = under(found.version(), fields);
+    let body = guarded(found.version(), fields);
     PatchRequest { format: PatchFormat::Json, path: found.path(), title: found.title(), body }
 }
 
@@ -87,31 +86,31 @@ fn status(found: &FoundRollout, canary: &Value) -> PatchRequest {
     }
 }
 
-/// Has the Rollout stand still, or go on.
+/// Pauses or resumes a Rollout.
 pub fn pause(found: &FoundRollout, paused: bool) -> PatchRequest {
     merge(found, json!({"spec": {"strategy": {"paused": paused}}}))
 }
 
-/// Has a BatchRelease of one's own stand still, or go on.
-pub fn hold(found: &FoundRollout, held: bool) -> PatchRequest {
+/// Pauses or resumes a standalone BatchRelease.
+pub fn pause_release(found: &FoundRollout, paused: bool) -> PatchRequest {
     // A string, as annotations are; none is the same as one that says nothing.
-    let value = if held { json!("true") } else { Value::Null };
+    let value = if paused { json!("true") } else { Value::Null };
     merge(found, json!({"metadata": {"annotations": {PAUSED: value}}}))
 }
 
-/// Whether a BatchRelease of one's own is told to stand still.
-pub fn is_held(found: &FoundRollout) -> bool {
+/// Whether a standalone BatchRelease is paused.
+pub fn is_release_paused(found: &FoundRollout) -> bool {
     found.raw["metadata"]["annotations"][PAUSED] == "true"
 }
 
-/// Has another template in the workload.
+/// Replaces the workload's template.
 pub fn template(workload: &WorkloadFacts, template: &Value) -> PatchRequest {
     let version = workload.raw["metadata"]["resourceVersion"].as_str().unwrap_or_default();
     PatchRequest {
         format: PatchFormat::Json,
         path: kind::path_of(workload.kind, &workload.raw),
         title: workload.title(),
-        body: under(version, &[("/spec/template", template.clone())]),
+        body: guarded(version, &[("/spec/template", template.clone())]),
     }
 }
 
@@ -128,7 +127,7 @@ pub fn abort(workload: &WorkloadFacts, template: &Value) -> Result<PatchRequest,
     })
 }
 
-/// Has every Pod of the workload made anew.
+/// Changes the workload's template so that every Pod is recreated.
 pub fn restart(workload: &WorkloadFacts, now: Timestamp) -> PatchRequest {
     let template = restarted(now);
     PatchRequest {
@@ -139,13 +138,13 @@ pub fn restart(workload: &WorkloadFacts, now: Timestamp) -> PatchRequest {
     }
 }
 
-/// What is merged into a template to make it another one.
+/// The annotation that `kubectl rollout restart` adds to a template.
 pub fn restarted(now: Timestamp) -> Value {
     let now = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
     json!({"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": now}}})
 }
 
-fn under(version: &str, fields: &[(&str, Value)]) -> Value {
+fn guarded(version: &str, fields: &[(&str, Value)]) -> Value {
     let guard = json!({"op": "replace", "path": "/metadata/resourceVersion", "value": version});
     let fields =
         fields.iter().map(|(path, value)| json!({"op": "add", "path": path, "value": value}));

@@ -1,4 +1,4 @@
-//! The connection of a command: flags, client, and requests whose failures name object and remedy.
+//! Requests to the API server, with errors that name the object and the remedy.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::VerbError;
 /// How long one request may take.
 const TIME_OUT: Duration = Duration::from_secs(30);
 
-/// A client with the namespace that is meant.
+/// A client for one cluster, with a namespace and a clock.
 #[derive(Clone)]
 pub struct Session {
     client: Client,
@@ -39,12 +39,12 @@ impl Session {
         self.clock.now()
     }
 
-    /// The client under it.
+    /// The underlying client.
     pub fn client(&self) -> &Client {
         &self.client
     }
 
-    /// One object. `object` is what errors call it.
+    /// Gets an object. `object` is its name in errors.
     pub async fn get(&self, path: &str, object: &str) -> Result<Value, VerbError> {
         self.ask(Method::GET, path, None, "get", object).await
     }
@@ -76,7 +76,7 @@ impl Session {
         }
     }
 
-    /// Sends a new object; `field_manager` signs it.
+    /// Creates an object.
     pub async fn create(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let content = ("application/json", body);
         self.ask(Method::POST, path, Some(content), "create", object).await
@@ -111,9 +111,9 @@ impl Session {
             request = request.header(header::CONTENT_TYPE, kind);
             bytes = body.to_string().into_bytes();
         }
-        let request = request.body(bytes).map_err(|error| {
-            VerbError::BadName(format!("{object}: no name can be like this: {error}"))
-        })?;
+        let request = request
+            .body(bytes)
+            .map_err(|error| VerbError::BadName(format!("{object}: invalid name: {error}")))?;
         let lost = |why: String| {
             VerbError::Unreachable(format!(
                 "cannot reach the cluster at {}: {why}; is it running, and do --kubeconfig and \
@@ -124,14 +124,14 @@ impl Session {
         match tokio::time::timeout(TIME_OUT, self.client.request_text(request)).await {
             Err(_) => Err(lost(format!("no answer within {} s", TIME_OUT.as_secs()))),
             Ok(Ok(text)) => serde_json::from_str(&text)
-                .map_err(|error| lost(format!("the answer about {object} is no JSON ({error})"))),
+                .map_err(|error| lost(format!("the answer about {object} is not JSON ({error})"))),
             Ok(Err(kube::Error::Api(status))) => Err(refused(&status, verb, object, &self.address)),
             Ok(Err(error)) => Err(lost(root(&error))),
         }
     }
 }
 
-/// What an answer that is no success means.
+/// Maps an error response to a [`VerbError`].
 fn refused(status: &kube::core::Status, verb: &str, object: &str, address: &str) -> VerbError {
     let words = status.message.trim();
     match status.code {
@@ -148,7 +148,7 @@ fn refused(status: &kube::core::Status, verb: &str, object: &str, address: &str)
              the kubeconfig ({words})"
         )),
         403 => VerbError::Forbidden(format!(
-            "cannot {verb} {object}: {words}; ask whoever runs the cluster for this permission"
+            "cannot {verb} {object}: {words}; ask the cluster's administrator for this permission"
         )),
         409 => VerbError::Conflict(format!(
             "cannot {verb} {object}: somebody else has changed it just now; try again ({words})"
@@ -157,13 +157,13 @@ fn refused(status: &kube::core::Status, verb: &str, object: &str, address: &str)
             VerbError::WebhookDown { object: object.to_owned(), cause: words.to_owned() }
         }
         429 | 500.. => VerbError::Unreachable(format!(
-            "cannot {verb} {object}: the cluster at {address} cannot do it now: {words}"
+            "cannot {verb} {object}: the cluster at {address} is unavailable: {words}"
         )),
         _ => VerbError::Failed(format!("cannot {verb} {object}: {words}")),
     }
 }
 
-/// Escapes what has a meaning in a query.
+/// Percent-encodes a query value.
 pub fn escaped(text: &str) -> String {
     let plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(byte);
     text.bytes().fold(String::new(), |mut all, byte| {
@@ -176,7 +176,7 @@ pub fn escaped(text: &str) -> String {
     })
 }
 
-/// The innermost cause: of a lost connection, the outer layers say only that it is lost.
+/// The innermost cause; the outer errors only say that the connection failed.
 fn root(error: &dyn std::error::Error) -> String {
     let mut cause = error;
     while let Some(next) = cause.source() {

@@ -1,4 +1,4 @@
-//! Where a Rollout stands, in one word that commands decide by: what it says, and what that waits for.
+//! Reduces a Rollout's phase, conditions and step to one state.
 
 use api::batches::{Condition, Rollout, StepPause};
 use engine::front::rollout::{Phase, Reason, StepState};
@@ -8,18 +8,18 @@ use serde_json::Value;
 use crate::facts::steps::{canary, condition, plan, status};
 use crate::facts::workload::is_marked;
 
-/// Where it stands.
+/// The state of a Rollout. Numbers are steps, from 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RolloutState {
-    /// Nobody has looked at it.
+    /// The operator has not reconciled it yet.
     Unseen,
-    /// Something has to be mended first: reason and message.
+    /// Something has to be fixed first: reason and message.
     Blocked(String, String),
     /// The workload does not exist.
     NoWorkload,
     /// Nothing is released.
     Healthy,
-    /// A change is held, and the operator has not taken it up.
+    /// The webhook holds a change that the operator has not seen yet.
     Held,
     /// A release begins.
     Beginning,
@@ -28,23 +28,23 @@ pub enum RolloutState {
     /// This step waits for an approval.
     Approval(i64),
     /// This step goes on at this time by itself.
-    Clock(i64, Option<Timestamp>),
+    TimedPause(i64, Option<Timestamp>),
     /// This step is approved, and goes on.
     Approved(i64),
-    /// Told to stand still, at this step.
+    /// Paused by `spec.strategy.paused`.
     Paused(i64),
-    /// All steps are done; the workload is given back.
+    /// All steps are done; the workload is handed back.
     Ending,
     /// Back to the stable revision.
     RollingBack,
-    /// Deleted, or disabled, and the workload is not given back yet.
+    /// Deleted, or disabled, and the workload is not handed back yet.
     Leaving,
     /// Disabled.
     Disabled,
 }
 
 impl RolloutState {
-    /// Of a Rollout and its workload.
+    /// The state of a Rollout with this workload.
     pub fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
         let Some(status) = status(rollout) else { return Self::Unseen };
         if let Some(blocked) = blocked(rollout).filter(|it| !is_of_release(it)) {
@@ -64,7 +64,7 @@ impl RolloutState {
         }
     }
 
-    /// Whether a release is under way that can be told to stop or to go back.
+    /// Whether there is a release to pause or abort.
     pub fn is_in_progress(&self) -> bool {
         matches!(
             self,
@@ -72,53 +72,55 @@ impl RolloutState {
                 | Self::Beginning
                 | Self::Updating(_)
                 | Self::Approval(_)
-                | Self::Clock(..)
+                | Self::TimedPause(..)
                 | Self::Approved(_)
                 | Self::Paused(_)
         )
     }
 
-    /// What it waits for, in words.
+    /// Completes the sentence "it waits for …".
     pub fn waits_for(&self) -> String {
         match self {
             Self::Unseen => "the operator: no status has been written yet".to_owned(),
-            Self::Blocked(reason, message) => format!("a change: {reason}: {message}"),
+            Self::Blocked(reason, message) => format!("a fix: {reason}: {message}"),
             Self::NoWorkload => "the workload, which does not exist".to_owned(),
             Self::Healthy => "the next change of its workload".to_owned(),
             Self::Held => "the operator: a change of the workload is held".to_owned(),
             Self::Beginning => "its first step".to_owned(),
             Self::Updating(step) => format!("the Pods of step {step}"),
             Self::Approval(step) => format!("an approval of step {step}"),
-            Self::Clock(step, None) => format!("the pause of step {step}"),
-            Self::Clock(step, Some(until)) => {
+            Self::TimedPause(step, None) => format!("the pause of step {step}"),
+            Self::TimedPause(step, Some(until)) => {
                 // A time and not what is left: a view is new only where something is.
                 format!("the pause of step {step}, until {}", until.strftime("%H:%M:%SZ"))
             }
             Self::Approved(step) => format!("the operator: step {step} is approved"),
             Self::Paused(step) => format!("a resume: it is paused at step {step}"),
-            Self::Ending => "the workload to be given back".to_owned(),
+            Self::Ending => "the workload to be handed back".to_owned(),
             Self::RollingBack => "the Pods to be back at the stable revision".to_owned(),
-            Self::Leaving => "the workload to be given back: its release is ended".to_owned(),
-            Self::Disabled => "somebody to enable it: disabled, it holds no change".to_owned(),
+            Self::Leaving => {
+                "the workload to be handed back: its release was ended early".to_owned()
+            }
+            Self::Disabled => "spec.disabled to be unset: changes are not held".to_owned(),
         }
     }
 
-    /// What to do next, where somebody has to; `name` as an argument.
+    /// The user's next step, if any. `name` is the rollout as a command argument.
     pub fn remedy(&self, name: &str) -> Option<String> {
         match self {
             Self::Approval(_) => {
-                Some(format!("sluice approve {name}   (or back: sluice abort {name})"))
+                Some(format!("sluice approve {name}   # to roll back: sluice abort {name}"))
             }
-            Self::Clock(..) => Some(format!("sluice approve {name} goes on at once")),
+            Self::TimedPause(..) => Some(format!("to skip the pause: sluice approve {name}")),
             Self::Paused(_) => {
-                Some(format!("sluice resume {name}   (or back: sluice abort {name})"))
+                Some(format!("sluice resume {name}   # to roll back: sluice abort {name}"))
             }
             Self::Unseen | Self::Held => {
                 Some("is `sluice operator` running, and does it serve this namespace?".to_owned())
             }
-            Self::Updating(_) => Some(format!("back, if it does not come: sluice abort {name}")),
+            Self::Updating(_) => Some(format!("to roll back: sluice abort {name}")),
             Self::NoWorkload => Some(
-                "create the workload; or mend spec.workloadRef, in mid-release by a new Rollout"
+                "create the workload, or fix spec.workloadRef (during a release, recreate the Rollout)"
                     .to_owned(),
             ),
             _ => None,
@@ -131,7 +133,7 @@ fn blocked(rollout: &Rollout) -> Option<&Condition> {
     condition(rollout, "Blocked").filter(|it| it.status == "True")
 }
 
-/// That its release goes on, but for what holds the Pods of its step.
+/// The condition Blocked, if it is about the Pods of the current step.
 pub fn held(rollout: &Rollout) -> Option<&Condition> {
     blocked(rollout).filter(|it| is_of_release(it))
 }
@@ -160,7 +162,10 @@ fn progressing(rollout: &Rollout) -> RolloutState {
                 Some(StepPause::Seconds(seconds)) => {
                     let pause = SignedDuration::from_secs(i64::from(seconds));
                     let since = canary.last_update_time;
-                    RolloutState::Clock(step, since.and_then(|since| since.checked_add(pause).ok()))
+                    RolloutState::TimedPause(
+                        step,
+                        since.and_then(|since| since.checked_add(pause).ok()),
+                    )
                 }
                 _ => RolloutState::Approval(step),
             }

@@ -2,15 +2,14 @@
 //! updated Pods than the step allows.
 
 use api::batches::Condition;
+use cluster::elector;
 use cluster::lease::{Durations, LeaseFacts};
-use cluster::{Front, elector};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::find::FoundRollout;
 use crate::view::age::age;
-use crate::{Session, VerbError, resource};
+use crate::{Session, VerbError};
 
 /// Where `sluice install` puts the operator.
 const DEFAULT_NAMESPACE: &str = "sluice-system";
@@ -63,16 +62,9 @@ pub(crate) fn from_release(release: &Value) -> Vec<Warning> {
     from_conditions(&conditions.unwrap_or_default())
 }
 
-/// Reads the warnings that are not on the rollout itself. An object that cannot be read gives none.
-pub(crate) async fn read_related(session: &Session, found: &FoundRollout) -> Vec<Warning> {
-    let mut warnings =
-        Vec::from_iter(OperatorLeases::read(session).await.silence(&found.namespace));
-    if found.front == Front::Rollout && found.raw["status"]["phase"] == "Progressing" {
-        let releases = resource::collection(Front::BatchRelease, Some(&found.namespace));
-        let release = session.get(&format!("{releases}/{}", found.name), "batchrelease").await;
-        warnings.extend(release.iter().flat_map(from_release));
-    }
-    warnings
+/// Reads the Leases, and warns if the operator of this namespace is silent.
+pub(crate) async fn operator_silence(session: &Session, namespace: &str) -> Option<Warning> {
+    OperatorLeases::read(session).await.silence(namespace)
 }
 
 /// The leader election Leases of the cluster's operators.

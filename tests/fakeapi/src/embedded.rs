@@ -1,5 +1,4 @@
-//! The embedded cluster in tests: with its controllers, without an operator. What an operator would
-//! write, a test writes.
+//! The embedded cluster without an operator: tests write the statuses themselves.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,7 +34,7 @@ pub async fn embedded() -> Session {
     session
 }
 
-/// What comes of looking until there is something.
+/// Polls until there is a result.
 pub async fn until<T>(look: impl AsyncFn() -> Option<T>) -> T {
     for _ in 0..600 {
         if let Some(found) = look().await {
@@ -79,7 +78,7 @@ pub async fn workload(session: &Session, kind: &str) {
     .await;
 }
 
-/// Puts another image into it, with what a release puts on it.
+/// Sets the workload's image and holds the change, as the webhook would.
 pub async fn release(session: &Session, kind: &str, image: &str) -> Value {
     let path = format!("{}/web", path(kind));
     let mut spec = json!({"template": {"spec": {"containers": [{"name": "a", "image": image}]}}});
@@ -103,7 +102,7 @@ pub async fn release(session: &Session, kind: &str, image: &str) -> Value {
     .await
 }
 
-/// A Rollout of it, at this point: fields of `status` and of `canaryStatus`.
+/// Creates the workload's Rollout with these fields in `status` and `canaryStatus`.
 pub async fn rollout(session: &Session, kind: &str, status: &Value, canary: &Value) {
     let mut object = super::web::rollout_at(status, canary);
     object["spec"]["workloadRef"]["kind"] = json!(kind);

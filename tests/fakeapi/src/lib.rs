@@ -1,4 +1,4 @@
-//! The far side of the wire in tests: a small router that answers with fixed objects.
+//! A fake API server for the tests of `verbs` and `cli`: it serves fixed objects and records patches.
 
 pub mod embedded;
 pub mod web;
@@ -16,7 +16,7 @@ use kube::Client;
 use serde_json::{Value, json};
 use verbs::Session;
 
-/// What is answered and what was asked.
+/// The responses by path, and the patches received.
 #[derive(Clone, Default)]
 pub struct FakeApi(Arc<Mutex<State>>);
 
@@ -61,7 +61,7 @@ impl FakeApi {
             .with("/api/v1/namespaces/default/events", &list(&[event()]))
     }
 
-    /// A session with it.
+    /// A session with this server.
     pub fn session(&self) -> Session {
         let state = Arc::clone(&self.0);
         let router = Router::new().fallback(move |request| answer(Arc::clone(&state), request));
@@ -120,7 +120,7 @@ async fn answer(state: Arc<Mutex<State>>, request: Request) -> Response {
         .expect("the fixture works")
 }
 
-/// A clock that stands at noon.
+/// A clock that starts at noon.
 pub fn noon() -> Clock {
     Clock::starting_at("2026-11-29T12:00:00Z".parse().expect("the fixture works"))
 }

@@ -1,5 +1,4 @@
-//! `default/web`: a Rollout of a Deployment of five, in the midst of its second step, which waits for an
-//! approval.
+//! `default/web`: a Rollout of a Deployment with five Pods, waiting for the approval of step 2.
 
 use serde_json::{Value, json};
 
@@ -14,7 +13,7 @@ impl FakeApi {
         Self::in_steps_with(&rollout(), &deployment("v2"))
     }
 
-    /// As it is with another Rollout or Deployment.
+    /// The same release with another Rollout or Deployment.
     pub fn in_steps_with(rollout: &Value, deployment: &Value) -> Self {
         let list = |items: &[Value]| json!({"kind": "List", "items": items});
         Self::default()
@@ -200,8 +199,8 @@ fn batch_release() -> Value {
     })
 }
 
-/// A BatchRelease of one's own, ready at the first of its two batches.
-pub fn release_of_ones_own() -> Value {
+/// A standalone BatchRelease, ready at the first of its two batches.
+pub fn standalone_release() -> Value {
     json!({
         "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "BatchRelease",
         "metadata": {"name": "own", "namespace": "default", "uid": "u-own", "generation": 1,

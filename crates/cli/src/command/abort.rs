@@ -4,23 +4,23 @@ use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Give up what is being released: back to the stable revision at once, also while paused
+/// Cancel a release and roll back to the stable revision at once; works while paused, and for a Rollout
+/// without the operator
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct AbortArgs {
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &AbortArgs, out: &mut Out) -> CommandResult {
     abort(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn abort(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn abort(session: &Session, flags: &AbortArgs, out: &mut Out) -> CommandResult {
     change::run(session, &flags.change, RolloutVerb::Abort, out).await
 }
 

@@ -1,30 +1,29 @@
-//! `sluice approve`: a step that waits goes on, or another one than the next comes.
+//! `sluice approve`: approves the waiting step, or jumps to another one.
 
 use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Go on from a step that waits, or to a step of your choice
+/// Approve the waiting step, or jump to another step
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
-    /// Go on with this step instead of the next, forwards or backwards; Pods that are updated stay so
+pub(crate) struct ApproveArgs {
+    /// Jump to this step, forwards or backwards; Pods of approved steps stay updated
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..))]
     step: Option<u32>,
 
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &ApproveArgs, out: &mut Out) -> CommandResult {
     approve(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn approve(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn approve(session: &Session, flags: &ApproveArgs, out: &mut Out) -> CommandResult {
     change::run(session, &flags.change, RolloutVerb::Approve { step: flags.step }, out).await
 }
 

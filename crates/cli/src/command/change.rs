@@ -1,24 +1,23 @@
-//! What the verbs share that change something: find it, decide, write once, say what is so then.
+//! ChangeArgs and output shared by the commands that change a rollout.
 //!
-//! A write is refused by the server where somebody changed the object in between; then everything is
-//! looked at and decided again.
+//! The changes themselves are made by [`verbs::change`].
 
 use verbs::Session;
 use verbs::change::RolloutVerb;
 use verbs::name::RolloutName;
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat};
 
 /// The flags of a command that changes a rollout.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct ChangeArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     pub(crate) name: RolloutName,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: PlainFormat,
 
@@ -29,10 +28,10 @@ pub(crate) struct Flags {
 /// Applies the verb and prints the result.
 pub(crate) async fn run(
     session: &Session,
-    flags: &Flags,
+    flags: &ChangeArgs,
     verb: RolloutVerb,
     out: &mut Out,
-) -> Outcome {
+) -> CommandResult {
     let done = verbs::change::apply(session, &flags.name, verb).await?;
     out.document(flags.output.into(), &done, |_| {
         let kind = done.kind.to_ascii_lowercase();
@@ -57,13 +56,12 @@ mod tests {
     use crate::testing::{OutputBuffer, flags};
 
     #[derive(clap::Args)]
-    #[group(skip)]
     struct Outer {
         #[command(flatten)]
-        flags: Flags,
+        flags: ChangeArgs,
     }
 
-    async fn made(api: &FakeApi, arguments: &[&str], verb: RolloutVerb) -> (Outcome, String) {
+    async fn made(api: &FakeApi, arguments: &[&str], verb: RolloutVerb) -> (CommandResult, String) {
         let (buffer, flags) = (OutputBuffer::default(), flags::<Outer>(arguments).flags);
         let out = &mut Out::to(buffer.clone());
         let outcome = run(&api.session(), &flags, verb, out).await;
@@ -76,7 +74,8 @@ mod tests {
         let (_, text) = made(&api, &["tester"], RolloutVerb::Pause).await;
         assert_eq!(
             text,
-            "statefulsetrollout default/tester is to pause; go on with `sluice resume statefulsetrollout/tester`\n"
+            "statefulsetrollout default/tester is pausing; continue with `sluice resume \
+             statefulsetrollout/tester`\n"
         );
         assert_eq!(api.patches(), [json!({"spec": {"pauseRequested": true}})]);
     }

@@ -4,23 +4,22 @@ use serde_json::json;
 
 use crate::embedded;
 use crate::embedded::Embedded;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out, PlainFormat};
 
 /// Run the embedded cluster on loopback until SIGINT or SIGTERM
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct ClusterArgs {
     #[command(flatten)]
-    cluster: embedded::Flags,
+    cluster: embedded::EmbeddedArgs,
 
-    /// How the line that says that it is ready is written
+    /// Output format of the ready message
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &ClusterArgs, out: &mut Out) -> CommandResult {
     let shutdown = operator::signals::shutdown()?;
     let cluster = Embedded::start(&flags.cluster).await?;
     let kubeconfig = cluster.kubeconfig().display().to_string();

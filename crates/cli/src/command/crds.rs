@@ -1,18 +1,18 @@
 //! `sluice crds`: the CustomResourceDefinitions, for `kubectl apply -f -`.
 
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat};
 
 /// Print the CustomResourceDefinitions
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
-    /// How the result is written; text is YAML
+pub(crate) struct CrdsArgs {
+    /// Output format; text is YAML
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "yaml")]
     output: PlainFormat,
 }
 
-/// Runs it.
-pub(crate) fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) fn run(flags: &CrdsArgs, out: &mut Out) -> CommandResult {
     let crds = api::crds();
     if flags.output == PlainFormat::Json {
         let document = match crds.as_slice() {

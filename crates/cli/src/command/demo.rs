@@ -12,12 +12,12 @@ use crate::connection::Connection;
 use crate::demo::{batches, install, operator, percent};
 use crate::embedded;
 use crate::embedded::Embedded;
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out, PlainFormat};
 
-/// What is shown.
+/// The available demos.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Story {
+enum Demo {
     /// A StatefulsetRollout, to 25 and to 100 percent
     Percent,
     /// A Rollout of a Deployment, in steps of 1, 50% and 100%, each approved
@@ -26,26 +26,25 @@ enum Story {
 
 /// Show a rollout on an embedded cluster, with the operator in the same process
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
-    /// What is shown
+pub(crate) struct DemoArgs {
+    /// Which demo to run
     #[arg(value_enum, value_name = "STORY", default_value = "percent")]
-    story: Story,
+    story: Demo,
 
     #[command(flatten)]
-    cluster: embedded::Flags,
+    cluster: embedded::EmbeddedArgs,
 
-    /// End when the rollout is done, instead of staying for kubectl
+    /// Exit when the rollout is done, instead of keeping the cluster up
     #[arg(long)]
     once: bool,
 
-    /// How the result is written; in JSON and YAML the rollout as it is at the end, alone
+    /// Output format; JSON and YAML print only the final state
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
     let shutdown = operator::signals::shutdown()?;
     let cluster = Embedded::start(&flags.cluster).await?;
     let kubeconfig = cluster.kubeconfig().to_owned();
@@ -66,38 +65,38 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
         let operating = operator(&kubeconfig, async {
             let _ = stopped.await;
         });
-        let telling = async {
-            let exit = tell(flags, &session, out).await;
+        let playing = async {
+            let exit = play(flags, &session, out).await;
             // The operator ends in order, as it would in a cluster.
             let _ = stop.send(());
             exit
         };
-        let (operated, told) = tokio::join!(operating, telling);
-        told.and_then(|exit| operated.map(|()| exit))
+        let (operated, played) = tokio::join!(operating, playing);
+        played.and_then(|exit| operated.map(|()| exit))
     };
     let outcome = tokio::select! { biased;
         () = shutdown => Ok(Exit::Done),
         served = serving => served.map(|()| Exit::Done).map_err(Failure::from),
-        told = story => told,
+        played = story => played,
     };
     // It leads nowhere any more.
     let _ = std::fs::remove_file(&kubeconfig);
     outcome
 }
 
-async fn tell(flags: &Flags, session: &Session, out: &mut Out) -> Outcome {
+async fn play(flags: &DemoArgs, session: &Session, out: &mut Out) -> CommandResult {
     let mut silence = Out::nowhere();
     let text = flags.output == PlainFormat::Text;
     let clock = Clock::system();
-    let stage = if text { &mut *out } else { &mut silence };
+    let printer = if text { &mut *out } else { &mut silence };
     let exit = match flags.story {
-        Story::Percent => percent::play(session, stage, &clock).await?,
-        Story::Batches => batches::play(session, stage, &clock).await?,
+        Demo::Percent => percent::play(session, printer, &clock).await?,
+        Demo::Batches => batches::play(session, printer, &clock).await?,
     };
     if !text {
         match flags.story {
-            Story::Percent => document(flags, out, &percent::view(session).await?)?,
-            Story::Batches => document(flags, out, &batches::view(session).await?)?,
+            Demo::Percent => document(flags, out, &percent::view(session).await?)?,
+            Demo::Batches => document(flags, out, &batches::view(session).await?)?,
         }
     }
     if exit == Exit::Done && text {
@@ -112,16 +111,16 @@ async fn tell(flags: &Flags, session: &Session, out: &mut Out) -> Outcome {
     std::future::pending().await
 }
 
-fn document(flags: &Flags, out: &mut Out, view: &impl Serialize) -> std::io::Result<()> {
+fn document(flags: &DemoArgs, out: &mut Out, view: &impl Serialize) -> std::io::Result<()> {
     out.document(Format::from(flags.output), view, |_| String::new())
 }
 
-impl Story {
+impl Demo {
     /// What is so when all went well.
     fn end(self) -> &'static str {
         match self {
             Self::Percent => "every Pod runs v2",
-            Self::Batches => "every Pod runs v2, and the Deployment is its own controller's again",
+            Self::Batches => "every Pod runs v2, and the Deployment is handed back to Kubernetes",
         }
     }
 
@@ -157,7 +156,7 @@ impl Story {
     }
 }
 
-fn hints(story: Story, kubeconfig: &Path) -> String {
+fn hints(story: Demo, kubeconfig: &Path) -> String {
     let kubeconfig = std::path::absolute(kubeconfig).unwrap_or_else(|_| kubeconfig.to_owned());
     let kubeconfig = kubeconfig.display();
     // As it was started, which is hardly by its bare name: `cargo run` puts nothing on the PATH.

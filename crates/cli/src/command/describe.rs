@@ -20,9 +20,9 @@ use verbs::view::steps::StepsView;
 use verbs::view::workload::RevisionView;
 use verbs::{Session, resource};
 
-use self::events::Event;
+use self::events::EventView;
 use crate::connection::Connection;
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat};
 use crate::show;
 use crate::show::paint::{Paint, Tone};
@@ -32,12 +32,12 @@ use crate::show::tree::{header, info, mark};
 
 /// Show everything about a rollout: spec, steps, conditions, budgets, revisions, Pods, Events
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct DescribeArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 
@@ -45,9 +45,9 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// All of it.
+/// The output of `describe`.
 #[derive(Debug, Serialize)]
-struct Described {
+struct Description {
     /// What `get` shows, as a document.
     #[serde(flatten)]
     view: Value,
@@ -62,25 +62,30 @@ struct Described {
     #[serde(skip_serializing_if = "Value::is_null")]
     release: Value,
     /// Events of the rollout, its BatchRelease and its workload, oldest first.
-    events: Vec<Event>,
+    events: Vec<EventView>,
     #[serde(skip)]
-    parts: Parts,
+    parts: TextSections,
 }
 
-/// What is shown for people of it.
+/// The sections that only the text output has.
 #[derive(Debug, Default)]
-struct Parts {
+struct TextSections {
     header: String,
     steps: Vec<StepView>,
     revisions: Vec<RevisionView>,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &DescribeArgs, out: &mut Out) -> CommandResult {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
-async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
+async fn show(
+    session: &Session,
+    flags: &DescribeArgs,
+    out: &mut Out,
+    clock: &Clock,
+) -> CommandResult {
     let found = find(session, &flags.name).await?;
     let (paint, room, now) = (out.paint(), out.room(), clock.now());
     let described = match found.front {
@@ -98,21 +103,21 @@ async fn by_percent(
     paint: Paint,
     room: usize,
     now: Timestamp,
-) -> Result<Described, Failure> {
+) -> Result<Description, Failure> {
     let facts = PercentFacts::around(session, found.raw.clone()).await?;
     let view = PercentView::of(&facts);
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("statefulset");
     }
-    Ok(Described {
+    Ok(Description {
         view: serde_json::to_value(&view).unwrap_or_default(),
         spec,
         conditions: facts.raw["status"]["conditions"].clone(),
         build: facts.raw["status"]["buildMetadata"].clone(),
         release: Value::Null,
         events: events::read(session, &uids(found, facts.workload.as_ref(), None)).await?,
-        parts: Parts {
+        parts: TextSections {
             header: header(&view, paint, room, now),
             steps: Vec::new(),
             revisions: view.revisions,
@@ -126,7 +131,7 @@ async fn by_steps(
     paint: Paint,
     room: usize,
     now: Timestamp,
-) -> Result<Described, Failure> {
+) -> Result<Description, Failure> {
     let facts = StepsFacts::around(session, found.raw.clone()).await?;
     let view = StepsView::of(&facts);
     let mut spec = facts.raw["spec"]["strategy"].clone();
@@ -156,7 +161,7 @@ async fn by_steps(
         }
         said
     });
-    Ok(Described {
+    Ok(Description {
         view: serde_json::to_value(&view).unwrap_or_default(),
         spec,
         conditions: facts.raw["status"]["conditions"].clone(),
@@ -164,7 +169,7 @@ async fn by_steps(
         release: said,
         events: events::read(session, &uids(found, facts.workload.as_ref(), batches.as_ref()))
             .await?,
-        parts: Parts {
+        parts: TextSections {
             header: show::rollout::header(&view, paint, room, now),
             steps: view.steps,
             revisions: view.revisions,
@@ -178,7 +183,7 @@ async fn of_release(
     paint: Paint,
     room: usize,
     now: Timestamp,
-) -> Result<Described, Failure> {
+) -> Result<Description, Failure> {
     let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let reference = seen.spec.workload_ref.clone().unwrap_or_default();
     let workload = workload(session, &found.namespace, &reference).await?;
@@ -187,14 +192,17 @@ async fn of_release(
     if let Some(plan) = spec.as_object_mut() {
         plan.remove("batches");
     }
-    Ok(Described {
+    Ok(Description {
         view: serde_json::to_value(&all).unwrap_or_default(),
         spec,
         conditions: found.raw["status"]["conditions"].clone(),
         build: Value::Null,
         release: Value::Null,
         events: events::read(session, &uids(found, None, workload.as_ref())).await?,
-        parts: Parts { header: show::batch::text(&all, paint, room, now), ..Parts::default() },
+        parts: TextSections {
+            header: show::batch::text(&all, paint, room, now),
+            ..TextSections::default()
+        },
     })
 }
 
@@ -209,7 +217,7 @@ fn uids<'a>(
     (&found.namespace, all.into_iter().flatten().collect())
 }
 
-fn text(all: &Described, paint: Paint, now: Timestamp) -> String {
+fn text(all: &Description, paint: Paint, now: Timestamp) -> String {
     let mut text = all.parts.header.clone();
     let mut part = |title: &str, body: String| {
         if !body.is_empty() {

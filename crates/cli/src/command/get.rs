@@ -10,7 +10,7 @@ use verbs::view::RolloutView;
 use verbs::{Session, VerbError};
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
 use crate::show;
@@ -19,16 +19,16 @@ use crate::show::tree;
 
 /// Show a rollout with its workload, steps, revisions and Pods
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct GetArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// Follow it: redrawn in place on a terminal, written again at each change elsewhere
+    /// Watch for changes
     #[arg(short, long)]
     watch: bool,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: Format,
 
@@ -36,11 +36,11 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Time between two looks when following.
-const EVERY: Duration = Duration::from_secs(1);
+/// Time between two polls when following.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &GetArgs, out: &mut Out) -> CommandResult {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
@@ -52,7 +52,7 @@ fn render(view: &RolloutView, paint: Paint, room: usize, now: Timestamp, wide: b
     }
 }
 
-async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
+async fn show(session: &Session, flags: &GetArgs, out: &mut Out, clock: &Clock) -> CommandResult {
     let wide = flags.output == Format::Wide;
     let mut found = find(session, &flags.name).await?;
     let mut view = RolloutView::read(session, &found).await?;
@@ -77,9 +77,9 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
             }
             shown = Some(view.clone());
         }
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let again = async {
-            let found = found.again(session).await?;
+            let found = found.reload(session).await?;
             let view = RolloutView::read(session, &found).await?;
             Ok::<(FoundRollout, RolloutView), VerbError>((found, view))
         };
@@ -144,7 +144,7 @@ mod tests {
     async fn a_batch_release_of_ones_own_is_shown_with_its_batches() {
         let buffer = OutputBuffer::default();
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
-        let own = fakeapi::web::release_of_ones_own();
+        let own = fakeapi::web::standalone_release();
         let session = FakeApi::in_steps().with(path, &own).session();
         let out = &mut Out::to(buffer.clone());
         show(&session, &flags(&["br/own"]), out, &noon()).await.unwrap();

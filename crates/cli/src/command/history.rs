@@ -10,19 +10,19 @@ use verbs::name::RolloutName;
 use verbs::view::age::age;
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, toned};
 
 /// List the revisions of a rollout, and its recorded releases
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct HistoryArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: Format,
 
@@ -30,12 +30,17 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &HistoryArgs, out: &mut Out) -> CommandResult {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
-async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
+async fn show(
+    session: &Session,
+    flags: &HistoryArgs,
+    out: &mut Out,
+    clock: &Clock,
+) -> CommandResult {
     let found = find(session, &flags.name).await?;
     let history = history(session, &found).await?;
     let wide = flags.output == Format::Wide;

@@ -8,17 +8,17 @@ use operator::manifests::{IMAGE, Install, NAMESPACE};
 use verbs::name;
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out, PlainFormat};
 
 /// Print all manifests for a cluster
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
-    /// Where the operator lives; by default sluice-system, or the namespace of --namespace-only
+pub(crate) struct InstallArgs {
+    /// The operator's namespace; by default sluice-system, or that of --namespace-only
     #[arg(short, long, value_name = "NAME", value_parser = name::namespace)]
     namespace: Option<String>,
 
-    /// Serve this namespace alone: no right at the scope of the cluster, no webhook, no CRDs
+    /// Manage only this namespace: no cluster-wide permissions, no CRDs, and no webhook to hold changes
     #[arg(long, value_name = "NAME", value_parser = name::namespace)]
     namespace_only: Option<String>,
 
@@ -26,7 +26,7 @@ pub(crate) struct Flags {
     #[arg(long, value_name = "IMAGE", default_value = IMAGE, value_parser = image)]
     image: String,
 
-    /// Whether the CRDs are printed too; by default yes, with --namespace-only no
+    /// Include the CRDs; by default true, with --namespace-only false
     #[arg(
         long,
         value_name = "BOOL",
@@ -37,20 +37,20 @@ pub(crate) struct Flags {
     )]
     crds: Option<bool>,
 
-    /// How the result is written; text is YAML, and json is one object a line
+    /// Output format; text is YAML, and json is one object a line
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "yaml")]
     output: PlainFormat,
 
-    /// Print what to run, in which order, to take it away again, and what a release still holds; nothing
-    /// is changed, and the exit code is 3 while something is held
+    /// Print the commands to uninstall, in order; changes nothing, and exits with 3 while a release
+    /// holds a workload
     #[arg(long)]
     uninstall_plan: bool,
 
-    /// With --uninstall-plan: kubeconfig of the cluster; without it KUBECONFIG or ~/.kube/config
+    /// With --uninstall-plan: the kubeconfig; by default KUBECONFIG or ~/.kube/config
     #[arg(long, value_name = "FILE", requires = "uninstall_plan")]
     kubeconfig: Option<PathBuf>,
 
-    /// With --uninstall-plan: context of the kubeconfig; without it the current one
+    /// With --uninstall-plan: the kubeconfig context; by default the current one
     #[arg(long, value_name = "NAME", requires = "uninstall_plan")]
     context: Option<String>,
 }
@@ -63,14 +63,14 @@ fn image(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &InstallArgs, out: &mut Out) -> CommandResult {
     let install = flags.install();
     if flags.uninstall_plan {
         let (kubeconfig, context) = (flags.kubeconfig.clone(), flags.context.clone());
         let session = Connection { kubeconfig, context, namespace: None }.open().await?;
-        let found = uninstall::look(&session, install.only.as_deref()).await?;
-        let plan = uninstall::Plan::new(&found, &install);
+        let found = uninstall::read_inventory(&session, install.only.as_deref()).await?;
+        let plan = uninstall::UninstallPlan::new(&found, &install);
         return uninstall::print(&plan, flags.output == PlainFormat::Json, out);
     }
     if flags.output == PlainFormat::Json {
@@ -85,7 +85,7 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
     Ok(Exit::Done)
 }
 
-impl Flags {
+impl InstallArgs {
     fn install(&self) -> Install {
         let only = self.namespace_only.clone();
         // Whoever has rights in one namespace alone can't make another one.
@@ -109,7 +109,7 @@ mod tests {
     #[derive(Debug, Parser)]
     struct Line {
         #[command(flatten)]
-        flags: Flags,
+        flags: InstallArgs,
     }
 
     #[test]

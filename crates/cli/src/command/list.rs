@@ -12,25 +12,25 @@ use verbs::warning::Warning;
 use verbs::{Session, VerbError};
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
 use crate::show::paint::{Paint, Tone};
 use crate::show::row::Row;
 use crate::show::table::{Cell, columns, toned};
 
-/// List rollouts, by percent and by steps, and BatchReleases that no Rollout wrote
+/// List StatefulsetRollouts, Rollouts and standalone BatchReleases
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
-    /// Those of all namespaces
+pub(crate) struct ListArgs {
+    /// List all namespaces
     #[arg(short = 'A', long)]
     all_namespaces: bool,
 
-    /// Follow them: redrawn in place on a terminal, a line for each change elsewhere
+    /// Watch for changes
     #[arg(short, long)]
     watch: bool,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: Format,
 
@@ -38,15 +38,15 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Time between two looks when following.
-const EVERY: Duration = Duration::from_secs(1);
+/// Time between two polls when following.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &ListArgs, out: &mut Out) -> CommandResult {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
-async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) -> Outcome {
+async fn show(session: &Session, flags: &ListArgs, out: &mut Out, clock: &Clock) -> CommandResult {
     let namespace = (!flags.all_namespaces).then_some(session.namespace.as_str());
     let mut rows = verbs::list::list(session, namespace).await?;
     if !flags.watch {
@@ -70,7 +70,7 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
             write_changes(&changed, flags, out, clock.now())?;
             shown = Some(rows);
         }
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         rows = match verbs::list::list(session, namespace).await {
             Ok(rows) => rows,
             Err(VerbError::Unreachable(_)) => shown.clone().unwrap_or_default(),
@@ -81,7 +81,7 @@ async fn show(session: &Session, flags: &Flags, out: &mut Out, clock: &Clock) ->
 
 fn write_changes(
     rows: &[RolloutSummary],
-    flags: &Flags,
+    flags: &ListArgs,
     out: &mut Out,
     now: Timestamp,
 ) -> std::io::Result<()> {
@@ -94,7 +94,7 @@ fn write_changes(
     Ok(())
 }
 
-fn table(rows: &[RolloutSummary], flags: &Flags, paint: Paint, now: Timestamp) -> String {
+fn table(rows: &[RolloutSummary], flags: &ListArgs, paint: Paint, now: Timestamp) -> String {
     if rows.is_empty() {
         return "no rollouts\n".to_owned();
     }
@@ -140,7 +140,7 @@ fn warnings(rows: &[RolloutSummary], paint: Paint, now: Timestamp) -> String {
     text
 }
 
-fn cells(row: &Row, flags: &Flags, mixed: bool, now: Timestamp) -> Vec<Cell> {
+fn cells(row: &Row, flags: &ListArgs, mixed: bool, now: Timestamp) -> Vec<Cell> {
     let (mark, tone) = row.mark;
     let reason = row.blocked.as_ref().unwrap_or(&row.reason);
     let tone_reason = if row.blocked.is_some() { Tone::Bad } else { Tone::Plain };
@@ -212,7 +212,7 @@ mod tests {
         let percent = resource::collection(Front::StatefulsetRollout, Some("default"));
         let list = serde_json::json!({"items": [fakeapi::rollout()]});
         let releases = resource::collection(Front::BatchRelease, Some("default"));
-        let own = serde_json::json!({"items": [fakeapi::web::release_of_ones_own()]});
+        let own = serde_json::json!({"items": [fakeapi::web::standalone_release()]});
         let session = FakeApi::in_steps().with(&percent, &list).with(&releases, &own).session();
         let flags = flags(&["-o", "wide"]);
         show(&session, &flags, &mut Out::to(buffer.clone()), &noon()).await.unwrap();

@@ -1,4 +1,5 @@
-//! The commands: one file each, all of one shape, `Flags` and `run`.
+//! The commands. Each has a file with its clap arguments and a `run` function, a variant of [`Command`],
+//! and a line in [`CommandLine::run`].
 
 mod abort;
 mod approve;
@@ -23,54 +24,54 @@ mod undo;
 
 use clap::{Parser, Subcommand};
 
-use crate::exit::{Outcome, TABLE};
+use crate::exit::{CommandResult, TABLE};
 use crate::out::Out;
 
 /// How a rollout is named, as `sluice --help` shows it.
 const NAMES: &str = "\
-A rollout is named by NAME, or by TYPE/NAME where that is not enough:
+A rollout is named by NAME, or by TYPE/NAME if that is ambiguous:
   statefulsetrollout/NAME (ssr)            by percent
   rollout/NAME (ro)                        by steps
   deployment/NAME, statefulset/NAME, daemonset/NAME (deploy, sts, ds)
-                                           the rollout that leads this workload
-  batchrelease/NAME (br)                   the rollout that wrote it, or itself";
+                                           the rollout that manages this workload
+  batchrelease/NAME (br)                   the Rollout that owns it, or itself";
 
 /// Releases a new version of a workload a measured number of Pods at a time
 #[derive(Debug, Parser)]
 #[command(name = "sluice", version, after_help = format!("{NAMES}\n\n{TABLE}"), max_term_width = 100)]
 #[command(subcommand_required = true, arg_required_else_help = true)]
-pub(crate) struct Line {
+pub(crate) struct CommandLine {
     #[command(subcommand)]
     command: Command,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    Get(get::Flags),
-    List(list::Flags),
-    Status(status::Flags),
-    Describe(describe::Flags),
-    Approve(approve::Flags),
-    Pause(pause::Flags),
-    Resume(resume::Flags),
-    Undo(undo::Flags),
-    Abort(abort::Flags),
-    Restart(restart::Flags),
-    Retry(retry::Flags),
-    History(history::Flags),
-    Plan(plan::Flags),
-    Lint(lint::Flags),
-    Crds(crds::Flags),
-    Install(install::Flags),
+    Get(get::GetArgs),
+    List(list::ListArgs),
+    Status(status::StatusArgs),
+    Describe(describe::DescribeArgs),
+    Approve(approve::ApproveArgs),
+    Pause(pause::PauseArgs),
+    Resume(resume::ResumeArgs),
+    Undo(undo::UndoArgs),
+    Abort(abort::AbortArgs),
+    Restart(restart::RestartArgs),
+    Retry(retry::RetryArgs),
+    History(history::HistoryArgs),
+    Plan(plan::PlanArgs),
+    Lint(lint::LintArgs),
+    Crds(crds::CrdsArgs),
+    Install(install::InstallArgs),
     // It has many times the flags of the others.
-    Operator(Box<operator::Flags>),
-    Cluster(cluster::Flags),
-    Demo(demo::Flags),
+    Operator(Box<operator::OperatorArgs>),
+    Cluster(cluster::ClusterArgs),
+    Demo(demo::DemoArgs),
 }
 
-impl Line {
+impl CommandLine {
     /// Runs the command to its end.
-    pub(crate) async fn run(self, out: &mut Out) -> Outcome {
+    pub(crate) async fn run(self, out: &mut Out) -> CommandResult {
         match self.command {
             Command::Get(flags) => get::run(&flags, out).await,
             Command::List(flags) => list::run(&flags, out).await,
@@ -104,12 +105,12 @@ mod tests {
 
     #[test]
     fn the_command_line_is_sound() {
-        Line::command().debug_assert();
+        CommandLine::command().debug_assert();
     }
 
     #[test]
     fn the_help_text_is_as_it_was_read_last() {
-        let mut command = Line::command().term_width(100);
+        let mut command = CommandLine::command().term_width(100);
         command.build();
         let mut text = command.render_long_help().to_string();
         let names: Vec<String> =
@@ -125,7 +126,8 @@ mod tests {
 
     #[test]
     fn every_command_but_the_operator_writes_json() {
-        for command in Line::command().get_subcommands().filter(|one| one.get_name() != "operator")
+        for command in
+            CommandLine::command().get_subcommands().filter(|one| one.get_name() != "operator")
         {
             let output = command.get_arguments().find(|flag| flag.get_id() == "output").unwrap();
             let values = output.get_possible_values();
@@ -141,7 +143,7 @@ mod tests {
     fn arguments_are_read_or_refused_with_code_2() {
         fn check(arguments: &str, expect: Option<i32>) {
             let line = std::iter::once("sluice").chain(arguments.split_whitespace());
-            let refused = Line::try_parse_from(line).err().map(|error| error.exit_code());
+            let refused = CommandLine::try_parse_from(line).err().map(|error| error.exit_code());
             assert_eq!(refused, expect, "{arguments}");
         }
         check("get tester -n default -o wide -w", None);

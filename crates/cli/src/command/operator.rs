@@ -1,17 +1,16 @@
 //! `sluice operator`: the controller manager for a real cluster.
 
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{CommandResult, Exit, Failure};
 
 /// Run the operator against a cluster
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct OperatorArgs {
     #[command(flatten)]
     flags: operator::Flags,
 }
 
 /// Runs it until SIGTERM or SIGINT.
-pub(crate) async fn run(flags: Flags) -> Outcome {
+pub(crate) async fn run(flags: OperatorArgs) -> CommandResult {
     operator::logs::start(&flags.flags);
     let shutdown = operator::signals::shutdown()?;
     match operator::run(flags.flags, shutdown).await {

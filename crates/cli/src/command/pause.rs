@@ -4,23 +4,22 @@ use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Hold a rollout where it is
+/// Pause a rollout
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct PauseArgs {
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &PauseArgs, out: &mut Out) -> CommandResult {
     pause(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn pause(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn pause(session: &Session, flags: &PauseArgs, out: &mut Out) -> CommandResult {
     change::run(session, &flags.change, RolloutVerb::Pause, out).await
 }
 
@@ -28,7 +27,7 @@ async fn pause(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
 mod tests {
 
     use fakeapi::FakeApi;
-    use fakeapi::web::{release_of_ones_own, rollout};
+    use fakeapi::web::{rollout, standalone_release};
     use serde_json::json;
 
     use super::*;
@@ -40,7 +39,7 @@ mod tests {
             let buffer = OutputBuffer::default();
             let out = &mut Out::to(buffer.clone());
             pause(&api.session(), &flags(&[name]), out).await.unwrap();
-            let says = format!("is to pause; go on with `sluice resume {name}`");
+            let says = format!("is pausing; continue with `sluice resume {name}`");
             assert!(buffer.text().contains(&says), "{}", buffer.text());
             assert_eq!(api.patches(), [write]);
         }
@@ -49,7 +48,7 @@ mod tests {
         let steps = json!({"spec": {"strategy": {"paused": true}}});
         check(FakeApi::in_steps(), "rollout/web", steps).await;
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
-        let own = FakeApi::default().with(path, &release_of_ones_own());
+        let own = FakeApi::default().with(path, &standalone_release());
         let held = json!({"metadata": {"annotations": {"sluice.dev/paused": "true"}}});
         check(own, "batchrelease/own", held).await;
         let mut paused = rollout();

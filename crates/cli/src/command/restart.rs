@@ -1,26 +1,25 @@
-//! `sluice restart`: every Pod is made anew, as carefully as a new version is released.
+//! `sluice restart`: recreates every Pod, paced like a release.
 
 use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Make every Pod anew, as carefully as a new version: by percent or in steps, within the budget
+/// Recreate every Pod, paced like a release
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct RestartArgs {
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &RestartArgs, out: &mut Out) -> CommandResult {
     restart(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn restart(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn restart(session: &Session, flags: &RestartArgs, out: &mut Out) -> CommandResult {
     change::run(session, &flags.change, RolloutVerb::Restart, out).await
 }
 
@@ -85,6 +84,6 @@ mod tests {
         }]});
         let path = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
         let text = restarted(&FakeApi::rolling_out().with(path, &never), "tester").await;
-        assert!(text.contains("wants all 4 Pods healthy, so none may ever go"), "{text}");
+        assert!(text.contains("wants all 4 Pods healthy, so none can be evicted"), "{text}");
     }
 }

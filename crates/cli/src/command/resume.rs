@@ -1,26 +1,25 @@
-//! `sluice resume`: a paused rollout goes on.
+//! `sluice resume`: continues a paused rollout.
 
 use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Let a paused rollout go on
+/// Resume a paused rollout
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct ResumeArgs {
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &ResumeArgs, out: &mut Out) -> CommandResult {
     resume(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn resume(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn resume(session: &Session, flags: &ResumeArgs, out: &mut Out) -> CommandResult {
     change::run(session, &flags.change, RolloutVerb::Resume, out).await
 }
 
@@ -47,8 +46,8 @@ mod tests {
     async fn a_paused_rollout_goes_on_and_a_step_that_waits_is_told_apart() {
         let mut paused = rollout();
         paused["spec"]["strategy"]["paused"] = json!(true);
-        check(&paused, "goes on", &[json!({"spec": {"strategy": {"paused": false}}})]).await;
-        let says = "not paused as a whole: it is step 2 that waits; go on with `sluice approve rollout/web`";
+        check(&paused, "is resumed", &[json!({"spec": {"strategy": {"paused": false}}})]).await;
+        let says = "not paused, but step 2 is waiting; continue with `sluice approve rollout/web`";
         check(&rollout(), says, &[]).await;
     }
 }

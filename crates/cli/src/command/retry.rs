@@ -6,23 +6,22 @@ use verbs::Session;
 use verbs::change::RolloutVerb;
 
 use super::change;
-use crate::exit::Outcome;
+use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Start a rollout by percent again, after a failure or a leak, with a new rolloutIdentity
+/// Retry a StatefulsetRollout after a failure or a leak, with a new rolloutIdentity
 #[derive(clap::Args, Debug)]
-#[group(skip)]
-pub(crate) struct Flags {
+pub(crate) struct RetryArgs {
     #[command(flatten)]
-    change: change::Flags,
+    change: change::ChangeArgs,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &RetryArgs, out: &mut Out) -> CommandResult {
     retry(&flags.change.connection.open().await?, flags, out).await
 }
 
-async fn retry(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn retry(session: &Session, flags: &RetryArgs, out: &mut Out) -> CommandResult {
     // The one source of randomness that the standard library has, seeded by the system.
     let seed = std::collections::hash_map::RandomState::new().build_hasher().finish();
     change::run(session, &flags.change, RolloutVerb::Retry { seed }, out).await

@@ -1,4 +1,4 @@
-//! `sluice status`: waits until a rollout is where it is wanted, and says every change on the way.
+//! `sluice status`: waits for a rollout to reach a state, and prints each change.
 
 use std::time::Duration;
 
@@ -15,28 +15,28 @@ use verbs::warning::Warning;
 use verbs::{Session, VerbError};
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Failure, Outcome};
-use crate::out::{Format, Out, PlainFormat, complain};
+use crate::exit::{CommandResult, Exit, Failure};
+use crate::out::{Format, Out, PlainFormat, print_error};
 use crate::show::line::line;
 use crate::show::row::Row;
 
 /// Wait for a rollout
 ///
-/// Never judges by an old status: it waits until the operator has seen what is asked for now, by the
-/// rollout and by its workload. A release by steps that is rolled back while it is waited for has failed.
+/// Ignores the status until the operator has seen the latest change of the rollout and its workload.
+/// Fails if a Rollout is rolled back during the wait.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct StatusArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// What to wait for: done, paused (by steps: or waiting for an approval), percent=N (N percent of
-    /// the Pods updated and available), or step=N (the Pods of that step updated and ready); several:
-    /// whichever comes first
+    /// State to wait for: done, paused (includes waiting for an approval), percent=N (N percent of the
+    /// Pods updated and available), or step=N (that step's Pods updated and ready); if repeated, the
+    /// first one reached
     #[arg(long = "for", value_name = "STATE", default_value = "done")]
     goals: Vec<Goal>,
 
-    /// How long to wait, as in 90s or 10m; 0 is without end
+    /// How long to wait, such as 90s or 10m; 0 waits forever
     #[arg(long, value_name = "DURATION", default_value = "0", value_parser = operator::flags::go::duration)]
     timeout: Duration,
 
@@ -44,11 +44,11 @@ pub(crate) struct Flags {
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = operator::flags::go::duration)]
     blocked_after: Duration,
 
-    /// Wait on, however long it is blocked
+    /// Keep waiting while the rollout is blocked
     #[arg(long, conflicts_with = "blocked_after")]
     keep_waiting: bool,
 
-    /// How the result is written; in JSON and YAML the end alone
+    /// Output format; JSON and YAML print only the result
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 
@@ -56,8 +56,8 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Time between two looks.
-const EVERY: Duration = Duration::from_millis(500);
+/// Time between two polls.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How long a block that only a person can lift is given: it may have been true for a moment only.
 const LASTING: Duration = Duration::from_secs(5);
@@ -68,10 +68,10 @@ const MOMENT: Duration = Duration::from_secs(2);
 /// After how long without an operator's look its absence is worth a word.
 const UNSEEN: Duration = Duration::from_secs(10);
 
-/// The end of the wait.
+/// The output of `status` in JSON and YAML.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct End {
+struct WaitResult {
     /// `reached`, `failed`, `blocked` or `timeout`.
     result: &'static str,
     exit_code: u8,
@@ -80,13 +80,13 @@ struct End {
     rollout: RolloutSummary,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &StatusArgs, out: &mut Out) -> CommandResult {
     wait(&flags.connection.open().await?, flags, out).await
 }
 
-async fn wait(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
-    let mut watch = Watch::new(flags);
+async fn wait(session: &Session, flags: &StatusArgs, out: &mut Out) -> CommandResult {
+    let mut waiter = Waiter::new(flags);
     let mut found = find(session, &flags.name).await?;
     let by_step = flags.goals.iter().any(|goal| matches!(goal, Goal::Step(_)));
     if by_step && found.front == Front::StatefulsetRollout {
@@ -94,35 +94,35 @@ async fn wait(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
     }
     let mut seen = Observation::at(session, &found, &flags.goals).await?;
     loop {
-        watch.tell(&seen, out)?;
-        watch.warn(seen.summary.warnings(), session.now(), out)?;
-        if let Some((exit, message)) = watch.judge(&seen) {
+        waiter.print_change(&seen, out)?;
+        waiter.warn(seen.summary.warnings(), session.now(), out)?;
+        if let Some((exit, message)) = waiter.check_goals(&seen) {
             return end(flags, exit, message, seen.summary, out);
         }
-        tokio::time::sleep(watch.pause()).await;
+        tokio::time::sleep(waiter.pause()).await;
         let again = async {
-            let found = found.again(session).await?;
+            let found = found.reload(session).await?;
             let seen = Observation::at(session, &found, &flags.goals).await?;
             Ok::<(FoundRollout, Observation), VerbError>((found, seen))
         };
         match again.await {
             Ok(now) => {
-                watch.lost = None;
+                waiter.lost = None;
                 (found, seen) = now;
             }
-            Err(VerbError::Unreachable(why)) => watch.lost(&why),
+            Err(VerbError::Unreachable(why)) => waiter.lost(&why),
             Err(failure) => return Err(failure.into()),
         }
     }
 }
 
 fn end(
-    flags: &Flags,
+    flags: &StatusArgs,
     exit: Exit,
     message: String,
     rollout: RolloutSummary,
     out: &mut Out,
-) -> Outcome {
+) -> CommandResult {
     let result = match exit {
         Exit::Done => "reached",
         Exit::Blocked => "blocked",
@@ -130,20 +130,20 @@ fn end(
         Exit::Failed | Exit::Usage | Exit::Absent => "failed",
     };
     let text = format!("{}: {message}", Row::of(&rollout).title());
-    let end = End { result, exit_code: exit.code(), message, rollout };
+    let end = WaitResult { result, exit_code: exit.code(), message, rollout };
     match Format::from(flags.output) {
         Format::Text | Format::Wide if exit == Exit::Done => out.line(&text)?,
-        Format::Text | Format::Wide => complain(&format!("error: {text}")),
+        Format::Text | Format::Wide => print_error(&format!("error: {text}")),
         format => out.document(format, &end, |_| String::new())?,
     }
     Ok(exit)
 }
 
-/// What has been seen so far.
-struct Watch<'a> {
-    flags: &'a Flags,
+/// The state of a wait, kept between polls.
+struct Waiter<'a> {
+    flags: &'a StatusArgs,
     began: Instant,
-    told: Option<Row>,
+    printed: Option<Row>,
     /// The warnings that are printed already.
     warned: Vec<Warning>,
     /// A release by steps was seen to go forward.
@@ -152,49 +152,49 @@ struct Watch<'a> {
     blocked_since: Option<Instant>,
     /// Since when the status does not speak of what is asked for.
     unseen_since: Option<Instant>,
-    unseen_told: bool,
+    unseen_printed: bool,
     /// Why the cluster cannot be reached just now.
     lost: Option<String>,
     hinted: bool,
 }
 
-impl<'a> Watch<'a> {
-    fn new(flags: &'a Flags) -> Self {
+impl<'a> Waiter<'a> {
+    fn new(flags: &'a StatusArgs) -> Self {
         Self {
             flags,
             began: Instant::now(),
-            told: None,
+            printed: None,
             warned: Vec::new(),
             forward: false,
             uid: None,
             blocked_since: None,
             unseen_since: None,
-            unseen_told: false,
+            unseen_printed: false,
             lost: None,
             hinted: false,
         }
     }
 
     /// A line for each change.
-    fn tell(&mut self, seen: &Observation, out: &mut Out) -> std::io::Result<()> {
+    fn print_change(&mut self, seen: &Observation, out: &mut Out) -> std::io::Result<()> {
         let text = self.flags.output == PlainFormat::Text;
-        let anew = self.uid.is_some() && self.uid != seen.uid;
+        let recreated = self.uid.is_some() && self.uid != seen.uid;
         self.uid.clone_from(&seen.uid);
-        if anew {
-            complain("the rollout was deleted and created again; waiting for the new one");
+        if recreated {
+            print_error("the rollout was deleted and created again; waiting for the new one");
             self.blocked_since = None;
         }
         let all = &Row::of(&seen.summary);
         match &all.unseen {
             None => {
-                (self.unseen_since, self.unseen_told) = (None, false);
-                if self.told.as_ref().is_none_or(|told| told != all) && text {
+                (self.unseen_since, self.unseen_printed) = (None, false);
+                if self.printed.as_ref().is_none_or(|printed| printed != all) && text {
                     out.line(&line(all, out.paint()))?;
                 }
             }
-            Some(unseen) => self.tell_unseen(unseen, out)?,
+            Some(unseen) => self.print_unseen(unseen, out)?,
         }
-        self.told = Some(all.clone());
+        self.printed = Some(all.clone());
         Ok(())
     }
 
@@ -211,24 +211,24 @@ impl<'a> Watch<'a> {
 
     /// The first look, or one of several in a row: a change of the operator's own is not seen for a moment
     /// either.
-    fn tell_unseen(&mut self, unseen: &str, out: &mut Out) -> std::io::Result<()> {
-        let first = self.told.is_none();
+    fn print_unseen(&mut self, unseen: &str, out: &mut Out) -> std::io::Result<()> {
+        let first = self.printed.is_none();
         let since = *self.unseen_since.get_or_insert_with(Instant::now);
-        if !self.unseen_told && (first || since.elapsed() >= MOMENT) {
-            self.unseen_told = true;
+        if !self.unseen_printed && (first || since.elapsed() >= MOMENT) {
+            self.unseen_printed = true;
             if self.flags.output == PlainFormat::Text {
                 out.line(&format!("waiting for the operator to see {unseen}"))?;
             }
         }
         if !self.hinted && since.elapsed() >= UNSEEN {
             self.hinted = true;
-            complain("no operator has looked at it yet: is `sluice operator` running?");
+            print_error("the operator has not seen the change yet: is `sluice operator` running?");
         }
         Ok(())
     }
 
     /// Whether the wait is over, how and why.
-    fn judge(&mut self, seen: &Observation) -> Option<(Exit, String)> {
+    fn check_goals(&mut self, seen: &Observation) -> Option<(Exit, String)> {
         let verdict = seen.verdict.clone();
         self.forward |= seen.direction == Direction::Forward;
         if self.forward && seen.direction == Direction::Back {
@@ -253,7 +253,7 @@ impl<'a> Watch<'a> {
             }
             WaitState::Waiting(message) => over.then(|| {
                 let why = self.lost.clone().unwrap_or(message);
-                let message = format!("not there after {timeout:?}: {why}");
+                let message = format!("timed out after {timeout:?}: {why}");
                 (Exit::TimedOut, message)
             }),
         }
@@ -263,14 +263,14 @@ impl<'a> Watch<'a> {
     fn pause(&self) -> Duration {
         let timeout = self.flags.timeout;
         if timeout.is_zero() {
-            return EVERY;
+            return POLL_INTERVAL;
         }
-        EVERY.min(timeout.saturating_sub(self.began.elapsed()))
+        POLL_INTERVAL.min(timeout.saturating_sub(self.began.elapsed()))
     }
 
     fn lost(&mut self, why: &str) {
         if self.lost.is_none() {
-            complain(&format!("{why}; trying on"));
+            print_error(&format!("{why}; retrying"));
         }
         self.lost = Some(why.to_owned());
     }

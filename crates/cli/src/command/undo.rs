@@ -1,33 +1,33 @@
-//! `sluice undo`: the template of an earlier revision becomes the one that is asked for.
+//! `sluice undo`: rolls back to a revision that finished.
 
 use verbs::Session;
 use verbs::change::undo::UndoOptions;
 use verbs::name::RolloutName;
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Outcome};
+use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat};
 
 /// Roll back to an earlier revision
 ///
-/// By percent: its Pod template in the rollout, at 100 percent. By steps: its Pod template in the
-/// workload; in the midst of a release the stable revision comes back at once, afterwards an earlier
-/// revision is released like any other change.
+/// During a release, or after it failed, goes back to the stable revision at once. After a release has
+/// finished, goes to the revision that was stable before it; a Rollout then follows its steps. A second
+/// undo is refused.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct UndoArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// Number of the revision, as `sluice history` shows it; without it the one before this rollout
+    /// Revision number from `sluice history`; by default the last other revision that finished
     #[arg(long, value_name = "NUMBER")]
     to_revision: Option<i64>,
 
-    /// Say what would be done, and do nothing
+    /// Print the result without changing anything
     #[arg(long)]
     dry_run: bool,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 
@@ -35,12 +35,12 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &UndoArgs, out: &mut Out) -> CommandResult {
     undo(&flags.connection.open().await?, flags, out).await
 }
 
-async fn undo(session: &Session, flags: &Flags, out: &mut Out) -> Outcome {
+async fn undo(session: &Session, flags: &UndoArgs, out: &mut Out) -> CommandResult {
     let options = UndoOptions { to_revision: flags.to_revision, dry_run: flags.dry_run };
     let done = verbs::change::undo::undo(session, &flags.name, options).await?;
     out.document(flags.output.into(), &done, |_| match &done.warning {

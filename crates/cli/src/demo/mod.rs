@@ -1,21 +1,21 @@
 //! The demos: an embedded cluster, the operator in the same process, and one rollout step by step.
 //!
-//! Each story is a folder of one shape: `play` does what a user would do, `view` is what is shown of it.
+//! Each demo is a folder: `play` acts as the user, and `view` renders the rollout.
 
 pub(crate) mod batches;
-mod installed;
+mod setup;
 mod operator;
 pub(crate) mod percent;
-mod stage;
-mod words;
+mod printer;
+mod text;
 
 use std::time::Duration;
 
-pub(crate) use installed::install;
 pub(crate) use operator::operator;
+pub(crate) use setup::install;
 
 /// How long one step may take; none takes a tenth of it on a slow machine.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Time between two looks.
-const EVERY: Duration = Duration::from_millis(250);
+/// Time between two polls.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);

@@ -7,9 +7,9 @@ use clap::Parser;
 
 use crate::exit::Failure;
 
-/// A line of its own, so that flags keep their defaults.
+/// Parsed by clap, so that the other flags keep their defaults.
 #[derive(Debug, Parser)]
-struct Line {
+struct OperatorCommandLine {
     #[command(flatten)]
     flags: operator::Flags,
 }
@@ -24,7 +24,7 @@ pub(crate) async fn operator(
         "sluice",
         &kubeconfig,
         "--namespace=",
-        // Nobody else is there to lead, and a short wait between two looks keeps the demo short.
+        // Nobody else is there to lead, and a short wait between two polls keeps the demo short.
         "--leader-elect=false",
         "--reconcile-interval=500ms",
         "--metrics-bind-address=0",
@@ -38,7 +38,8 @@ pub(crate) async fn operator(
         "--log-format=text",
         "--log-level=info",
     ];
-    let line = Line::try_parse_from(given).map_err(|error| Failure::Failed(error.to_string()))?;
+    let line = OperatorCommandLine::try_parse_from(given)
+        .map_err(|error| Failure::Failed(error.to_string()))?;
     operator::run(line.flags, shutdown)
         .await
         .map_err(|error| Failure::Failed(format!("the operator of the demo ended: {error}")))

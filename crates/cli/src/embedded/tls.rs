@@ -14,17 +14,17 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 /// A handshake that takes longer is given up.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// After a failed accept (no file descriptors left, for instance) the next one waits this long.
 const AFTER_ERROR: Duration = Duration::from_millis(100);
 
-type Connection = (TlsStream<TcpStream>, SocketAddr);
+type TlsConnection = (TlsStream<TcpStream>, SocketAddr);
 
-/// Takes connections; those whose handshake is under way keep nobody waiting.
+/// Accepts TLS connections. A slow handshake does not delay the others.
 pub(super) struct Listener {
     tcp: TcpListener,
     acceptor: TlsAcceptor,
-    shaking: FuturesUnordered<BoxFuture<'static, Option<Connection>>>,
+    shaking: FuturesUnordered<BoxFuture<'static, Option<TlsConnection>>>,
 }
 
 /// Certificate and key, in PEM.
@@ -55,7 +55,7 @@ impl axum::serve::Listener for Listener {
     type Io = TlsStream<TcpStream>;
     type Addr = SocketAddr;
 
-    async fn accept(&mut self) -> Connection {
+    async fn accept(&mut self) -> TlsConnection {
         loop {
             let accepted = tokio::select! { biased;
                 Some(shaken) = self.shaking.next(), if !self.shaking.is_empty() => {
@@ -74,7 +74,7 @@ impl axum::serve::Listener for Listener {
             let _ = socket.set_nodelay(true);
             let shaking = self.acceptor.accept(socket);
             self.shaking.push(Box::pin(async move {
-                let shaken = tokio::time::timeout(PATIENCE, shaking).await;
+                let shaken = tokio::time::timeout(TIMEOUT, shaking).await;
                 Some((shaken.ok()?.ok()?, address))
             }));
         }

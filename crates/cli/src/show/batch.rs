@@ -1,4 +1,4 @@
-//! A BatchRelease of one's own as commands show it and as `-o json` gives it.
+//! Renders a standalone BatchRelease.
 
 use cluster::Front;
 use jiff::Timestamp;
@@ -36,7 +36,7 @@ pub(crate) fn row(all: &BatchSummary) -> Row {
     }
 }
 
-/// For people.
+/// Human-readable text.
 pub(crate) fn text(all: &BatchSummary, paint: Paint, room: usize, now: Timestamp) -> String {
     let (mark, tone) = phase(&all.phase);
     let batch = format!("{} of {}: {}", all.batch, all.plan.len(), all.batch_state);

@@ -1,4 +1,4 @@
-//! What commands show, as pure functions from values to text.
+//! Renders the views of the `verbs` crate as text. Nothing here does I/O.
 
 pub(crate) mod batch;
 pub(crate) mod fold;

@@ -6,7 +6,7 @@ pub(crate) struct Paint {
     pub(crate) on: bool,
 }
 
-/// What a piece of text says.
+/// The meaning of a piece of text, which decides its colour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Tone {
     /// Nothing in particular.

@@ -1,4 +1,4 @@
-//! A Rollout as commands show it and as `-o json` gives it.
+//! Renders a Rollout.
 
 use cluster::Front;
 use jiff::Timestamp;
@@ -9,7 +9,7 @@ use verbs::view::steps::{StepsSummary, StepsView};
 use super::paint::{Paint, Tone, phase};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
-use super::tree::{Root, branches, budget_words, last_lines, versions};
+use super::tree::{Root, branches, describe_budget, last_lines, versions};
 use crate::show::row::Row;
 
 /// A Rollout in a row.
@@ -76,7 +76,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     let mut state = format!("{mark} {}", all.phase_word());
     if all.observed_generation < all.generation && !all.phase.is_empty() {
         state.push_str(&format!(
-            " (of generation {}, not yet of {})",
+            " (status of generation {}; the spec is at {})",
             all.observed_generation, all.generation
         ));
     }
@@ -101,7 +101,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Release", all.rollout_id.as_str().into()),
     ];
     for budget in &view.budgets {
-        lines.push(("Budget", budget_words(budget).into()));
+        lines.push(("Budget", describe_budget(budget).into()));
     }
     lines.extend(last_lines(blocked, &all.warnings, all.created, now));
     pairs(paint, room, &lines)

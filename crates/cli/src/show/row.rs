@@ -1,4 +1,4 @@
-//! What there is to say of any rollout in one row, whichever resource it is.
+//! The columns that rollouts of all resources have in common.
 
 use jiff::Timestamp;
 use verbs::view::percent::{PercentSummary, counts};
@@ -6,10 +6,10 @@ use verbs::view::{RolloutSummary, generations};
 
 use super::paint::{Tone, phase};
 
-/// The row itself.
+/// One rollout in `list` or `status`.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Row {
-    /// As kubectl writes it before a name.
+    /// The kind as kubectl writes it before a name.
     pub(crate) kind: &'static str,
     pub(crate) namespace: String,
     pub(crate) name: String,
@@ -27,9 +27,9 @@ pub(crate) struct Row {
     pub(crate) version: String,
     /// A sentence.
     pub(crate) reason: String,
-    /// Why it cannot go on by itself.
+    /// Why the rollout is blocked.
     pub(crate) blocked: Option<String>,
-    /// What the operator has not looked at yet; `None` where the status speaks of what is asked for now.
+    /// The change that the operator has not seen yet; `None` if the status is current.
     pub(crate) unseen: Option<String>,
     /// Identity of the rollout or id of the release.
     pub(crate) id: String,

@@ -1,4 +1,4 @@
-//! The steps of a release as a table: what was asked for, what it means now, and where it stands.
+//! Renders the steps of a release as a table.
 
 use verbs::view::plan::StepView;
 
@@ -71,9 +71,9 @@ mod tests {
         let plan = plan(&json!([1, "50%", "100%"]));
         let kind = Some(Kind::Deployment);
         let text = |state: &RolloutState| {
-            table(&steps(&plan, kind, Some(5), Some(state)), Paint { on: false })
+            table(&steps(&plan, kind, Some(5.into()), Some(state)), Paint { on: false })
         };
-        insta::assert_snapshot!(text(&RolloutState::Clock(2, None)), @r"
+        insta::assert_snapshot!(text(&RolloutState::TimedPause(2, None)), @r"
         STEP  REPLICAS  PODS  ADDS  PAUSE  STATE
         1     1         1     +1    30s    done
         2     50%       3     +2    30s    pauses

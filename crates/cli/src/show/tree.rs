@@ -80,7 +80,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         format!("{mark} {}", all.phase)
     } else {
         format!(
-            "{mark} {} (of generation {}, not yet of {})",
+            "{mark} {} (status of generation {}; the spec is at {})",
             all.phase, all.observed_generation, all.generation
         )
     };
@@ -96,7 +96,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Leak guard", view.version_leak.as_str().into()),
     ];
     for budget in &view.budgets {
-        lines.push(("Budget", budget_words(budget).into()));
+        lines.push(("Budget", describe_budget(budget).into()));
     }
     if view.budgets.is_empty() && view.statefulset.is_some() {
         lines.push(("Budget", toned(Tone::Faint, "none: one Pod at a time")));
@@ -105,7 +105,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     pairs(paint, room, &lines)
 }
 
-/// What blocks a rollout, and since when there is one.
+/// The last lines of a header: block, warnings and age.
 pub(super) fn last_lines(
     blocked: Option<&Blocked>,
     warnings: &[Warning],
@@ -129,10 +129,10 @@ pub(super) fn versions(revisions: &[RevisionView]) -> String {
     versions.join(" → ")
 }
 
-/// What a budget allows now.
-pub(crate) fn budget_words(budget: &BudgetView) -> String {
+/// Describes how many evictions a budget allows.
+pub(crate) fn describe_budget(budget: &BudgetView) -> String {
     format!(
-        "{} ({}): {} may go now; {} healthy of {}, at least {} must be",
+        "{} ({}): {} may be evicted now; {} healthy of {}, at least {} must be",
         budget.name,
         budget.limit,
         budget.disruptions_allowed,
@@ -181,7 +181,7 @@ fn pod_row(pod: &PodView, lead: &str, now: Timestamp) -> Vec<Cell> {
     ]
 }
 
-/// What else there is to say of a Pod.
+/// The INFO column of a Pod.
 pub(crate) fn info(pod: &PodView) -> Vec<String> {
     let batch = pod.batch.map(|batch| format!("batch {batch}"));
     let leaked = pod.leaked.then(|| "leaked".to_owned());

@@ -101,18 +101,26 @@ fn left_behind(workload: &WorkloadFacts, to: &Revision, patch: &Value) -> String
     let (ready, unready): (Vec<_>, Vec<_>) = aborted.partition(|pod| pod.ready_since.is_some());
     let mut advice = String::new();
     if on_delete && !ready.is_empty() {
-        advice.push_str(". Under OnDelete, ready Pods keep the aborted version until the operator is back or you delete them");
+        advice.push_str(
+            ". Under OnDelete, ready Pods keep the aborted version until the operator is \
+        back or you delete them",
+        );
     }
     if !unready.is_empty() && (on_delete || workload.kind.name() == "StatefulSet") {
         let names: Vec<&str> = unready.iter().map(|pod| pod.name.as_str()).collect();
-        advice.push_str(&format!(". It may not replace unready Pods by itself; delete them:\n  kubectl -n {} delete pod {}", workload.namespace, names.join(" ")));
+        advice.push_str(&format!(
+            ". It may not replace unready Pods by itself; delete them:\n  \
+        kubectl -n {} delete pod {}",
+            workload.namespace,
+            names.join(" ")
+        ));
     }
     advice
 }
 
 fn going_back(workload: &WorkloadFacts, to: &Revision) -> String {
     let (moving, all) = moves(workload, to);
-    format!("goes back to {} at once; {moving} of {all} Pods move", describe(to))
+    format!("goes back to {} at once; {moving} of {all} Pods are replaced", describe(to))
 }
 
 fn no_release(found: &FoundRollout, why: &str) -> Result<Edit, VerbError> {

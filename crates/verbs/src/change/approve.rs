@@ -1,4 +1,4 @@
-//! `approve`: a step that waits goes on, or another one than the next comes.
+//! `approve`: approves the waiting step, or jumps to another one.
 
 use api::batches::{BatchRelease, Rollout};
 use cluster::Front;
@@ -17,7 +17,7 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
         Front::BatchRelease => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
-            "has no steps to approve: it moves the percentage of its spec; raise spec.percent, or, if it \
+            "has no steps to approve: raise spec.percent, or, if it \
              is paused, use `sluice resume`",
         ),
     }
@@ -34,7 +34,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         canary(&rollout).map_or((0, 0), |it| (it.current_step_index, it.next_step_index));
     let later = match state {
         RolloutState::Paused(_) => {
-            format!("; it is paused, and goes on after `sluice resume {name}`")
+            format!("; it is paused, and continues after `sluice resume {name}`")
         }
         _ => String::new(),
     };
@@ -43,24 +43,27 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         if !known {
             return found.refuse(
                 RefusalReason::NoSuchStep,
-                &format!("has {count} steps, and {step} is none of them; give 1 to {count}"),
+                &format!("has {count} steps, and {step} is not one of them; use 1 to {count}"),
             );
         }
         let runs = state.is_in_progress() && canary(&rollout).is_some();
         if !runs {
-            return found.refuse(RefusalReason::WrongState, &format!(
-                "is not in the midst of a release, so there is no step to go to: it waits for {}",
-                state.waits_for()
-            ));
+            return found.refuse(
+                RefusalReason::WrongState,
+                &format!(
+                    "has no release in progress, so there is no step to go to: it waits for {}",
+                    state.waits_for()
+                ),
+            );
         }
         if step == next {
             return found.refuse(RefusalReason::WrongState, &format!(
-                "goes on to step {step} by itself after step {current}, and is not that far: it waits for \
+                "continues to step {step} by itself after step {current}, which has not finished: it waits for \
                  {}",
                 state.waits_for()
             ));
         }
-        let back = if step <= current { "; Pods that are updated stay so" } else { "" };
+        let back = if step <= current { "; Pods that were approved stay updated" } else { "" };
         return Ok(Edit::by(
             patch::jump(found, step),
             format!("goes from step {current} of {count} to step {step}{back}{later}"),
@@ -77,7 +80,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         );
     }
     let then = if usize::try_from(current).is_ok_and(|current| current >= count) {
-        "the release comes to its end, with all Pods".to_owned()
+        "the remaining Pods are updated and the release ends".to_owned()
     } else {
         let size = plan(&rollout).ok().and_then(|plan| {
             let index = usize::try_from(current).ok()?;
@@ -90,17 +93,15 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     Ok(Edit::by(patch::approve(found), message))
 }
 
-/// A BatchRelease of one's own: its partition is how far it may go.
+/// A standalone BatchRelease is approved by raising its `batchPartition`.
 fn batches(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     let release: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let plan = &release.spec.release_plan;
     let count = plan.batches.as_ref().map_or(0, Vec::len);
     let count = i64::try_from(count).unwrap_or(i64::MAX);
     let Some(partition) = plan.batch_partition else {
-        return found.refuse(
-            RefusalReason::WrongState,
-            "has no batchPartition, so it goes to its end without waiting",
-        );
+        return found
+            .refuse(RefusalReason::WrongState, "has no batchPartition, so it needs no approval");
     };
     let status = release.status.unwrap_or_default();
     let ready = status.canary_status.batch_state == "Ready"
@@ -122,14 +123,16 @@ fn batches(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     // Batches are counted from 0 in the partition, and from 1 here.
     let to = step.map_or(partition + 1, |step| step - 1);
     let (partition, words) = match to {
-        to if to < count => (json!(to), format!("may go on to batch {} of {count}", to + 1)),
+        to if to < count => (json!(to), format!("may continue to batch {} of {count}", to + 1)),
         _ if step.is_some() => {
             return found.refuse(
                 RefusalReason::NoSuchStep,
                 &format!("has {count} batches; give 1 to {count}"),
             );
         }
-        _ => (json!(null), "comes to its end: its workload goes on by itself".to_owned()),
+        _ => {
+            (json!(null), "is finishing: the workload's own controller updates the rest".to_owned())
+        }
     };
     let body = json!({
         "metadata": {"resourceVersion": found.version()},

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
-use crate::warning::{OperatorLeases, Warning};
+use crate::warning::{Warning, operator_silence};
 use crate::{Session, VerbError};
 
 /// Attempts before a conflict is reported.
@@ -43,7 +43,7 @@ pub enum RolloutVerb {
     Retry { seed: u64 },
 }
 
-/// What was done.
+/// The result of [`apply`].
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct VerbResult {
@@ -63,11 +63,11 @@ pub struct VerbResult {
     pub warnings: Vec<Warning>,
 }
 
-/// A change that a command decides on after it has looked.
+/// The patches that a verb has decided on.
 struct Edit {
-    /// In this order; none when it is so already.
+    /// Sent in order; empty if nothing has to change.
     writes: Vec<PatchRequest>,
-    /// What is so then.
+    /// Describes the result.
     message: String,
 }
 
@@ -89,7 +89,7 @@ pub async fn apply(
     name: &RolloutName,
     verb: RolloutVerb,
 ) -> Result<VerbResult, VerbError> {
-    let silence = OperatorLeases::read(session).await.silence(&session.namespace);
+    let silence = operator_silence(session, &session.namespace).await;
     let run = |operator_down| retry_conflicts(move || attempt(session, name, verb, operator_down));
     let result = match run(silence.is_some()).await {
         // The Lease has not expired yet, or this user may not read it.

@@ -9,7 +9,7 @@ use crate::find::FoundRollout;
 use crate::{VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
-    let message = format!("is to pause; go on with `sluice resume {}`", found.argument());
+    let message = format!("is pausing; continue with `sluice resume {}`", found.argument());
     match found.front {
         Front::StatefulsetRollout => {
             let seen: api::bedrock::StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
@@ -22,7 +22,9 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
             Ok(Edit::none("is paused already"))
         }
         Front::Rollout => Ok(Edit::by(patch::pause(found, true), message)),
-        Front::BatchRelease if patch::is_held(found) => Ok(Edit::none("is paused already")),
-        Front::BatchRelease => Ok(Edit::by(patch::hold(found, true), message)),
+        Front::BatchRelease if patch::is_release_paused(found) => {
+            Ok(Edit::none("is paused already"))
+        }
+        Front::BatchRelease => Ok(Edit::by(patch::pause_release(found, true), message)),
     }
 }

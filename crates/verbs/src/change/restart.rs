@@ -1,4 +1,4 @@
-//! `restart`: every Pod is made anew, as carefully as a new version is released.
+//! `restart`: recreates every Pod, paced like a release.
 
 use cluster::{Front, Kind};
 use jiff::Timestamp;
@@ -26,7 +26,7 @@ pub(super) async fn decide(
         }
         Front::BatchRelease => found.refuse(
             RefusalReason::Unsupported,
-            "releases what its workload asks for: change the workload, or restart that",
+            "follows its workload's template: restart the workload instead",
         ),
     }
 }
@@ -50,7 +50,7 @@ fn by_percent(
         message.push_str("; raise spec.percent for the others");
     }
     if facts.rollout.spec.pause_requested() {
-        message.push_str("; it is paused and moves nothing before it is resumed");
+        message.push_str("; it is paused and replaces no Pod before it is resumed");
     }
     Ok(spec(found, &body, message))
 }
@@ -60,7 +60,7 @@ fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<
         return found.refuse(
             RefusalReason::NoWorkload,
             &format!(
-                "cannot restart anything: {} does not exist, or is of a kind that is not read",
+                "cannot restart anything: {} does not exist, or is of an unsupported kind",
                 crate::facts::steps::workload_title(&facts.rollout)
             ),
         );
@@ -75,7 +75,7 @@ fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<
         other => {
             return found.refuse(RefusalReason::WrongState, &format!(
                 "cannot restart {title} now: it would begin its release again at step 1. It waits for {}; \
-                 finish it first (`sluice approve {name}`) or give it up (`sluice abort {name}`)",
+                 finish it first (`sluice approve {name}`) or cancel it (`sluice abort {name}`)",
                 other.waits_for()
             ));
         }
@@ -84,7 +84,7 @@ fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<
     Ok(Edit::by(patch::restart(workload, now), message))
 }
 
-/// What no budget ever allows would never come to an end.
+/// Refuses a restart that a PodDisruptionBudget would block forever.
 fn budget(found: &FoundRollout, workload: &WorkloadFacts) -> Result<(), VerbError> {
     // A Deployment's Pods go by its own bounds: a budget is not asked.
     if workload.kind == Kind::Deployment {
@@ -95,8 +95,8 @@ fn budget(found: &FoundRollout, workload: &WorkloadFacts) -> Result<(), VerbErro
     });
     match never {
         Some(budget) => found.refuse(RefusalReason::BudgetNeverAllows, &format!(
-            "cannot be restarted: PodDisruptionBudget {} ({}) wants all {} Pods healthy, so none may ever \
-             go; allow one, or add a replica",
+            "cannot be restarted: PodDisruptionBudget {} ({}) wants all {} Pods healthy, so none can \
+             be evicted; allow one, or add a replica",
             budget.name, budget.limit, budget.expected
         )),
         None => Ok(()),

@@ -16,12 +16,12 @@ pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError>
             Ok(spec(found, &json!({"rolloutIdentity": identity}), message))
         }
         Front::Rollout => found.refuse(RefusalReason::Unsupported, &format!(
-            "never gives up, so there is nothing to try again: it goes on as soon as its Pods are ready. \
-             What holds it shows `sluice describe {name}`; back it goes with `sluice abort {name}`; \
-             released again, as it is, with `sluice restart {name}`"
+            "never gives up, so there is nothing to retry: it continues when its Pods are ready. See \
+             why it waits with `sluice describe {name}`, roll back with `sluice abort {name}`, or \
+             release the same version again with `sluice restart {name}`"
         )),
         Front::BatchRelease => found.refuse(RefusalReason::Unsupported, &format!(
-            "never gives up, so there is nothing to try again: what holds it shows `sluice describe {name}`"
+            "never gives up, so there is nothing to retry; see why it waits with `sluice describe {name}`"
         )),
     }
 }

@@ -15,7 +15,7 @@ use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
 use crate::state::RolloutState;
-use crate::warning::OperatorLeases;
+use crate::warning::operator_silence;
 use crate::{RefusalReason, Session, VerbError, patch};
 
 /// The arguments of [`undo`].
@@ -27,7 +27,7 @@ pub struct UndoOptions {
     pub dry_run: bool,
 }
 
-/// What was done.
+/// The result of [`undo`].
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct UndoResult {
@@ -42,9 +42,9 @@ pub struct UndoResult {
     pub to_image: String,
     /// How the Pods get there: `at 100%`, `at once`, `through the steps`.
     pub how: &'static str,
-    /// Pods that do not run it.
+    /// The number of Pods to replace.
     pub moves: usize,
-    /// Of the object that was written.
+    /// The generation of the patched object.
     pub generation: i64,
     /// The result as a sentence.
     pub message: String,
@@ -52,7 +52,7 @@ pub struct UndoResult {
     pub warning: Option<String>,
 }
 
-/// What is to be done.
+/// The target of a rollback, and its patch.
 struct UndoPlan<'a> {
     workload: &'a WorkloadFacts,
     to: &'a Revision,
@@ -151,7 +151,7 @@ fn by_percent<'a>(
         how: "at 100%",
         write: patch::replace(found, &fields),
         warning: spec.pause_requested().then(|| {
-            format!("it is paused and moves nothing before `sluice resume {}`", found.argument())
+            format!("it is paused and replaces no Pod before `sluice resume {}`", found.argument())
         }),
     })
 }
@@ -189,12 +189,12 @@ fn by_steps<'a>(
         _ if at_once => ("at once", None),
         RolloutState::Paused(_) => (
             "through the steps",
-            Some(format!("it is paused and moves nothing before `sluice resume {name}`")),
+            Some(format!("it is paused and replaces no Pod before `sluice resume {name}`")),
         ),
         _ if in_batches && state.is_in_progress() => (
             "through the steps",
             Some(format!(
-                "its annotation asks for that; at once it goes with `sluice abort {name}`"
+                "the annotation rollback-in-batch is set; to roll back at once, use `sluice abort {name}`"
             )),
         ),
         _ => ("through the steps", None),
@@ -223,9 +223,11 @@ async fn send(
     let verb = if options.dry_run { "would roll back" } else { "rolls back" };
     let (title, from, to, how) = (found.title(), &back.from_version, describe(back.to), back.how);
     let (moving, all) = moves(back.workload, back.to);
-    let silence = OperatorLeases::read(session).await.silence(&found.namespace);
+    let silence = operator_silence(session, &found.namespace).await;
     Ok(UndoResult {
-        message: format!("{title} {verb} from {from} to {to} {how}; {moving} of {all} Pods move"),
+        message: format!(
+            "{title} {verb} from {from} to {to} {how}; {moving} of {all} Pods are replaced"
+        ),
         kind: found.front.kind(),
         namespace: found.namespace.clone(),
         name: found.name.clone(),

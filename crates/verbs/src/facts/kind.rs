@@ -1,11 +1,10 @@
-//! Kinds of workload as users name and read them. Which there are, and where they may be served, the operator's
-//! own table says.
+//! Workload kinds as users write them. The kinds themselves are listed in [`cluster::kind`].
 
 use api::batches::WorkloadRef;
 use cluster::Kind;
 use serde_json::Value;
 
-/// As kubectl writes it before a name.
+/// The kind as kubectl writes it before a name.
 pub fn word(kind: Kind) -> &'static str {
     match kind {
         Kind::Deployment => "deployment",
@@ -17,12 +16,12 @@ pub fn word(kind: Kind) -> &'static str {
     }
 }
 
-/// The kind that is meant, if it is one that is released.
+/// The kind of a reference, if it is supported.
 pub fn of(reference: &WorkloadRef) -> Option<Kind> {
     Kind::of(reference.group(), &reference.kind)
 }
 
-/// As kubectl writes the kind that is named, of whatever kind it is.
+/// Like [`word`], but also for unsupported kinds.
 pub fn named(reference: &WorkloadRef) -> String {
     of(reference).map_or_else(|| reference.kind.to_ascii_lowercase(), |kind| word(kind).to_owned())
 }

@@ -1,6 +1,6 @@
-//! What there is around a rollout, read once: the rollout, its workload, Pods, revisions, budgets.
+//! Reads the objects around a rollout: its workload, Pods, revisions and budgets.
 //!
-//! [`PercentFacts`] are of a StatefulsetRollout, [`StepsFacts`] of a Rollout; both stand on a
+//! [`PercentFacts`] describe a StatefulsetRollout, [`steps::StepsFacts`] a Rollout. Both contain
 //! [`workload::WorkloadFacts`].
 
 pub mod kind;
@@ -14,15 +14,15 @@ use engine::history::ReleaseHistory;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::facts::revision::Revision;
-use crate::facts::workload::WorkloadFacts;
+use self::revision::Revision;
+use self::workload::WorkloadFacts;
 use crate::{Session, VerbError};
 
-/// All of it.
+/// A StatefulsetRollout with its StatefulSet.
 pub struct PercentFacts {
     /// The rollout.
     pub rollout: StatefulsetRollout,
-    /// The rollout as it came.
+    /// The object as the API server returned it.
     pub raw: Value,
     /// Its StatefulSet with Pods, revisions and budgets; `None` while there is none.
     pub workload: Option<WorkloadFacts>,
@@ -65,7 +65,7 @@ impl PercentFacts {
     }
 }
 
-/// An error that says so when the namespace does not exist.
+/// Fails if the session's namespace does not exist.
 pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
     let namespace = session.namespace.as_str();
     let path = format!("/api/v1/namespaces/{namespace}");

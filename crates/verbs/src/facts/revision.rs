@@ -15,7 +15,7 @@ const REVISION: &str = "deployment.kubernetes.io/revision";
 pub struct Revision {
     /// Name of the ControllerRevision or ReplicaSet.
     pub name: String,
-    /// What its Pods carry in their label: where the status names revisions the name, else a hash.
+    /// The value of its Pods' revision label: the name or a hash, depending on the kind.
     pub hash: String,
     /// Its number; the highest is the newest.
     pub number: i64,
@@ -25,12 +25,12 @@ pub struct Revision {
     pub version: String,
     /// When it was made.
     pub created: Option<Timestamp>,
-    /// The Pod template, as it would stand in the workload.
+    /// The Pod template, ready to be written into the workload.
     pub template: Value,
 }
 
 impl Revision {
-    /// Reads what keeps the revisions of this kind.
+    /// Reads a ReplicaSet or ControllerRevision.
     pub(super) fn read(kind: Kind, object: &Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let metadata = &object["metadata"];
@@ -65,7 +65,7 @@ impl Revision {
         }
     }
 
-    /// Whether a word of a status means this one: its name, its hash, or the end of its name.
+    /// Whether a status means this revision by `word`: its name, its hash, or the suffix of its name.
     pub fn is_called(&self, word: &str) -> bool {
         !word.is_empty()
             && (self.hash == word
@@ -74,7 +74,7 @@ impl Revision {
     }
 }
 
-/// Takes away what is no part of a workload's template.
+/// Removes the fields that controllers add to a revision's template.
 pub(super) fn clean(template: &mut Value) {
     if let Some(map) = template.as_object_mut() {
         // A mark for the controller's own patch, and no field of a template.

@@ -1,23 +1,26 @@
-//! What there is around a Rollout: its workload with Pods and revisions, and its BatchRelease.
+//! Reads the objects around a Rollout.
 
 use api::batches::names::STABLE_REVISION;
 use api::batches::{CanaryStatus, Condition, Plan, PlanError, Rollout, RolloutStatus};
+use cluster::Front;
 use engine::history::ReleaseHistory;
 use serde_json::Value;
 
-use crate::facts::revision::Revision;
-use crate::facts::workload::WorkloadFacts;
-use crate::facts::{decoded, kind};
-use crate::{Session, VerbError};
+use super::revision::Revision;
+use super::workload::WorkloadFacts;
+use super::{decoded, kind};
+use crate::{Session, VerbError, resource};
 
-/// All of it.
+/// A Rollout with its workload and BatchRelease.
 pub struct StepsFacts {
     /// The Rollout.
     pub rollout: Rollout,
-    /// The Rollout as it came.
+    /// The object as the API server returned it.
     pub raw: Value,
-    /// Its workload; `None` while there is none, or if its kind is not one that is shown.
+    /// `None` if the workload is missing or of an unsupported kind.
     pub workload: Option<WorkloadFacts>,
+    /// Its BatchRelease, during a release.
+    pub release: Option<Value>,
 }
 
 impl StepsFacts {
@@ -30,7 +33,8 @@ impl StepsFacts {
             Some(kind) => WorkloadFacts::read(session, kind, namespace, &reference.name).await?,
             None => None,
         };
-        Ok(Self { rollout, raw, workload })
+        let release = release(session, &rollout).await;
+        Ok(Self { rollout, raw, workload, release })
     }
 
     /// The revisions that finished.
@@ -85,4 +89,14 @@ pub fn plan(rollout: &Rollout) -> Result<Plan, PlanError> {
 pub fn workload_title(rollout: &Rollout) -> String {
     let reference = &rollout.spec.workload_ref;
     format!("{} {}", kind::named(reference), reference.name)
+}
+
+/// Reads the BatchRelease of a release in progress. It only adds detail, so errors are ignored.
+pub(crate) async fn release(session: &Session, rollout: &Rollout) -> Option<Value> {
+    status(rollout).filter(|status| status.phase == "Progressing")?;
+    let releases = resource::collection(Front::BatchRelease, rollout.metadata.namespace.as_deref());
+    session
+        .get(&format!("{releases}/{}", rollout.metadata.name.as_ref()?), "batchrelease")
+        .await
+        .ok()
 }

@@ -1,12 +1,12 @@
-//! Workloads as the cluster has them, of whichever kind and version.
+//! Reads workloads in whichever API version the cluster serves.
 
 use cluster::Kind;
 use serde_json::Value;
 
-use crate::facts::kind::word;
+use super::kind::word;
 use crate::{Session, VerbError};
 
-/// Reads one, in whichever version the cluster serves.
+/// Reads one workload.
 pub async fn find(
     session: &Session,
     kind: Kind,
@@ -25,7 +25,7 @@ pub async fn find(
     Ok(None)
 }
 
-/// Reads all of a namespace, or of all, in whichever version the cluster serves; none where it serves none.
+/// Lists the workloads of a kind; empty if the cluster does not serve it.
 pub async fn list(
     session: &Session,
     kind: Kind,

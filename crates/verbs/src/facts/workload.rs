@@ -1,4 +1,4 @@
-//! A workload with its revisions, Pods and budgets, whichever front leads it.
+//! Reads a workload with the objects that belong to it.
 
 use std::collections::BTreeMap;
 
@@ -10,20 +10,18 @@ use engine::world::Pod;
 use futures::try_join;
 use serde_json::{Value, json};
 
-use super::revision::clean;
-use super::{selector, stored};
-use crate::facts::revision::Revision;
-use crate::facts::{decoded, kind};
+use super::revision::{Revision, clean};
+use super::{decoded, kind, selector, stored};
 use crate::session::escaped;
 use crate::{Session, VerbError};
 
-/// All of it.
+/// A workload with its Pods, revisions and budgets.
 pub struct WorkloadFacts {
     pub kind: Kind,
     pub namespace: String,
     pub name: String,
     pub uid: String,
-    /// As it came.
+    /// The object as the API server returned it.
     pub raw: Value,
     /// Its Pods, by ordinal and name.
     pub pods: Vec<Pod>,
@@ -34,12 +32,12 @@ pub struct WorkloadFacts {
     /// By UID: the batch that a Pod of the template's revision was updated in, from 1. The others bear that of
     /// an earlier release.
     pub batches: BTreeMap<String, u32>,
-    /// What Pods of the template carry in their label; empty while nobody has made a revision of it.
+    /// The hash of the update revision; empty until that revision exists.
     pub update: String,
 }
 
 impl WorkloadFacts {
-    /// Reads it and everything around it.
+    /// Reads a workload; `None` if it does not exist.
     pub async fn read(
         session: &Session,
         kind: Kind,
@@ -68,7 +66,7 @@ impl WorkloadFacts {
         Self::of(kind, raw, &pods, &revisions, &budgets).map(Some)
     }
 
-    /// Of what was read.
+    /// Keeps the listed objects that belong to the workload.
     fn of(
         kind: Kind,
         raw: Value,
@@ -159,7 +157,7 @@ pub fn replicas(kind: Kind, raw: &Value) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
 
-/// Whether a change of it is held for a release.
+/// Whether a release holds the workload.
 pub fn is_marked(raw: &Value) -> bool {
     raw["metadata"]["annotations"].get(IN_PROGRESSING).is_some()
 }

@@ -6,14 +6,13 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::plan::steps;
+use super::plan::{StepView, WorkloadSize, steps};
 use crate::facts::kind;
 use crate::facts::workload::replicas;
-use crate::view::plan::StepView;
 use crate::warning;
 use crate::warning::Warning;
 
-/// All of it.
+/// The summary of a standalone BatchRelease.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BatchSummary {
@@ -23,17 +22,17 @@ pub struct BatchSummary {
     /// `deployment/web`.
     pub workload: String,
     pub phase: String,
-    /// The batch that is under way, from 1.
+    /// The batch in progress, from 1.
     pub batch: i64,
     pub batch_state: String,
-    /// The last batch that may be begun, from 1; absent, it goes to its end.
+    /// The last approved batch, from 1; `None` if all are.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub up_to: Option<i64>,
     pub plan: Vec<StepView>,
-    /// What the operator says, a sentence.
+    /// The message of the status.
     #[serde(rename = "reason")]
     pub message: String,
-    /// Whether the status speaks of what is asked for now.
+    /// Whether the status reflects the latest change.
     pub current: bool,
     pub replicas: u32,
     pub target_replicas: u32,
@@ -48,7 +47,7 @@ pub struct BatchSummary {
 }
 
 impl BatchSummary {
-    /// Of a BatchRelease and its workload.
+    /// Summarises a BatchRelease.
     pub fn of(release: &BatchRelease, workload: Option<&Value>) -> Self {
         let meta = &release.metadata;
         let status = release.status.clone().unwrap_or_default();
@@ -56,7 +55,9 @@ impl BatchSummary {
         let kind = kind::of(&reference);
         let known = kind.zip(workload).map(|(kind, raw)| replicas(kind, raw));
         let plan = Plan::of_release(&release.spec.release_plan).ok();
-        let mut plan = plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, None));
+        let size =
+            known.map(|replicas| WorkloadSize { replicas, initial: status.initial_replicas });
+        let mut plan = plan.map_or(Vec::new(), |plan| steps(&plan, kind, size, None));
         let batch = status.canary_status.current_batch + 1;
         let state = status.canary_status.batch_state.clone();
         for step in &mut plan {
@@ -95,7 +96,7 @@ impl BatchSummary {
         }
     }
 
-    /// Whether it stands at the last batch that it may begin.
+    /// Whether the last approved batch is ready.
     pub fn waits(&self) -> bool {
         self.batch_state == "Ready" && self.up_to.is_some_and(|up_to| self.batch >= up_to)
     }

@@ -13,12 +13,12 @@ use api::batches::BatchRelease;
 use cluster::Front;
 use serde::Serialize;
 
+use self::batch::BatchSummary;
+use self::percent::{PercentSummary, PercentView};
+use self::steps::{StepsSummary, StepsView};
 use crate::facts::steps::StepsFacts;
 use crate::facts::{PercentFacts, decoded};
 use crate::find::FoundRollout;
-use crate::view::batch::BatchSummary;
-use crate::view::percent::{PercentSummary, PercentView};
-use crate::view::steps::{StepsSummary, StepsView};
 use crate::warning::Warning;
 use crate::{Session, VerbError, warning};
 
@@ -64,7 +64,7 @@ impl RolloutView {
     /// Reads the objects around a rollout and builds its view.
     pub async fn read(session: &Session, found: &FoundRollout) -> Result<Self, VerbError> {
         let raw = found.raw.clone();
-        let warnings = warning::read_related(session, found).await;
+        let warnings = warning::operator_silence(session, &found.namespace).await;
         Ok(match found.front {
             Front::StatefulsetRollout => {
                 let mut view = PercentView::of(&PercentFacts::around(session, raw).await?);
@@ -88,15 +88,15 @@ impl RolloutView {
     }
 }
 
-/// What blocks a rollout.
+/// Why a rollout is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Blocked {
-    /// One word; what it means and what to do is in `docs/operations.md`.
+    /// A reason code; see `docs/operations.md`.
     pub reason: String,
     pub message: String,
 }
 
 /// A generation that a status does not speak of.
 pub fn generations(generation: i64, observed: i64) -> String {
-    format!("generation {generation} (its status speaks of {observed})")
+    format!("generation {generation} (last seen: {observed})")
 }

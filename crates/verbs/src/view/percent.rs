@@ -1,4 +1,4 @@
-//! A rollout as commands show it and as `-o json` gives it: one value, made of what was read.
+//! The view of a StatefulsetRollout.
 
 use api::bedrock::{Condition, StatefulsetRollout, StatefulsetRolloutStatus};
 use cluster::Front;
@@ -6,23 +6,22 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use super::Blocked;
-use super::workload::{budgets, ordinal, revisions};
+use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
 use crate::facts::PercentFacts;
-use crate::view::workload::{BudgetView, PodView, RevisionView};
 use crate::warning::Warning;
 
-/// A rollout, by itself.
+/// The summary of a StatefulsetRollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PercentSummary {
     pub kind: &'static str,
     pub namespace: String,
     pub name: String,
-    /// Name in `status.phase`; `RolloutPending` before anybody has looked at it.
+    /// `status.phase`; `RolloutPending` before the first reconcile.
     pub phase: String,
     /// A sentence.
     pub reason: String,
-    /// Whether the status speaks of what is asked for now.
+    /// Whether the status reflects the latest change.
     pub current: bool,
     pub percent: i64,
     pub paused: bool,
@@ -36,7 +35,7 @@ pub struct PercentSummary {
     pub rollout_identity: String,
     pub generation: i64,
     pub observed_generation: i64,
-    /// Why it cannot go on by itself.
+    /// Why the rollout is blocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blocked: Option<Blocked>,
     pub created: Option<Timestamp>,
@@ -48,7 +47,7 @@ pub struct PercentSummary {
     pub workload_name: String,
 }
 
-/// A rollout with everything around it.
+/// A StatefulsetRollout with its budgets, revisions and Pods.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PercentView {
@@ -64,7 +63,7 @@ pub struct PercentView {
 }
 
 impl PercentSummary {
-    /// What the rollout itself says.
+    /// Summarises a StatefulsetRollout.
     pub fn of(rollout: &StatefulsetRollout) -> Self {
         let meta = &rollout.metadata;
         let fallback = StatefulsetRolloutStatus::default();
@@ -113,7 +112,7 @@ pub fn condition<'a>(rollout: &'a StatefulsetRollout, kind: &str) -> Option<&'a 
 }
 
 impl PercentView {
-    /// All of it.
+    /// Builds the view.
     pub fn of(facts: &PercentFacts) -> Self {
         let status = facts.rollout.status.as_ref();
         let leaked: Vec<&str> = status

@@ -13,7 +13,7 @@ use crate::state::RolloutState;
 pub struct StepView {
     /// From 1.
     pub step: u32,
-    /// As it was asked for: a number or a percentage.
+    /// The size in the spec: a number or a percentage.
     pub replicas: String,
     /// Updated Pods at its end, of the replicas of now; `None` where these are not known.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -23,17 +23,46 @@ pub struct StepView {
     pub adds: Option<u32>,
     /// `approval`, `30s`, or `none`.
     pub pause: String,
-    /// Where it stands, in words; empty where nothing is released.
+    /// The step's state; empty outside a release.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub state: String,
 }
 
+/// The size of a workload.
+#[derive(Clone, Copy, Debug)]
+pub struct WorkloadSize {
+    /// Its replicas.
+    pub replicas: u32,
+    /// Its replicas when the release began: the BatchRelease's `initialReplicas`.
+    pub initial: Option<i64>,
+}
+
+impl WorkloadSize {
+    /// The size during the release of this BatchRelease.
+    pub fn during(replicas: u32, release: Option<&serde_json::Value>) -> Self {
+        Self { replicas, initial: release.and_then(|it| it["status"]["initialReplicas"].as_i64()) }
+    }
+}
+
+impl From<u32> for WorkloadSize {
+    fn from(replicas: u32) -> Self {
+        Self { replicas, initial: None }
+    }
+}
+
 /// Updated Pods at the end of each step; never fewer than at the step before.
-pub fn targets(plan: &Plan, kind: Option<Kind>, replicas: u32) -> Vec<u32> {
+pub fn targets(plan: &Plan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -> Vec<u32> {
+    let WorkloadSize { replicas, initial } = size.into();
+    let initial = initial.and_then(|pods| u32::try_from(pods).ok());
     let mut most = 0;
-    let sizes = plan.steps.iter().map(|step| match kind {
-        Some(Kind::Deployment) => step.replicas.of_deployment(replicas),
-        _ => step.replicas.of(replicas),
+    let sizes = plan.steps.iter().map(|step| {
+        let share = |pods| match kind {
+            Some(Kind::Deployment) => step.replicas.of_deployment(pods),
+            _ => step.replicas.of(pods),
+        };
+        // As in the operator, a partial step keeps one stable Pod after a scale-down.
+        let partial = initial.is_some_and(|pods| share(pods) < pods);
+        share(replicas).min(replicas.saturating_sub(partial.into()))
     });
     sizes
         .map(|size| {
@@ -43,7 +72,7 @@ pub fn targets(plan: &Plan, kind: Option<Kind>, replicas: u32) -> Vec<u32> {
         .collect()
 }
 
-/// What is waited for at the end of step `index`, from 0.
+/// Describes the pause after step `index`, from 0.
 pub fn pause(plan: &Plan, index: usize) -> String {
     match plan.steps.get(index).map(|step| step.pause) {
         _ if plan.is_end(index) => "none".to_owned(),
@@ -57,10 +86,10 @@ pub fn pause(plan: &Plan, index: usize) -> String {
 pub fn steps(
     plan: &Plan,
     kind: Option<Kind>,
-    replicas: Option<u32>,
+    size: Option<WorkloadSize>,
     state: Option<&RolloutState>,
 ) -> Vec<StepView> {
-    let targets = replicas.map(|replicas| targets(plan, kind, replicas));
+    let targets = size.map(|size| targets(plan, kind, size));
     let mut before = 0;
     let view = |(index, asked): (usize, &api::batches::PlanStep)| {
         let pods = targets.as_ref().and_then(|targets| targets.get(index).copied());
@@ -78,13 +107,13 @@ pub fn steps(
     plan.steps.iter().enumerate().map(view).collect()
 }
 
-/// Where step `index`, from 0, stands.
+/// Describes the state of step `index`, from 0.
 fn step_state(state: &RolloutState, index: usize) -> String {
     let own = i64::try_from(index + 1).unwrap_or(i64::MAX);
     let (current, word) = match state {
         RolloutState::Updating(step) => (*step, "updating"),
         RolloutState::Approval(step) => (*step, "waits for approval"),
-        RolloutState::Clock(step, _) => (*step, "pauses"),
+        RolloutState::TimedPause(step, _) => (*step, "pauses"),
         RolloutState::Approved(step) => (*step, "approved"),
         RolloutState::Paused(step) => (*step, "paused"),
         RolloutState::Held | RolloutState::Beginning => return String::new(),
@@ -98,7 +127,7 @@ fn step_state(state: &RolloutState, index: usize) -> String {
     }
 }
 
-/// The state of a step as the status has it, or the empty word.
+/// The name of a step state; empty if it is unknown.
 pub fn known(state: &str) -> &'static str {
     StepState::of(state).map_or("", StepState::name)
 }

@@ -7,20 +7,17 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::Blocked;
-use super::plan::{known, steps, targets};
-use super::workload::{budgets, revisions};
+use super::plan::{StepView, WorkloadSize, known, steps, targets};
+use super::workload::{BudgetView, RevisionView, budgets, revisions};
+use super::{Blocked, generations};
 use crate::facts::kind;
 use crate::facts::steps::{StepsFacts, canary, condition, plan};
 use crate::facts::workload::replicas;
 use crate::state::{RolloutState, held};
-use crate::view::generations;
-use crate::view::plan::StepView;
-use crate::view::workload::{BudgetView, RevisionView};
 use crate::warning;
 use crate::warning::Warning;
 
-/// A Rollout, by itself and with the counts of its workload.
+/// The summary of a Rollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct StepsSummary {
@@ -29,22 +26,22 @@ pub struct StepsSummary {
     pub name: String,
     /// `deployment/web`.
     pub workload: String,
-    /// Name in `status.phase`; empty before anybody has looked at it.
+    /// `status.phase`; empty before the first reconcile.
     pub phase: String,
     /// Name in `currentStepState`.
     pub step_state: &'static str,
-    /// The step that is under way, from 1; 0 before the first release.
+    /// The step in progress, from 1; 0 before the first release.
     pub step: i64,
     pub steps: usize,
-    /// What it waits for.
+    /// Completes the sentence "it waits for …".
     pub waits_for: String,
-    /// What to do next, where somebody has to.
+    /// The user's next step, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remedy: Option<String>,
-    /// What the operator says, a sentence.
+    /// The message of the status.
     #[serde(rename = "reason")]
     pub message: String,
-    /// Whether the status speaks of what is asked for now.
+    /// Whether the status reflects the latest change.
     pub current: bool,
     pub paused: bool,
     pub disabled: bool,
@@ -62,7 +59,7 @@ pub struct StepsSummary {
     pub rollout_id: String,
     pub generation: i64,
     pub observed_generation: i64,
-    /// Why it cannot go on by itself.
+    /// Why the rollout is blocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blocked: Option<Blocked>,
     pub created: Option<Timestamp>,
@@ -77,8 +74,8 @@ pub struct StepsSummary {
 }
 
 impl StepsSummary {
-    /// What the Rollout says, and its workload.
-    pub fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
+    /// Summarises a Rollout, given its workload and BatchRelease.
+    pub fn of(rollout: &Rollout, workload: Option<&Value>, release: Option<&Value>) -> Self {
         let meta = &rollout.metadata;
         let state = RolloutState::of(rollout, workload);
         let status = rollout.status.clone().unwrap_or_default();
@@ -89,10 +86,14 @@ impl StepsSummary {
         let counted = PodCounts::of(kind, workload);
         let in_progress = state.is_in_progress() && state != RolloutState::Held;
         let index = usize::try_from(canary.current_step_index - 1).ok();
-        let targets = plan.as_ref().map(|plan| targets(plan, kind, counted.replicas));
+        let targets = plan
+            .as_ref()
+            .map(|plan| targets(plan, kind, WorkloadSize::during(counted.replicas, release)));
         let target = index.and_then(|index| targets?.get(index).copied());
         let generation = meta.generation.unwrap_or(0);
         let name = meta.name.clone().unwrap_or_default();
+        let mut warnings = warning::from_conditions(&status.conditions);
+        warnings.extend(release.into_iter().flat_map(warning::from_release));
         let stuck = condition(rollout, "Stuck").filter(|it| it.status == "True");
         let blocked = match &state {
             RolloutState::Blocked(reason, message) => {
@@ -133,7 +134,7 @@ impl StepsSummary {
             phase: status.phase,
             message: status.message,
             blocked,
-            warnings: warning::from_conditions(&status.conditions),
+            warnings,
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
             name,
             state,
@@ -141,7 +142,7 @@ impl StepsSummary {
         }
     }
 
-    /// `step 2/3`, in the midst of a release.
+    /// `step 2/3` during a release, otherwise `3 steps`.
     pub fn progress(&self) -> String {
         if self.state.is_in_progress() && self.step > 0 && self.state != RolloutState::Held {
             format!("step {}/{}", self.step, self.steps)
@@ -168,7 +169,7 @@ impl StepsSummary {
         )
     }
 
-    /// What the operator has not looked at yet.
+    /// The change that the operator has not seen yet; `None` if the status is current.
     pub fn unseen(&self) -> Option<String> {
         if self.current {
             return None;
@@ -201,7 +202,7 @@ fn waits_for(state: &RolloutState, said: &str) -> String {
     }
 }
 
-/// What a workload says of its Pods.
+/// The Pod counts in a workload's status.
 struct PodCounts {
     replicas: u32,
     updated: i64,
@@ -232,7 +233,7 @@ impl PodCounts {
     }
 }
 
-/// A Rollout with everything around it.
+/// A Rollout with its steps, budgets, revisions and Pods.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct StepsView {
     #[serde(flatten)]
@@ -248,12 +249,13 @@ pub struct StepsView {
 }
 
 impl StepsView {
-    /// All of it.
+    /// Builds the view.
     pub fn of(facts: &StepsFacts) -> Self {
         let workload = facts.workload.as_ref();
-        let summary = StepsSummary::of(&facts.rollout, workload.map(|it| &it.raw));
+        let summary =
+            StepsSummary::of(&facts.rollout, workload.map(|it| &it.raw), facts.release.as_ref());
         let kind = kind::of(&facts.rollout.spec.workload_ref);
-        let known = workload.map(|it| it.replicas());
+        let known = workload.map(|it| WorkloadSize::during(it.replicas(), facts.release.as_ref()));
         let plan = plan(&facts.rollout).ok();
         Self {
             steps: plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, Some(&summary.state))),

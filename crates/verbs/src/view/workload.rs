@@ -79,8 +79,7 @@ fn budget(seen: &BudgetSeen) -> BudgetView {
     }
 }
 
-/// The revisions of a workload that anybody runs, and the one of its template, with their Pods.
-/// `leaked` are UIDs.
+/// The update revision and every revision that has Pods. `leaked` are Pod UIDs.
 pub(super) fn revisions(
     workload: &WorkloadFacts,
     stable: Option<&Revision>,

@@ -1,4 +1,4 @@
-//! Whether a rollout is where it is wanted, by a status that speaks of what is asked for now.
+//! Decides whether a rollout has reached a goal. A stale status never counts.
 
 pub mod steps;
 
@@ -9,12 +9,12 @@ use engine::quantity::Percent;
 
 use crate::view::percent::{PercentSummary, condition, counts};
 
-/// What is waited for.
+/// A state to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Goal {
-    /// What the rollout asks for is reached.
+    /// The rollout has finished.
     Done,
-    /// It stands still.
+    /// The rollout is paused, or waits for an approval.
     Paused,
     /// This part of its Pods runs the update revision and is available.
     Percent(Percent),
@@ -32,24 +32,24 @@ impl FromStr for Goal {
             Some(("percent", number)) => {
                 let number = number.strip_suffix('%').unwrap_or(number);
                 let number: i64 =
-                    number.parse().map_err(|_| format!("{number:?} is no whole number"))?;
+                    number.parse().map_err(|_| format!("{number:?} is not a whole number"))?;
                 Percent::new(number).map(Self::Percent).map_err(|error| error.to_string())
             }
             Some(("step", number)) => match number.parse() {
                 Ok(step) if step > 0 => Ok(Self::Step(step)),
-                _ => Err(format!("{number:?} is the number of no step; the first is 1")),
+                _ => Err(format!("{number:?} is not a step number; the first is 1")),
             },
             _ => Err("done, paused, percent=N or step=N".to_owned()),
         }
     }
 }
 
-/// Where it stands with regard to what is waited for.
+/// How a wait stands, with a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WaitState {
-    /// There.
+    /// The goal is reached.
     Reached(String),
-    /// Will not get there: given up.
+    /// The rollout has failed.
     Failed(String),
     /// Something else has to happen first.
     Blocked {
@@ -57,7 +57,7 @@ pub enum WaitState {
         /// Whether only a person can lift it.
         lasting: bool,
     },
-    /// On its way, or nobody has looked yet.
+    /// In progress, or not reconciled yet.
     Waiting(String),
 }
 
@@ -72,12 +72,12 @@ const LASTING: [&str; 7] = [
     "WorkloadPaused",
 ];
 
-/// Judges. A status of an older generation or of another rolloutIdentity says nothing.
-pub fn judge(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
+/// Checks the goals. A status of an older generation or of another rolloutIdentity says nothing.
+pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
     let all = PercentSummary::of(rollout);
     let Some(status) = rollout.status.as_ref().filter(|_| all.current) else {
         return WaitState::Waiting(format!(
-            "no operator has looked at generation {} yet (its status speaks of {})",
+            "the operator has not seen generation {} yet (last seen: {})",
             all.generation, all.observed_generation
         ));
     };
@@ -101,7 +101,7 @@ pub fn judge(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             WaitState::Blocked { message: reason, lasting: true }
         }
         Some(Phase::RolloutPaused) => {
-            WaitState::Waiting(format!("paused; go on with `sluice resume {}`", all.name))
+            WaitState::Waiting(format!("paused; continue with `sluice resume {}`", all.name))
         }
         _ => match all.blocked {
             Some(blocked) => WaitState::Blocked {
@@ -170,7 +170,7 @@ mod tests {
 
     fn check(goals: &[&str], status: &Value, expect: &str) {
         let goals: Vec<Goal> = goals.iter().map(|goal| goal.parse().unwrap()).collect();
-        let verdict = format!("{:?}", judge(&rollout(status), &goals));
+        let verdict = format!("{:?}", check_goals(&rollout(status), &goals));
         assert!(verdict.starts_with(expect), "{goals:?} {status}: {verdict}");
     }
 

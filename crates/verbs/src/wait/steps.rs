@@ -1,19 +1,18 @@
-//! Whether a Rollout, or a BatchRelease of one's own, is where it is wanted.
+//! Checks the goals of a Rollout or a standalone BatchRelease.
 
 use api::batches::Rollout;
 use engine::reason::Reason;
 use serde_json::Value;
 
-use super::LASTING;
+use super::{Goal, LASTING, WaitState};
 use crate::facts::steps::canary;
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
 use crate::view::steps::StepsSummary;
-use crate::wait::{Goal, WaitState};
 
-/// Judges. A status of an older generation, or of a workload whose template has changed since, says
+/// Checks the goals. A status of an older generation, or of a workload whose template has changed since, says
 /// nothing.
-pub fn judge(
+pub fn check_goals(
     rollout: &Rollout,
     workload: Option<&Value>,
     all: &StepsSummary,
@@ -41,20 +40,19 @@ pub fn judge(
         _ => {}
     }
     if let Some(unseen) = all.unseen() {
-        return WaitState::Waiting(format!("no operator has looked at {unseen} yet"));
+        return WaitState::Waiting(format!("the operator has not seen {unseen} yet"));
     }
     if goals.iter().any(|goal| reached(rollout, workload, all, *goal)) {
         return WaitState::Reached(where_it_is);
     }
     match &all.state {
         RolloutState::Healthy if is_done(workload, all) => WaitState::Blocked {
-            message: "nothing is being released, and every Pod runs what is asked for".to_owned(),
+            message: "nothing is being released, and every Pod is up to date".to_owned(),
             lasting: true,
         },
-        RolloutState::Healthy => WaitState::Waiting(format!(
-            "not every Pod runs what is asked for and is ready: {}",
-            all.counts()
-        )),
+        RolloutState::Healthy => {
+            WaitState::Waiting(format!("not every Pod is updated and ready: {}", all.counts()))
+        }
         _ => match &all.blocked {
             Some(blocked) => WaitState::Blocked {
                 lasting: LASTING.contains(&blocked.reason.as_str()),
@@ -110,11 +108,11 @@ fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
     status("observedGeneration") >= generation && all_updated && ready
 }
 
-/// Judges a BatchRelease of one's own.
-pub fn judge_release(all: &BatchSummary, goals: &[Goal]) -> WaitState {
+/// Checks the goals of a standalone BatchRelease.
+pub fn check_release_goals(all: &BatchSummary, goals: &[Goal]) -> WaitState {
     if !all.current {
         return WaitState::Waiting(format!(
-            "no operator has looked at generation {} yet (its status speaks of {})",
+            "the operator has not seen generation {} yet (last seen: {})",
             all.generation, all.observed_generation
         ));
     }
@@ -139,7 +137,7 @@ pub fn judge_release(all: &BatchSummary, goals: &[Goal]) -> WaitState {
     }
     WaitState::Waiting(if all.waits() {
         format!(
-            "batch {} is ready; go on with `sluice approve batchrelease/{}`",
+            "batch {} is ready; continue with `sluice approve batchrelease/{}`",
             all.batch, all.name
         )
     } else {

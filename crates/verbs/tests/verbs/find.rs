@@ -27,8 +27,8 @@ async fn a_name_alone_is_looked_up_in_both_resources() {
     let percent = FakeApi::default().with(&format!("{PERCENT}/web"), &named);
     check(&percent, Ok("statefulsetrollout/web")).await;
     let both = FakeApi::in_steps().with(&format!("{PERCENT}/web"), &named);
-    check(&both, Err("BadName(\"web is the name of two")).await;
-    check(&both, Err("say statefulsetrollout/web or rollout/web")).await;
+    check(&both, Err("BadName(\"web is ambiguous")).await;
+    check(&both, Err("use statefulsetrollout/web or rollout/web")).await;
     let namespace = json!({"metadata": {"name": "default"}});
     let none = FakeApi::default().with("/api/v1/namespaces/default", &namespace);
     check(&none, Err("NotFound(\"neither a statefulsetrollout nor a rollout default/web")).await;
@@ -53,11 +53,11 @@ async fn a_workload_stands_for_the_rollout_that_leads_it() {
     second["metadata"]["name"] = json!("web-2");
     let two = api.with(STEPS, &json!({"items": [web::rollout(), second]}));
     let words = found(&two, "deploy/web").await.unwrap_err();
-    assert!(words.contains("led by several: say which, rollout/web or rollout/web-2"), "{words}");
+    assert!(words.contains("has several rollouts: use rollout/web or rollout/web-2"), "{words}");
     let path = "/apis/apps.kruise.io/v1beta1/namespaces/default/statefulsets/store";
     let advanced = FakeApi::in_steps().with(path, &json!({"metadata": {"name": "store"}}));
     let words = found(&advanced, "sts/store").await.unwrap_err();
-    let rather = "but Advanced StatefulSet store does: say statefulset.apps.kruise.io/store";
+    let rather = "but Advanced StatefulSet store does: use statefulset.apps.kruise.io/store";
     assert!(words.contains("default/store does not exist") && words.contains(rather), "{words}");
     let percent = FakeApi::rolling_out();
     assert_eq!(
@@ -66,7 +66,7 @@ async fn a_workload_stands_for_the_rollout_that_leads_it() {
     );
     let alone = FakeApi::in_steps().with(STEPS, &json!({"items": []}));
     let words = found(&alone, "deploy/web").await.unwrap_err();
-    assert!(words.contains("is led by no rollout"), "{words}");
+    assert!(words.contains("has no rollout"), "{words}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -76,6 +76,6 @@ async fn a_batch_release_stands_for_the_rollout_that_wrote_it() {
         "rollout/web"
     );
     let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";
-    let own = FakeApi::default().with(path, &web::release_of_ones_own());
+    let own = FakeApi::default().with(path, &web::standalone_release());
     assert_eq!(found(&own, "br/own").await.expect("the fixture works"), "batchrelease/own");
 }

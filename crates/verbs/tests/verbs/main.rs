@@ -5,3 +5,4 @@ mod find;
 mod patch;
 mod session;
 mod state;
+mod view;

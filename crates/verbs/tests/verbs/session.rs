@@ -50,7 +50,7 @@ async fn a_refusal_is_told_with_object_and_remedy_and_has_its_code() {
     check(
         &status(503, "ServiceUnavailable", "etcd", &none),
         "Unreachable",
-        &["cannot do it now", "etcd"],
+        &["is unavailable", "etcd"],
     )
     .await;
 }

@@ -28,7 +28,7 @@ fn a_release_stands_where_its_step_and_its_conditions_say() {
     let mut clock = at(json!({}));
     clock["spec"]["strategy"]["canary"]["steps"][1]["pause"] = json!({"duration": 30});
     let until = "2026-11-29T11:58:30Z".parse().ok();
-    check(&clock, &held, &RolloutState::Clock(2, until));
+    check(&clock, &held, &RolloutState::TimedPause(2, until));
     clock["spec"]["strategy"]["paused"] = json!(true);
     check(&clock, &held, &RolloutState::Paused(2));
 }

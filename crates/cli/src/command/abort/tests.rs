@@ -23,7 +23,7 @@ async fn the_stable_template_comes_back_at_once_also_while_paused() {
     for rollout in [rollout(), paused] {
         let api = FakeApi::in_steps_with(&rollout, &deployment("v2"));
         let text = aborted(&api, "deployment/web").await;
-        let says = "goes back to revision 1 (v1, web:v1) at once; 3 of 5 Pods move";
+        let says = "goes back to revision 1 (v1, web:v1) at once; 3 of 5 Pods are replaced";
         assert!(text.contains(says), "{text}");
         let image = api.patches()[0][1]["value"]["spec"]["containers"][0]["image"].clone();
         assert_eq!(image, "web:v1");
@@ -52,7 +52,7 @@ async fn a_rollout_by_percent_goes_back_whole_and_is_not_paused_then() {
     let api = FakeApi::rolling_out();
     let text = aborted(&api, "tester").await;
     assert!(
-        text.contains("goes back to revision 1 (v1, tester:v1) at once; 3 of 4 Pods move"),
+        text.contains("goes back to revision 1 (v1, tester:v1) at once; 3 of 4 Pods are replaced"),
         "{text}"
     );
     let patch = &api.patches()[0];
@@ -75,7 +75,7 @@ async fn a_roll_back_in_batches_is_one_at_once() {
     let out = &mut Out::to(buffer.clone());
     abort(&session, &flags(&["statefulset/web"]), out).await.unwrap();
     assert!(
-        buffer.text().contains("at once; 0 of 3 Pods move; its annotation"),
+        buffer.text().contains("at once; 0 of 3 Pods are replaced; its annotation"),
         "{}",
         buffer.text()
     );

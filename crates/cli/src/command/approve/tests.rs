@@ -1,5 +1,5 @@
 use fakeapi::FakeApi;
-use fakeapi::web::{deployment, healthy, release_of_ones_own, rollout_at};
+use fakeapi::web::{deployment, healthy, rollout_at, standalone_release};
 use serde_json::{Value, json};
 
 use super::*;
@@ -40,8 +40,13 @@ async fn a_step_that_waits_is_approved_in_the_status_under_the_version_that_was_
     assert_eq!(api.patched(), [path]);
     let mut paused = waits;
     paused["spec"]["strategy"]["paused"] = json!(true);
-    check(&paused, &["web"], "it is paused, and goes on after `sluice resume rollout/web`", ready)
-        .await;
+    check(
+        &paused,
+        &["web"],
+        "it is paused, and continues after `sluice resume rollout/web`",
+        ready,
+    )
+    .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -59,9 +64,9 @@ async fn where_nothing_waits_it_says_what_does_and_the_remedy() {
     )
     .await;
     refused(at("StepReady"), &["step 2 is approved"]).await;
-    refused(at("Completed"), &["the workload to be given back"]).await;
+    refused(at("Completed"), &["the workload to be handed back"]).await;
     refused(healthy("True"), &["it waits for the next change of its workload"]).await;
-    refused(rollout_at(&json!({"phase": "Disabled"}), &json!({})), &["somebody to enable it"])
+    refused(rollout_at(&json!({"phase": "Disabled"}), &json!({})), &["spec.disabled to be unset"])
         .await;
 }
 
@@ -82,13 +87,13 @@ async fn a_jump_names_another_step_than_the_next() {
     check(
         &at("StepUpgrade"),
         &["web", "--step=3"],
-        "goes on to step 3 by itself after step 2",
+        "continues to step 3 by itself after step 2",
         None,
     )
     .await;
-    check(&at("StepPaused"), &["web", "--step=9"], "has 3 steps, and 9 is none of them", None)
+    check(&at("StepPaused"), &["web", "--step=9"], "has 3 steps, and 9 is not one of them", None)
         .await;
-    check(&healthy("True"), &["web", "--step=2"], "not in the midst of a release", None).await;
+    check(&healthy("True"), &["web", "--step=2"], "no release in progress", None).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -137,11 +142,11 @@ async fn a_batch_release_of_ones_own_goes_on_by_its_partition() {
         }
     }
     let with = |path: &str, value: Value| {
-        let mut release = release_of_ones_own();
+        let mut release = standalone_release();
         *release.pointer_mut(path).unwrap() = value;
         release
     };
-    check(release_of_ones_own(), &[], Ok(json!(1))).await;
+    check(standalone_release(), &[], Ok(json!(1))).await;
     check(
         with("/status/canaryStatus/batchState", json!("Upgrading")),
         &[],
@@ -151,5 +156,5 @@ async fn a_batch_release_of_ones_own_goes_on_by_its_partition() {
     let mut last = with("/spec/releasePlan/batchPartition", json!(1));
     last["status"]["canaryStatus"]["currentBatch"] = json!(1);
     check(last, &[], Ok(json!(null))).await;
-    check(release_of_ones_own(), &["--step=3"], Err("has 2 batches; give 1 to 2")).await;
+    check(standalone_release(), &["--step=3"], Err("has 2 batches; give 1 to 2")).await;
 }

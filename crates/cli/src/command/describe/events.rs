@@ -1,4 +1,4 @@
-//! Events of a rollout and of what is around it.
+//! Events of a rollout, its BatchRelease and its workload.
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -14,7 +14,7 @@ use crate::show::table::{Cell, columns, toned};
 /// An Event.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Event {
+pub(super) struct EventView {
     last_seen: Option<Timestamp>,
     #[serde(rename = "type")]
     kind: String,
@@ -25,7 +25,10 @@ pub(super) struct Event {
 }
 
 /// Those of a namespace that are about objects of these UIDs, oldest first.
-pub(super) async fn read(session: &Session, of: &(&str, Vec<&str>)) -> Result<Vec<Event>, Failure> {
+pub(super) async fn read(
+    session: &Session,
+    of: &(&str, Vec<&str>),
+) -> Result<Vec<EventView>, Failure> {
     let (namespace, uids) = of;
     let mut events = Vec::new();
     for uid in uids {
@@ -42,11 +45,11 @@ pub(super) async fn read(session: &Session, of: &(&str, Vec<&str>)) -> Result<Ve
     Ok(events)
 }
 
-fn event(object: &Value) -> Event {
+fn event(object: &Value) -> EventView {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let time = |value: &Value| value.as_str().and_then(|at| at.parse::<Timestamp>().ok());
     let series = &object["series"];
-    Event {
+    EventView {
         last_seen: time(&series["lastObservedTime"])
             .or_else(|| time(&object["lastTimestamp"]))
             .or_else(|| time(&object["eventTime"]))
@@ -60,11 +63,11 @@ fn event(object: &Value) -> Event {
 }
 
 /// The table, or that there are none.
-pub(super) fn table(events: &[Event], paint: Paint, now: Timestamp) -> String {
+pub(super) fn table(events: &[EventView], paint: Paint, now: Timestamp) -> String {
     if events.is_empty() {
         return "  none\n".to_owned();
     }
-    let row = |event: &Event| -> Vec<Cell> {
+    let row = |event: &EventView| -> Vec<Cell> {
         let count = if event.count > 1 { format!(" (×{})", event.count) } else { String::new() };
         let tone = if event.kind == "Warning" { Tone::Bad } else { Tone::Plain };
         vec![

@@ -1,7 +1,7 @@
 //! `sluice install --uninstall-plan`: what is still held, and what to run in which order.
 //!
-//! It reads and prints; nothing is changed. The order is the point of it: only a running operator gives a
-//! workload back and takes its finalizers off, and only without the webhooks may it be gone.
+//! The order matters: only a running operator hands workloads back and removes its finalizers, and its
+//! webhooks refuse changes once it is gone.
 
 use api::batches::WorkloadRef;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
@@ -12,20 +12,20 @@ use serde_json::Value;
 use verbs::facts::{kind, stored};
 use verbs::{Session, VerbError};
 
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out};
 
 const GROUP: &str = "rollouts.kruise.io";
 
-/// All of it.
+/// The held workloads, and the steps to uninstall.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Plan {
+pub(super) struct UninstallPlan {
     /// Workloads that a release holds.
     held: Vec<HeldWorkload>,
     /// `NAMESPACE/NAME` of Rollouts that are not disabled.
     rollouts: Vec<String>,
-    steps: Vec<Step>,
+    steps: Vec<UninstallStep>,
 }
 
 /// A workload that a release holds.
@@ -46,12 +46,12 @@ struct HeldWorkload {
 
 /// One thing to do.
 #[derive(Debug, PartialEq, Eq, Serialize)]
-struct Step {
+struct UninstallStep {
     why: String,
     run: Vec<String>,
 }
 
-/// What a plan is made of.
+/// The objects that affect the plan.
 #[derive(Debug, Default)]
 pub(super) struct Inventory {
     workloads: Vec<(Kind, Value)>,
@@ -59,8 +59,11 @@ pub(super) struct Inventory {
     releases: Vec<Value>,
 }
 
-/// Reads what there is; in one namespace, or in all.
-pub(super) async fn look(session: &Session, only: Option<&str>) -> Result<Inventory, Failure> {
+/// Lists workloads and rollouts, in one namespace or in all.
+pub(super) async fn read_inventory(
+    session: &Session,
+    only: Option<&str>,
+) -> Result<Inventory, Failure> {
     let place = only.map(|name| format!("namespaces/{name}/")).unwrap_or_default();
     let mut found = Inventory::default();
     for kind in Kind::ALL {
@@ -81,7 +84,7 @@ pub(super) async fn look(session: &Session, only: Option<&str>) -> Result<Invent
 }
 
 /// Prints the plan.
-pub(super) fn print(plan: &Plan, json: bool, out: &mut Out) -> Outcome {
+pub(super) fn print(plan: &UninstallPlan, json: bool, out: &mut Out) -> CommandResult {
     if json {
         out.change(Format::Json, plan)?;
     } else {
@@ -90,7 +93,7 @@ pub(super) fn print(plan: &Plan, json: bool, out: &mut Out) -> Outcome {
     Ok(if plan.held.is_empty() { Exit::Done } else { Exit::Blocked })
 }
 
-impl Plan {
+impl UninstallPlan {
     pub(super) fn new(found: &Inventory, install: &Install) -> Self {
         let held: Vec<HeldWorkload> = found
             .workloads
@@ -108,14 +111,14 @@ impl Plan {
         if self.held.is_empty() {
             text.push_str("No workload is held by a release.\n");
         } else {
-            text.push_str("Held by a release, and not given back yet:\n");
+            text.push_str("Held by a release, and not handed back yet:\n");
         }
         for HeldWorkload { kind, namespace, name, by, .. } in &self.held {
-            let by = by.as_deref().unwrap_or("nobody any more: give it back by hand");
+            let by = by.as_deref().unwrap_or("a deleted release: restore it by hand");
             text.push_str(&format!("  {kind} {namespace}/{name}, by {by}\n"));
         }
         text.push_str("\nIn this order:\n");
-        for (number, Step { why, run }) in self.steps.iter().enumerate() {
+        for (number, UninstallStep { why, run }) in self.steps.iter().enumerate() {
             text.push_str(&format!("\n{}. {why}\n", number + 1));
             for line in run {
                 text.push_str(&format!("     {line}\n"));
@@ -153,8 +156,8 @@ impl HeldWorkload {
     }
 }
 
-fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Step> {
-    let mut steps = give_back(held, found, install);
+fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<UninstallStep> {
+    let mut steps = hand_back(held, found, install);
     let everywhere = match &install.only {
         Some(only) => format!("-n {only}"),
         None => "-A".to_owned(),
@@ -162,8 +165,8 @@ fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Ste
     if !(found.rollouts.is_empty() && found.releases.is_empty()) {
         let all = format!("rollouts.{GROUP},batchreleases.{GROUP}");
         steps.push(step(
-            "If the Rollouts are to go as well, delete them now: without the operator their finalizers stay. \
-             To go on with OpenKruise Rollouts, keep them, and enable them again under its manager.",
+            "To remove the Rollouts too, delete them now: without the operator their finalizers stay. \
+             To switch to OpenKruise Rollouts, keep them, and enable them again under its manager.",
             vec![format!("kubectl delete {all} {everywhere} --all")],
         ));
     }
@@ -178,7 +181,7 @@ fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Ste
     steps.push(step("Remove the operator.", vec![format!("{remove} | kubectl delete -f -")]));
     if install.only.is_none() {
         steps.push(step(
-            "Take the webhooks away, at once: an operator that runs puts them back, and without one they \
+            "Delete the webhooks right afterwards: a running operator recreates them, and without one they \
              refuse changes of labelled workloads.",
             vec![
                 "kubectl delete mutatingwebhookconfiguration sluice".to_owned(),
@@ -211,7 +214,7 @@ fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Ste
 }
 
 /// What the operator has to run for.
-fn give_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Step> {
+fn hand_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<UninstallStep> {
     let mut steps = Vec::new();
     let disable = |it: &Value| {
         let (namespace, name) = (namespace(it), name(it));
@@ -222,8 +225,8 @@ fn give_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec
     let active: Vec<String> = active.map(disable).collect();
     if !active.is_empty() {
         steps.push(step(
-            "End every release, and hold no other: finish it, go back with `sluice abort`, or disable its \
-             Rollout. Disabled, what has not moved is updated by the workload's own controller, without steps.",
+            "End every release: finish it, or roll back with `sluice abort`. Then disable the \
+             Rollouts. Disabling one during a release sends the new version to all Pods.",
             active,
         ));
     }
@@ -236,7 +239,7 @@ fn give_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec
     };
     let alone: Vec<String> = found.releases.iter().filter(is_alone).map(delete).collect();
     if !alone.is_empty() {
-        steps.push(step("Delete the BatchReleases that no Rollout has written.", alone));
+        steps.push(step("Delete the BatchReleases that no Rollout owns.", alone));
     }
     if !held.is_empty() {
         let only = install.only.as_ref().map(|only| format!(" --namespace-only={only}"));
@@ -247,15 +250,16 @@ fn give_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec
     let by_hand: Vec<String> = held.iter().filter(|it| it.by.is_none()).map(by_hand).collect();
     if !by_hand.is_empty() {
         steps.push(step(
-            "Give back by hand what nobody releases any more: its strategy, and the marks off.",
+            "Restore by hand the workloads whose release is gone. This sends their current template \
+             to all Pods.",
             by_hand,
         ));
     }
     steps
 }
 
-fn step(why: &str, run: Vec<String>) -> Step {
-    Step { why: why.to_owned(), run }
+fn step(why: &str, run: Vec<String>) -> UninstallStep {
+    UninstallStep { why: why.to_owned(), run }
 }
 
 /// What lets go of a workload whose release is gone.
@@ -311,7 +315,7 @@ mod tests {
 
     /// The plan's text says these, in this order.
     fn check(found: &Inventory, install: &Install, says: &[&str]) -> String {
-        let text = Plan::new(found, install).text();
+        let text = UninstallPlan::new(found, install).text();
         let mut rest = text.as_str();
         for says in says {
             let at = rest.find(says).unwrap_or_else(|| panic!("{says:?} is not next in {text}"));
@@ -328,7 +332,7 @@ mod tests {
             rollouts: vec![rollout("web", false), rollout("api", true)],
             releases: Vec::new(),
         };
-        let plan = Plan::new(&found, &install(None));
+        let plan = UninstallPlan::new(&found, &install(None));
         assert_eq!(plan.rollouts, ["shop/web-rollout"]);
         assert_eq!(plan.held.len(), 1);
         let says = [
@@ -337,10 +341,10 @@ mod tests {
             "kubectl -n shop patch rollouts.rollouts.kruise.io web-rollout",
             "2. Wait until nothing is held",
             "sluice install --uninstall-plan",
-            "3. If the Rollouts are to go as well",
+            "3. To remove the Rollouts too",
             "4. Remove the operator",
             "sluice install --crds=false | kubectl delete -f -",
-            "5. Take the webhooks away",
+            "5. Delete the webhooks",
             "kubectl delete mutatingwebhookconfiguration sluice",
             "6. Take the label off",
             "7. If nobody else serves them",
@@ -353,7 +357,7 @@ mod tests {
         let says = [
             "No workload is held",
             "1. Remove the operator",
-            "2. Take the webhooks away",
+            "2. Delete the webhooks",
             "3. If nobody else",
         ];
         let text = check(&Inventory::default(), &install(None), &says);
@@ -371,7 +375,7 @@ mod tests {
         ] {
             let workloads = vec![(kind, workload("web", true))];
             let found = Inventory { workloads, ..Inventory::default() };
-            let says = ["by nobody any more", "Give back by hand", says];
+            let says = ["by a deleted release", "Restore by hand", says];
             check(&found, &install(None), &says);
         }
     }

@@ -1,4 +1,4 @@
-//! A Rollout beside its workload: what the steps come to, of so many Pods.
+//! Checks a Rollout's steps against the replicas of its workload.
 
 use api::Finding;
 use api::batches::{Plan, Rollout, StepPause, WorkloadRef, to_stored};
@@ -70,7 +70,7 @@ fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or("default")
 }
 
-/// What a plan comes to, of so many Pods.
+/// Warns of steps that make no sense for this number of replicas.
 pub(in crate::command) fn steps(plan: &Plan, kind: Option<Kind>, replicas: u32) -> Vec<Finding> {
     if replicas == 0 {
         let message = "its workload has 0 replicas: a change is not released in steps then";

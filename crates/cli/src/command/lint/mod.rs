@@ -1,4 +1,4 @@
-//! `sluice lint`: manifests judged without a cluster, each finding with its place.
+//! `sluice lint`: checks manifests offline and reports findings with line and column.
 
 pub(super) mod cross;
 pub(super) mod kind;
@@ -12,29 +12,29 @@ use api::{ParseError, batches};
 use serde::Serialize;
 use serde_json::Value;
 
-use self::kind::{Kind, kind};
-use crate::exit::{Exit, Failure, Outcome};
+use self::kind::{ManifestKind, kind};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::locate;
 use crate::out::{Out, PlainFormat};
 use crate::show::paint::{Paint, Tone};
 
 /// Check manifests offline: StatefulsetRollouts, Rollouts and BatchReleases
 ///
-/// A Rollout is checked beside its workload, where that is in one of the files.
+/// A Rollout is also checked against its workload, if that is in one of the files.
 #[derive(clap::Args, Debug)]
-pub(crate) struct Flags {
+pub(crate) struct LintArgs {
     /// Manifests in YAML or JSON; - is standard input
     #[arg(short, long = "filename", value_name = "FILE", required = true, num_args = 1..)]
     filename: Vec<PathBuf>,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 }
 
-/// A remark about a place in a file.
+/// A finding with its position in a file.
 #[derive(Debug, Serialize)]
-struct Remark {
+struct LocatedFinding {
     file: String,
     line: usize,
     column: usize,
@@ -49,18 +49,18 @@ struct Remark {
     message: String,
 }
 
-/// What was found.
+/// The output of `lint`.
 #[derive(Debug, Default, Serialize)]
-struct Report {
+struct LintReport {
     /// How many rollouts were looked at.
     rollouts: usize,
     /// How many objects of other kinds were not.
     others: usize,
-    remarks: Vec<Remark>,
+    remarks: Vec<LocatedFinding>,
 }
 
-/// Runs it.
-pub(crate) fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
     let mut files = Vec::new();
     for path in &flags.filename {
         let name =
@@ -81,20 +81,20 @@ pub(crate) fn run(flags: &Flags, out: &mut Out) -> Outcome {
 }
 
 /// Name and text of each file; what is in one is known when another is checked.
-fn lint_all(files: &[(String, String)]) -> Report {
+fn lint_all(files: &[(String, String)]) -> LintReport {
     let parsed = files.iter().filter_map(|(_, text)| api::parse(text).ok());
     let objects: Vec<Value> = parsed.flatten().collect();
     let claims: Vec<Claim> =
         objects.iter().filter(|one| one["kind"] == "Rollout").filter_map(Claim::of).collect();
-    let mut report = Report::default();
+    let mut report = LintReport::default();
     for (name, text) in files {
-        lint(name, text, &Around { objects: &objects, claims: &claims }, &mut report);
+        lint(name, text, &Manifests { objects: &objects, claims: &claims }, &mut report);
     }
     report
 }
 
-/// What is in all of the files.
-struct Around<'a> {
+/// The objects of all files.
+struct Manifests<'a> {
     objects: &'a [Value],
     claims: &'a [Claim],
 }
@@ -117,8 +117,8 @@ pub(super) fn read(path: &Path) -> Result<String, Failure> {
     })
 }
 
-fn lint(file: &str, text: &str, around: &Around<'_>, report: &mut Report) {
-    let remark = |(line, column), message| Remark {
+fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintReport) {
+    let remark = |(line, column), message| LocatedFinding {
         file: file.to_owned(),
         line,
         column,
@@ -140,15 +140,15 @@ fn lint(file: &str, text: &str, around: &Around<'_>, report: &mut Report) {
     for (index, object) in objects.iter().enumerate() {
         let place = |path: &str| places.get(index).map_or((1, 1), |located| located.find(path));
         let findings = match kind(object) {
-            Kind::Percent => validate(object, &Capabilities::default()),
-            Kind::Batches => of_batches(object, around),
-            Kind::Other => {
+            ManifestKind::Percent => validate(object, &Capabilities::default()),
+            ManifestKind::Batches => of_batches(object, manifests),
+            ManifestKind::Other => {
                 report.others += 1;
                 continue;
             }
-            Kind::Wrong(field, message) => {
+            ManifestKind::Wrong(field, message) => {
                 let object = title(object);
-                report.remarks.push(Remark {
+                report.remarks.push(LocatedFinding {
                     object,
                     path: field.to_owned(),
                     ..remark(place(field), message)
@@ -159,7 +159,7 @@ fn lint(file: &str, text: &str, around: &Around<'_>, report: &mut Report) {
         report.rollouts += 1;
         for finding in findings {
             let severe = denies(std::slice::from_ref(&finding));
-            report.remarks.push(Remark {
+            report.remarks.push(LocatedFinding {
                 severity: if severe { "error" } else { "warning" },
                 object: title(object),
                 path: finding.path.clone(),
@@ -170,11 +170,11 @@ fn lint(file: &str, text: &str, around: &Around<'_>, report: &mut Report) {
 }
 
 /// A Rollout or BatchRelease, beside the others of the files.
-fn of_batches(object: &Value, around: &Around<'_>) -> Vec<api::Finding> {
-    let context = batches::Context { others: around.claims, ..batches::Context::default() };
+fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
+    let context = batches::Context { others: manifests.claims, ..batches::Context::default() };
     let mut findings = batches::validate(object, &context);
     if !denies(&findings) && object["kind"] == "Rollout" {
-        findings.extend(cross::check(object, around.objects));
+        findings.extend(cross::check(object, manifests.objects));
     }
     findings
 }
@@ -185,10 +185,10 @@ fn title(object: &Value) -> String {
     parts.join("/")
 }
 
-fn words(report: &Report, paint: Paint) -> String {
+fn words(report: &LintReport, paint: Paint) -> String {
     let mut text = String::new();
     for remark in &report.remarks {
-        let Remark { file, line, column, severity, path, message, .. } = remark;
+        let LocatedFinding { file, line, column, severity, path, message, .. } = remark;
         let tone = if *severity == "error" { Tone::Bad } else { Tone::Busy };
         let field = if path.is_empty() { String::new() } else { format!("{path}: ") };
         let severity = paint.text(tone, severity);

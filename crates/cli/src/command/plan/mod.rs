@@ -1,6 +1,6 @@
 //! `sluice plan`: what would move, in which order, under which budget, and what is waited for.
 //!
-//! [`percent`] is of a StatefulsetRollout, [`steps`] of a Rollout.
+//! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout.
 
 mod pace;
 mod percent;
@@ -16,15 +16,15 @@ use verbs::find::find;
 use verbs::name::RolloutName;
 
 use crate::connection::Connection;
-use crate::exit::{Exit, Failure, Outcome};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat};
 
 /// Show what a rollout would do from here, and do nothing
 ///
-/// Of a Rollout whose workload is in the file too, or with --replicas, no cluster is asked.
+/// A Rollout needs no cluster if its workload is in the same file, or with --replicas.
 #[derive(clap::Args, Debug)]
 #[command(group(clap::ArgGroup::new("what").required(true).args(["name", "filename"])))]
-pub(crate) struct Flags {
+pub(crate) struct PlanArgs {
     /// A rollout in the cluster, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: Option<RolloutName>,
@@ -33,11 +33,11 @@ pub(crate) struct Flags {
     #[arg(short, long, value_name = "FILE")]
     filename: Option<PathBuf>,
 
-    /// Plan the steps of a Rollout for so many Pods, whatever its workload has
+    /// Plan a Rollout's steps for this many Pods instead of the workload's replicas
     #[arg(long, value_name = "NUMBER")]
     replicas: Option<u32>,
 
-    /// How the result is written
+    /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 
@@ -45,8 +45,8 @@ pub(crate) struct Flags {
     connection: Connection,
 }
 
-/// Runs it.
-pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
+/// Runs the command.
+pub(crate) async fn run(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     match (&flags.name, &flags.filename) {
         (Some(name), _) => of_name(flags, name, out).await,
         (None, Some(path)) => of_file(flags, path, out).await,
@@ -54,7 +54,7 @@ pub(crate) async fn run(flags: &Flags, out: &mut Out) -> Outcome {
     }
 }
 
-async fn of_name(flags: &Flags, name: &RolloutName, out: &mut Out) -> Outcome {
+async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> CommandResult {
     let session = flags.connection.open().await?;
     let found = find(&session, name).await?;
     match found.front {
@@ -62,16 +62,20 @@ async fn of_name(flags: &Flags, name: &RolloutName, out: &mut Out) -> Outcome {
             no_replicas(flags)?;
             // Everything is read once here for the sake of clear failures.
             let facts = verbs::facts::PercentFacts::around(&session, found.raw).await?;
-            say_percent(flags, &percent::planned(&session, &facts.raw).await?, out)
+            print_percent(flags, &percent::planned(&session, &facts.raw).await?, out)
         }
         Front::Rollout => {
             let facts = StepsFacts::around(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
             let state = verbs::state::RolloutState::of(&facts.rollout, workload);
-            let source = steps::Source { workload, replicas: flags.replicas };
+            let source = steps::ReplicaSource {
+                workload,
+                replicas: flags.replicas,
+                release: facts.release.as_ref(),
+            };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
             let planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
-            say_steps(flags, &planned, out)
+            print_steps(flags, &planned, out)
         }
         Front::BatchRelease => Ok(found.refuse(
             RefusalReason::Unsupported,
@@ -80,7 +84,7 @@ async fn of_name(flags: &Flags, name: &RolloutName, out: &mut Out) -> Outcome {
     }
 }
 
-async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
+async fn of_file(flags: &PlanArgs, path: &Path, out: &mut Out) -> CommandResult {
     let file = path.display();
     let objects = api::parse(&super::lint::read(path)?)
         .map_err(|error| Failure::Failed(format!("{file}: {error}")))?;
@@ -92,7 +96,7 @@ async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
         let name = |one: &&Value| one["metadata"]["name"].as_str().unwrap_or("?").to_owned();
         let names: Vec<String> = rollouts.iter().map(name).collect();
         return Err(Failure::Failed(format!(
-            "{file}: a plan is of exactly one StatefulsetRollout or Rollout; this has {}",
+            "{file}: plan needs exactly one StatefulsetRollout or Rollout; the file has {}",
             if names.is_empty() { "none".to_owned() } else { names.join(", ") }
         )));
     };
@@ -102,8 +106,8 @@ async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
         percent::check(&file.to_string(), rollout)?;
         let mut session = flags.connection.open().await?;
         own_namespace(flags, rollout, &file.to_string(), &mut session.namespace)?;
-        let object = percent::grafted(&session, rollout.clone()).await?;
-        return say_percent(flags, &percent::planned(&session, &object).await?, out);
+        let object = percent::as_stored(&session, rollout.clone()).await?;
+        return print_percent(flags, &percent::planned(&session, &object).await?, out);
     }
     let stored = steps::check(&file.to_string(), rollout)?;
     let inside = super::lint::cross::workload_of(&stored, &objects).cloned();
@@ -121,15 +125,19 @@ async fn of_file(flags: &Flags, path: &Path, out: &mut Out) -> Outcome {
             steps::in_cluster(&session, &stored).await?
         }
     };
-    let source = steps::Source { workload: workload.as_ref(), replicas: flags.replicas };
+    let source = steps::ReplicaSource {
+        workload: workload.as_ref(),
+        replicas: flags.replicas,
+        release: None,
+    };
     let budgets = workload.as_ref().map(|it| super::lint::cross::budgets_of(it, &objects));
     let budgets = budgets.unwrap_or_default();
-    say_steps(flags, &steps::planned(&stored, &source, None, &budgets)?, out)
+    print_steps(flags, &steps::planned(&stored, &source, None, &budgets)?, out)
 }
 
 /// The namespace of a manifest; a flag must not say another.
 fn own_namespace(
-    flags: &Flags,
+    flags: &PlanArgs,
     manifest: &Value,
     file: &str,
     namespace: &mut String,
@@ -144,23 +152,23 @@ fn own_namespace(
     Ok(())
 }
 
-fn no_replicas(flags: &Flags) -> Result<(), Failure> {
+fn no_replicas(flags: &PlanArgs) -> Result<(), Failure> {
     if flags.replicas.is_none() {
         return Ok(());
     }
-    let why = "--replicas is for a Rollout: a StatefulsetRollout says its replicas itself";
+    let why = "--replicas is for a Rollout: a StatefulsetRollout has its replicas in its spec";
     Err(Failure::Usage(why.to_owned()))
 }
 
-fn say_percent(flags: &Flags, planned: &percent::Planned, out: &mut Out) -> Outcome {
+fn print_percent(flags: &PlanArgs, planned: &percent::PercentPlan, out: &mut Out) -> CommandResult {
     let room = out.room();
-    let text = |paint| percent::words(planned, paint, room);
+    let text = |paint| percent::render(planned, paint, room);
     out.document(flags.output.into(), planned, text)?;
     Ok(if planned.is_blocked() { Exit::Blocked } else { Exit::Done })
 }
 
-fn say_steps(flags: &Flags, planned: &steps::Planned, out: &mut Out) -> Outcome {
+fn print_steps(flags: &PlanArgs, planned: &steps::StepsPlan, out: &mut Out) -> CommandResult {
     let room = out.room();
-    out.document(flags.output.into(), planned, |paint| steps::words(planned, paint, room))?;
+    out.document(flags.output.into(), planned, |paint| steps::render(planned, paint, room))?;
     Ok(Exit::Done)
 }

@@ -1,4 +1,4 @@
-//! How a step of a Rollout goes: in which order, and how many Pods may be missing or unready meanwhile.
+//! Describes the order and the availability bounds of a Rollout's steps.
 
 use api::batches::Plan;
 use api::batches::names::DEPLOYMENT_STRATEGY;
@@ -19,14 +19,15 @@ pub(super) fn order(kind: Option<Kind>) -> &'static str {
             "from the highest ordinal down, a Pod that is broken before the others"
         }
         Some(Kind::CloneSet) => {
-            "as the CloneSet's own controller picks them: Pods that are not ready first, where no priorityStrategy \
+            "as the CloneSet's own controller picks them: Pods that are not ready first, where no \
+             priorityStrategy \
              says otherwise"
         }
         Some(Kind::AdvancedStatefulSet) => {
             "from the highest ordinal down; with unorderedUpdate as its own controller picks them"
         }
         Some(Kind::AdvancedDaemonSet) => {
-            "in the order of their Nodes' names; an old Pod that is down goes besides"
+            "in the order of their Nodes' names; old Pods that are down are replaced as well"
         }
         Some(Kind::DaemonSet) => {
             "Pods that are not running, then those that are not ready, then by the lowest \

@@ -20,12 +20,12 @@ use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
 /// How long the cluster may take to list what a plan needs.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What would happen.
+/// The output of `plan` for a StatefulsetRollout.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Planned {
+pub(super) struct PercentPlan {
     namespace: String,
     name: String,
     statefulset: String,
@@ -38,7 +38,7 @@ pub(super) struct Planned {
     target: u32,
     moved: u32,
     /// The Pods, in the order in which they go.
-    order: Vec<Step>,
+    order: Vec<PlannedPod>,
     /// How many ready Pods go at once when nothing else is wrong.
     at_once: u32,
     /// How many may go right now.
@@ -50,16 +50,16 @@ pub(super) struct Planned {
     hold: Option<Blocker>,
 }
 
-/// A Pod that would go.
+/// A Pod that would be replaced.
 #[derive(Debug, Serialize)]
-struct Step {
+struct PlannedPod {
     pod: String,
     revision: String,
     /// Goes first, because it is not ready and costs no budget.
     unready: bool,
 }
 
-/// Why not more move now.
+/// Why no more Pods can be replaced now.
 #[derive(Debug, Serialize)]
 struct Blocker {
     reason: String,
@@ -68,8 +68,8 @@ struct Blocker {
     blocks: bool,
 }
 
-impl Planned {
-    /// Whether it cannot go on by waiting.
+impl PercentPlan {
+    /// Whether waiting will not help.
     pub(super) fn is_blocked(&self) -> bool {
         self.hold.as_ref().is_some_and(|hold| hold.blocks)
     }
@@ -81,7 +81,7 @@ pub(super) fn check(file: &str, rollout: &Value) -> Result<(), Failure> {
     if denies(&findings) {
         let first: Vec<String> = findings.iter().take(5).map(ToString::to_string).collect();
         return Err(Failure::Failed(format!(
-            "{file}: not what a cluster would take; see `sluice lint -f {file}`\n{}",
+            "{file}: invalid manifest; see `sluice lint -f {file}`\n{}",
             first.join("\n")
         )));
     }
@@ -89,7 +89,7 @@ pub(super) fn check(file: &str, rollout: &Value) -> Result<(), Failure> {
 }
 
 /// The manifest as it would be stored: with the identity and status of the rollout that is there.
-pub(super) async fn grafted(session: &Session, mut manifest: Value) -> Result<Value, Failure> {
+pub(super) async fn as_stored(session: &Session, mut manifest: Value) -> Result<Value, Failure> {
     require_namespace(session).await?;
     let name = manifest["metadata"]["name"].as_str().unwrap_or_default().to_owned();
     let path = format!(
@@ -110,7 +110,7 @@ pub(super) async fn grafted(session: &Session, mut manifest: Value) -> Result<Va
     Ok(manifest)
 }
 
-pub(super) async fn planned(session: &Session, object: &Value) -> Result<Planned, Failure> {
+pub(super) async fn planned(session: &Session, object: &Value) -> Result<PercentPlan, Failure> {
     let caches = filled(session).await?;
     let settings = Settings::default();
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
@@ -136,7 +136,7 @@ async fn filled(session: &Session) -> Result<Arc<Caches>, Failure> {
     };
     tokio::select! { biased;
         () = ready => Ok(caches.clone()),
-        () = tokio::time::sleep(PATIENCE) => Err(Failure::Failed(format!(
+        () = tokio::time::sleep(TIMEOUT) => Err(Failure::Failed(format!(
             "cannot list everything in namespace {}: still waiting for {}",
             session.namespace,
             caches.waiting_for().join(", ")
@@ -145,19 +145,19 @@ async fn filled(session: &Session) -> Result<Arc<Caches>, Failure> {
     }
 }
 
-fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Planned {
+fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> PercentPlan {
     let fresh = live.is_some_and(|live| {
         let paths = drift(live, desired.document());
         paths.iter().any(|path| path.starts_with("spec.template"))
     });
     let rollout = &world.rollout;
-    let base = Planned {
+    let base = PercentPlan {
         namespace: key.namespace.clone(),
         name: key.name.clone(),
         statefulset: rollout.workload_name.clone(),
         percent: rollout.percent.get(),
         paused: rollout.pause_requested,
-        ..Planned::default()
+        ..PercentPlan::default()
     };
     let owned = world.other_owner().map(|owner| Blocker {
         reason: "OwnedByAnother".to_owned(),
@@ -172,7 +172,7 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
     });
     let Some(plan) = plan(world, fresh, Clock::system().now()) else {
         let replicas = rollout.replicas.unwrap_or(1);
-        return Planned {
+        return PercentPlan {
             creates: true,
             replicas,
             target: replicas,
@@ -183,14 +183,14 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
     };
     let Plan { replicas, target, moved, order, at_once, now, hold, pace, guard } = plan;
     let needed = !order.is_empty();
-    Planned {
+    PercentPlan {
         applies: fresh,
         replicas,
         target,
         moved,
         order: order
             .into_iter()
-            .map(|pod| Step { pod: pod.name, revision: pod.revision, unready: pod.unready })
+            .map(|pod| PlannedPod { pod: pod.name, revision: pod.revision, unready: pod.unready })
             .collect(),
         at_once,
         now,
@@ -208,7 +208,7 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Plan
     }
 }
 
-pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
+pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
     let first = match (plan.creates, plan.applies) {
         (true, _) => {
             format!("creates StatefulSet {} with {} Pods", plan.statefulset, plan.replicas)
@@ -221,7 +221,7 @@ pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
     let moves = match all {
         0 if plan.creates => String::new(),
         0 => format!(
-            "none: {} of {} are there already (target {})",
+            "none: {} of {} are updated already (target {})",
             plan.moved, plan.replicas, plan.target
         ),
         _ if waves == 0 => format!(
@@ -243,7 +243,10 @@ pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
         ("First", first.into()),
         ("Moves", moves.into()),
         ("Budget", plan.pace.as_str().into()),
-        ("Right now", if all == 0 { String::new() } else { format!("{} may go", plan.now) }.into()),
+        (
+            "Right now",
+            if all == 0 { String::new() } else { format!("{} may be evicted", plan.now) }.into(),
+        ),
         ("Held by", toned(Tone::Bad, hold.unwrap_or_default())),
         ("Paused", if plan.paused { "yes: nothing moves before it is resumed" } else { "" }.into()),
         ("Leak guard", plan.guard.as_str().into()),
@@ -284,12 +287,12 @@ mod tests {
 
     #[test]
     fn a_plan_names_the_pods_in_order_with_group_budget_and_guard() {
-        let step = |ordinal: u32, unready| Step {
+        let step = |ordinal: u32, unready| PlannedPod {
             pod: format!("tester-{ordinal}"),
             revision: "tester-aaa".to_owned(),
             unready,
         };
-        let plan = Planned {
+        let plan = PercentPlan {
             namespace: "default".to_owned(),
             name: "tester".to_owned(),
             statefulset: "tester".to_owned(),
@@ -313,8 +316,8 @@ mod tests {
                 message: "the budget has no room".to_owned(),
                 blocks: true,
             }),
-            ..Planned::default()
+            ..PercentPlan::default()
         };
-        insta::assert_snapshot!(words(&plan, Paint { on: false }, usize::MAX));
+        insta::assert_snapshot!(render(&plan, Paint { on: false }, usize::MAX));
     }
 }

@@ -14,7 +14,7 @@ use verbs::facts::steps::plan;
 use verbs::facts::workload::replicas;
 use verbs::facts::{decoded, kind};
 use verbs::state::RolloutState;
-use verbs::view::plan::{StepView, steps};
+use verbs::view::plan::{StepView, WorkloadSize, steps};
 
 use super::pace::{bounds, order, tolerates};
 use crate::command::lint::cross;
@@ -23,23 +23,25 @@ use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
 /// Where the replicas come from.
-pub(super) struct Source<'a> {
+pub(super) struct ReplicaSource<'a> {
     /// The workload, of the file or of the cluster.
     pub(super) workload: Option<&'a Value>,
-    /// What a flag says instead.
+    /// The value of `--replicas`.
     pub(super) replicas: Option<u32>,
+    /// The BatchRelease of a release in progress.
+    pub(super) release: Option<&'a Value>,
 }
 
-/// What would happen.
+/// The output of `plan` for a Rollout.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Planned {
+pub(super) struct StepsPlan {
     namespace: String,
     name: String,
     /// `deployment/web`.
     workload: String,
     replicas: u32,
-    steps: Vec<Step>,
+    steps: Vec<PlannedStep>,
     /// In which order Pods go.
     order: &'static str,
     /// How many may be missing, or too many, meanwhile.
@@ -58,7 +60,7 @@ pub(super) struct Planned {
 
 /// One step, and which Pods it updates.
 #[derive(Debug, Serialize)]
-struct Step {
+struct PlannedStep {
     #[serde(flatten)]
     view: StepView,
     /// By name or in words; empty where that is not known.
@@ -76,7 +78,7 @@ pub(super) fn check(file: &str, rollout: &Value) -> Result<Value, Failure> {
         .collect();
     if !errors.is_empty() {
         return Err(Failure::Failed(format!(
-            "{file}: not what a cluster would take; see `sluice lint -f {file}`\n{}",
+            "{file}: invalid manifest; see `sluice lint -f {file}`\n{}",
             errors.join("\n")
         )));
     }
@@ -105,13 +107,13 @@ fn reference(rollout: &Value) -> Result<WorkloadRef, Failure> {
     Ok(rollout.spec.workload_ref)
 }
 
-/// Plans it.
+/// Plans the steps of a Rollout.
 pub(super) fn planned(
     rollout: &Value,
-    source: &Source<'_>,
+    source: &ReplicaSource<'_>,
     state: Option<&RolloutState>,
     budgets: &[BudgetSeen],
-) -> Result<Planned, Failure> {
+) -> Result<StepsPlan, Failure> {
     let seen: Rollout = decoded(rollout, "rollout")?;
     let name = seen.metadata.name.clone().unwrap_or_default();
     let namespace = seen.metadata.namespace.clone().unwrap_or_else(|| "default".to_owned());
@@ -128,7 +130,7 @@ pub(super) fn planned(
     let Some(replicas) = source.replicas.or(known) else {
         let workload = kind::argument(reference);
         let why = match source.workload {
-            Some(_) => "is not in the cluster, so nobody has counted its Nodes",
+            Some(_) => "is not in the cluster, so its number of Nodes is unknown",
             None => "does not exist, or its Pods are not counted here",
         };
         return Err(Failure::Failed(format!(
@@ -137,9 +139,9 @@ pub(super) fn planned(
     };
     let nothing = Value::Null;
     let workload = source.workload.unwrap_or(&nothing);
-    let views = steps(&asked, kind, Some(replicas), state);
+    let views = steps(&asked, kind, Some(WorkloadSize::during(replicas, source.release)), state);
     let notes = cross::steps(&asked, kind, replicas).into_iter().map(|note| note.message);
-    Ok(Planned {
+    Ok(StepsPlan {
         workload: kind::argument(reference),
         steps: which(views, kind, workload, reference, replicas),
         order: order(kind),
@@ -160,7 +162,7 @@ fn which(
     workload: &Value,
     reference: &WorkloadRef,
     replicas: u32,
-) -> Vec<Step> {
+) -> Vec<PlannedStep> {
     let start = workload["spec"]["ordinals"]["start"].as_u64().unwrap_or(0);
     let start = u32::try_from(start).unwrap_or(0);
     let name = &reference.name;
@@ -179,7 +181,7 @@ fn which(
         (Some(Kind::StatefulSet), Some(upto), Some(adds)) => pods(upto, adds),
         _ => String::new(),
     };
-    views.into_iter().map(|view| Step { which: named(&view), view }).collect()
+    views.into_iter().map(|view| PlannedStep { which: named(&view), view }).collect()
 }
 
 fn end(plan: &Plan, replicas: u32, kind: Option<Kind>) -> String {
@@ -197,8 +199,8 @@ fn end(plan: &Plan, replicas: u32, kind: Option<Kind>) -> String {
     }
 }
 
-/// For people.
-pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
+/// Human-readable text.
+pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
     let lines: Vec<(&str, Cell)> = vec![
         ("Rollout", format!("{}/{}", plan.namespace, plan.name).into()),
         ("Workload", format!("{}, {} Pods", plan.workload, plan.replicas).into()),
@@ -215,13 +217,13 @@ pub(super) fn words(plan: &Planned, paint: Paint, room: usize) -> String {
     heading.extend(named.then_some("WHICH"));
     heading.extend(states.then_some("STATE"));
     let last = plan.steps.len().saturating_sub(1);
-    let row = |(index, step): (usize, &Step)| -> Vec<Cell> {
+    let row = |(index, step): (usize, &PlannedStep)| -> Vec<Cell> {
         let number = |number: Option<u32>| number.map(|n| n.to_string()).unwrap_or_default();
         let then = match step.view.pause.as_str() {
             "approval" => "waits for an approval".to_owned(),
             "none" if index == last => "ends".to_owned(),
-            "none" => "goes on at once".to_owned(),
-            pause => format!("goes on after {pause}"),
+            "none" => "continues at once".to_owned(),
+            pause => format!("continues after {pause}"),
         };
         let mut cells: Vec<Cell> = vec![
             step.view.step.to_string().into(),
@@ -271,9 +273,9 @@ mod tests {
     }
 
     fn text(kind: &str, sizes: &[Value], workload: &Value) -> String {
-        let source = Source { workload: Some(workload), replicas: None };
+        let source = ReplicaSource { workload: Some(workload), replicas: None, release: None };
         let planned = planned(&rollout(kind, sizes), &source, None, &[]).unwrap();
-        words(&planned, Paint { on: false }, 100)
+        render(&planned, Paint { on: false }, 100)
     }
 
     #[test]

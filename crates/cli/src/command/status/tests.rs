@@ -40,7 +40,7 @@ async fn an_old_done_is_waited_out() {
     let (code, text) = waited(&[], &states).await;
     assert_eq!(code, 0);
     let lines: Vec<&str> = text.lines().collect();
-    assert!(lines[0].contains("see generation 3 (its status speaks of 2)"), "{text}");
+    assert!(lines[0].contains("see generation 3 (last seen: 2)"), "{text}");
     assert!(lines[1].contains("RolloutInProgress") && lines[2].contains("RolloutDone"), "{text}");
     assert_eq!(lines.len(), 4, "{text}");
 }

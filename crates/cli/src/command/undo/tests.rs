@@ -19,7 +19,7 @@ async fn the_template_before_this_rollout_comes_back_at_all_pods() {
     assert_eq!(
         text,
         "statefulsetrollout default/tester rolls back from v2 to revision 1 (v1, tester:v1) at 100%; \
-         3 of 4 Pods move\n"
+         3 of 4 Pods are replaced\n"
     );
     let patches = api.patches();
     assert_eq!(patches.len(), 1);

@@ -14,9 +14,9 @@ use verbs::view::steps::StepsView;
 use verbs::wait::Goal;
 use verbs::{Session, resource};
 
-use super::installed::asked;
-use super::stage::Stage;
-use crate::exit::{Exit, Failure, Outcome};
+use super::printer::DemoPrinter;
+use super::setup::wait_for_webhook;
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::Out;
 
 /// The Rollout of the demo, and its Deployment.
@@ -31,29 +31,33 @@ const APPROVALS: [(&str, &str); 2] =
     [("3/4  step 2: half of them", "step 1"), ("4/4  step 3: all of them", "step 2")];
 
 /// Plays all steps; the last of them ends with every Pod at v2.
-pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Outcome {
-    asked(session).await?;
-    let mut stage = Stage::new(clock.now());
-    stage.step(out, "1/4  a Deployment of 20 Pods at v1, and a Rollout that leads it")?;
+pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> CommandResult {
+    wait_for_webhook(session).await?;
+    let mut printer = DemoPrinter::new(clock.now());
+    printer.step(out, "1/4  a Deployment of 20 Pods at v1, and a Rollout that manages it")?;
     apply(session).await?;
-    let exit = watched(session, &mut stage, out, clock, Goal::Done).await?;
+    let exit = watched(session, &mut printer, out, clock, Goal::Done).await?;
     if exit != Exit::Done {
         return Ok(exit);
     }
-    stage.step(out, "2/4  the image becomes v2: the change is held, and step 1 is one Pod")?;
-    stage.say(out, &format!("$ kubectl set image deployment/{NAME} web={IMAGE}"), clock.now())?;
+    printer.step(out, "2/4  the image becomes v2: the change is held, and step 1 is one Pod")?;
+    printer.say(out, &format!("$ kubectl set image deployment/{NAME} web={IMAGE}"), clock.now())?;
     change(session).await?;
-    let exit = watched(session, &mut stage, out, clock, Goal::Paused).await?;
+    let exit = watched(session, &mut printer, out, clock, Goal::Paused).await?;
     if exit != Exit::Done {
         return Ok(exit);
     }
     for (index, (title, approved)) in APPROVALS.into_iter().enumerate() {
-        stage.step(out, title)?;
-        stage.say(out, &format!("$ sluice approve rollout/{NAME}   ({approved})"), clock.now())?;
+        printer.step(out, title)?;
+        printer.say(
+            out,
+            &format!("$ sluice approve rollout/{NAME}   ({approved})"),
+            clock.now(),
+        )?;
         verbs::change::apply(session, &name(), RolloutVerb::Approve { step: None }).await?;
         let is_last = index + 1 == APPROVALS.len();
         let goal = if is_last { Goal::Done } else { Goal::Paused };
-        let exit = watched(session, &mut stage, out, clock, goal).await?;
+        let exit = watched(session, &mut printer, out, clock, goal).await?;
         if exit != Exit::Done {
             return Ok(exit);
         }
@@ -61,7 +65,7 @@ pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Out
     Ok(Exit::Done)
 }
 
-/// The Rollout as it is now, with everything around it.
+/// Reads the view of the demo's rollout.
 pub(crate) async fn view(session: &Session) -> Result<StepsView, Failure> {
     Ok(StepsView::of(&StepsFacts::around(session, find(session, &name()).await?.raw).await?))
 }
@@ -108,17 +112,17 @@ fn is_held(deployment: &Value) -> bool {
 /// Shows the Rollout until it is where it is wanted, or cannot be.
 async fn watched(
     session: &Session,
-    stage: &mut Stage,
+    printer: &mut DemoPrinter,
     out: &mut Out,
     clock: &Clock,
     goal: Goal,
-) -> Outcome {
-    let look = async || {
+) -> CommandResult {
+    let poll = async || {
         let found = find(session, &name()).await?;
-        let look = Observation::at(session, &found, &[goal]).await?;
-        Ok((look.verdict, StepsView::of(&StepsFacts::around(session, found.raw).await?)))
+        let poll = Observation::at(session, &found, &[goal]).await?;
+        Ok((poll.verdict, StepsView::of(&StepsFacts::around(session, found.raw).await?)))
     };
-    stage.watch(out, clock, look).await
+    printer.watch(out, clock, poll).await
 }
 
 #[cfg(test)]

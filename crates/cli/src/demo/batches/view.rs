@@ -1,11 +1,11 @@
-//! What the demo of a release by steps shows.
+//! Renders the Rollout demo.
 
 use verbs::state::RolloutState;
 use verbs::view::steps::StepsView;
 use verbs::view::workload::{PodView, RevisionView};
 
-use crate::demo::stage::Scene;
-use crate::demo::words::{on_two_lines, ready, ready_by_version};
+use crate::demo::printer::DemoView;
+use crate::demo::text::{on_two_lines, ready, ready_by_version};
 use crate::show::grid::{legend, mark, share_bar};
 use crate::show::paint::{Paint, Tone};
 use crate::show::steps::table;
@@ -13,7 +13,7 @@ use crate::show::steps::table;
 /// Pods of a Deployment that are shown beside each other.
 const GROUP: usize = 10;
 
-impl Scene for StepsView {
+impl DemoView for StepsView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         let all = &self.summary;
         let updated = u32::try_from(all.updated_replicas).unwrap_or(0);
@@ -25,7 +25,7 @@ impl Scene for StepsView {
         text.push('\n');
         text.push_str(&table(&self.steps, paint));
         for revision in &self.revisions {
-            text.push_str(&format!("revision {}\n", revision_words(revision)));
+            text.push_str(&format!("revision {}\n", describe_revision(revision)));
         }
         text
     }
@@ -59,7 +59,7 @@ fn state(view: &StepsView, paint: Paint) -> String {
 }
 
 fn waits(view: &StepsView) -> String {
-    if is_behind(view) { "its next look".to_owned() } else { view.summary.waits_for.clone() }
+    if is_behind(view) { "the next reconcile".to_owned() } else { view.summary.waits_for.clone() }
 }
 
 /// What is shown is of the step before. In the midst of a release the operator's own writes are
@@ -96,7 +96,7 @@ fn pods(view: &StepsView, paint: Paint, width: usize) -> String {
     text
 }
 
-fn revision_words(revision: &RevisionView) -> String {
+fn describe_revision(revision: &RevisionView) -> String {
     let roles = revision.roles.join(", ");
     let pods = match revision.pods.len() {
         1 => "1 Pod".to_owned(),

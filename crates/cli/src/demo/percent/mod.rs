@@ -8,11 +8,11 @@ use verbs::facts::PercentFacts;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::view::percent::PercentView;
-use verbs::wait::{Goal, judge};
+use verbs::wait::{Goal, check_goals};
 use verbs::{Session, VerbError, resource};
 
-use super::stage::Stage;
-use crate::exit::{Exit, Failure, Outcome};
+use super::printer::DemoPrinter;
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::Out;
 
 /// The rollout of the demo.
@@ -21,15 +21,15 @@ pub(crate) const NAME: &str = "bedrock-tester-sts-dev";
 const MANIFEST: &str = include_str!("bedrock-tester.yaml");
 
 /// Plays all steps; the last of them ends with every Pod at v2.
-pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Outcome {
-    let mut stage = Stage::new(clock.now());
-    stage.step(out, "1/3  deploy v1: 20 Pods")?;
+pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> CommandResult {
+    let mut printer = DemoPrinter::new(clock.now());
+    printer.step(out, "1/3  deploy v1: 20 Pods")?;
     apply(session).await?;
-    let exit = watched(session, &mut stage, out, clock).await?;
+    let exit = watched(session, &mut printer, out, clock).await?;
     if exit != Exit::Done {
         return Ok(exit);
     }
-    stage.step(out, "2/3  roll out v2 to 25 percent")?;
+    printer.step(out, "2/3  roll out v2 to 25 percent")?;
     let image = "registry.example.com/bedrock-tester:v2";
     let container = "/spec/statefulset/spec/template/spec/containers/0/image";
     change(
@@ -40,16 +40,16 @@ pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> Out
         ]),
     )
     .await?;
-    let exit = watched(session, &mut stage, out, clock).await?;
+    let exit = watched(session, &mut printer, out, clock).await?;
     if exit != Exit::Done {
         return Ok(exit);
     }
-    stage.step(out, "3/3  go on to 100 percent")?;
+    printer.step(out, "3/3  continue to 100 percent")?;
     change(session, &json!([{"op": "replace", "path": "/spec/percent", "value": 100}])).await?;
-    watched(session, &mut stage, out, clock).await
+    watched(session, &mut printer, out, clock).await
 }
 
-/// The rollout as it is now, with everything around it.
+/// Reads the view of the demo's rollout.
 pub(crate) async fn view(session: &Session) -> Result<PercentView, Failure> {
     Ok(PercentView::of(&read(session).await?))
 }
@@ -90,12 +90,17 @@ async fn change(session: &Session, patch: &Value) -> Result<(), Failure> {
 }
 
 /// Shows the rollout until it is done, or cannot be.
-async fn watched(session: &Session, stage: &mut Stage, out: &mut Out, clock: &Clock) -> Outcome {
-    let look = async || {
+async fn watched(
+    session: &Session,
+    printer: &mut DemoPrinter,
+    out: &mut Out,
+    clock: &Clock,
+) -> CommandResult {
+    let poll = async || {
         let facts = read(session).await?;
-        Ok((judge(&facts.rollout, &[Goal::Done]), PercentView::of(&facts)))
+        Ok((check_goals(&facts.rollout, &[Goal::Done]), PercentView::of(&facts)))
     };
-    stage.watch(out, clock, look).await
+    printer.watch(out, clock, poll).await
 }
 
 #[cfg(test)]

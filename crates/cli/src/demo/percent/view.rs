@@ -1,16 +1,16 @@
-//! What the demo of a rollout by percent shows.
+//! Renders the StatefulsetRollout demo.
 
 use verbs::view::percent::PercentView;
 use verbs::view::workload::RevisionView;
 
-use crate::demo::stage::Scene;
-use crate::demo::words::{on_two_lines, ready, ready_by_version};
+use crate::demo::printer::DemoView;
+use crate::demo::text::{on_two_lines, ready, ready_by_version};
 use crate::show::fold::fold;
 use crate::show::grid::{bar, grid, legend};
 use crate::show::paint::{Paint, Tone, phase};
-use crate::show::tree::budget_words;
+use crate::show::tree::describe_budget;
 
-impl Scene for PercentView {
+impl DemoView for PercentView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         picture(self, paint, width)
     }
@@ -34,10 +34,10 @@ fn picture(view: &PercentView, paint: Paint, width: usize) -> String {
     text.push_str(&legend(paint));
     text.push('\n');
     for revision in &view.revisions {
-        text.push_str(&format!("revision {}\n", revision_words(revision)));
+        text.push_str(&format!("revision {}\n", describe_revision(revision)));
     }
     for budget in &view.budgets {
-        for line in fold(&format!("budget   {}", budget_words(budget)), width) {
+        for line in fold(&format!("budget   {}", describe_budget(budget)), width) {
             text.push_str(&line);
             text.push('\n');
         }
@@ -69,7 +69,7 @@ fn state(view: &PercentView, paint: Paint) -> String {
     paint.text(tone, &format!("{mark} {}", view.summary.phase))
 }
 
-fn revision_words(revision: &RevisionView) -> String {
+fn describe_revision(revision: &RevisionView) -> String {
     let (ready, roles) = (ready(revision), revision.roles.join(", "));
     format!(
         "{} {}: {} Pods, {ready} ready  {roles}",

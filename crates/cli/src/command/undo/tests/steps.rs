@@ -23,7 +23,7 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
     let text = undone(&api, &["web"]).await;
     assert_eq!(
         text,
-        "rollout default/web rolls back from v2 to revision 1 (v1, web:v1) at once; 3 of 5 Pods move\n"
+        "rollout default/web rolls back from v2 to revision 1 (v1, web:v1) at once; 3 of 5 Pods are replaced\n"
     );
     assert_eq!(api.patched(), ["/apis/apps/v1/namespaces/default/deployments/web"]);
     let patch = &api.patches()[0];

@@ -1,4 +1,4 @@
-//! What both stories say in the same words.
+//! Text shared by both demos.
 
 use verbs::view::workload::RevisionView;
 

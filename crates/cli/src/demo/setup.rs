@@ -1,11 +1,11 @@
-//! What has to be there before a story begins: the custom resources, and the answer of the webhook.
+//! Prepares the cluster for a demo: installs the CRDs and waits for the webhook.
 
 use cluster::Front;
 use serde_json::Value;
 use tokio::time::Instant;
 use verbs::{Session, VerbError, resource};
 
-use super::{EVERY, PATIENCE};
+use super::{POLL_INTERVAL, TIMEOUT};
 use crate::exit::Failure;
 
 /// Makes the kinds known that the operator serves.
@@ -27,8 +27,8 @@ pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
         loop {
             match session.list(&path, kind).await {
                 Ok(_) => break,
-                Err(VerbError::NotServed(_)) if began.elapsed() < PATIENCE => {
-                    tokio::time::sleep(EVERY).await;
+                Err(VerbError::NotServed(_)) if began.elapsed() < TIMEOUT => {
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
                 Err(failure) => return Err(failure.into()),
             }
@@ -37,8 +37,8 @@ pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Waits until the operator has told the API server whom to ask about changes of workloads.
-pub(super) async fn asked(session: &Session) -> Result<(), Failure> {
+/// Waits until the operator has registered its webhook.
+pub(super) async fn wait_for_webhook(session: &Session) -> Result<(), Failure> {
     let path =
         "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/sluice".to_owned();
     let began = Instant::now();
@@ -47,11 +47,11 @@ pub(super) async fn asked(session: &Session) -> Result<(), Failure> {
         if found.is_some_and(|found| is_reachable(&found)) {
             return Ok(());
         }
-        if began.elapsed() >= PATIENCE {
+        if began.elapsed() >= TIMEOUT {
             let words = "the operator of the demo has not registered its webhook";
             return Err(Failure::Failed(words.to_owned()));
         }
-        tokio::time::sleep(EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

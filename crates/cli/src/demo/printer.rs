@@ -1,4 +1,4 @@
-//! What a demo shows: redrawn in place on a terminal, a line for each change elsewhere.
+//! Prints a demo's progress: redrawn in place on a terminal, otherwise a line for each change.
 
 use std::io;
 
@@ -8,14 +8,14 @@ use tokio::time::Instant;
 use verbs::view::age::span;
 use verbs::wait::WaitState;
 
-use super::{EVERY, PATIENCE};
-use crate::exit::{Exit, Failure, Outcome};
+use super::{POLL_INTERVAL, TIMEOUT};
+use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, size};
 use crate::screen::Screen;
 use crate::show::paint::{Paint, Tone};
 
-/// Something to show.
-pub(super) trait Scene {
+/// A view that a demo can print.
+pub(super) trait DemoView {
     /// Some lines for a terminal of this width.
     fn picture(&self, paint: Paint, width: usize) -> String;
     /// One line for a log.
@@ -24,21 +24,21 @@ pub(super) trait Scene {
     fn reason(&self) -> &str;
 }
 
-/// What is shown, step by step.
-pub(super) struct Stage {
+/// Prints the steps of a demo.
+pub(super) struct DemoPrinter {
     began: Timestamp,
     title: String,
     screen: Screen,
     last: String,
 }
 
-impl Stage {
+impl DemoPrinter {
     /// The curtain.
     pub(super) fn new(began: Timestamp) -> Self {
         Self { began, title: String::new(), screen: Screen::default(), last: String::new() }
     }
 
-    /// A new step: what was drawn for the last one stays.
+    /// Starts a step, below the output of the previous one.
     pub(super) fn step(&mut self, out: &mut Out, title: &str) -> io::Result<()> {
         title.clone_into(&mut self.title);
         self.screen = Screen::default();
@@ -47,40 +47,40 @@ impl Stage {
         out.text(&format!("\n{title}\n"))
     }
 
-    /// Shows what is seen again and again until it is where it is wanted, or cannot be.
-    pub(super) async fn watch<S: Scene>(
+    /// Polls and prints the rollout until it reaches its goal or cannot.
+    pub(super) async fn watch<S: DemoView>(
         &mut self,
         out: &mut Out,
         clock: &Clock,
-        look: impl AsyncFn() -> Result<(WaitState, S), Failure>,
-    ) -> Outcome {
+        poll: impl AsyncFn() -> Result<(WaitState, S), Failure>,
+    ) -> CommandResult {
         let began = Instant::now();
         loop {
-            let (verdict, scene) = look().await?;
-            self.show(out, &scene, clock.now())?;
+            let (verdict, view) = poll().await?;
+            self.show(out, &view, clock.now())?;
             let exit = match verdict {
                 WaitState::Reached(_) => Some(Exit::Done),
                 WaitState::Failed(_) => Some(Exit::Failed),
                 WaitState::Blocked { lasting: true, .. } => Some(Exit::Blocked),
                 WaitState::Blocked { .. } | WaitState::Waiting(_) => {
-                    (began.elapsed() >= PATIENCE).then_some(Exit::TimedOut)
+                    (began.elapsed() >= TIMEOUT).then_some(Exit::TimedOut)
                 }
             };
             if let Some(exit) = exit {
-                self.settle(out, &scene, exit)?;
+                self.settle(out, &view, exit)?;
                 return Ok(exit);
             }
-            tokio::time::sleep(EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// The rollout as it is now.
-    fn show(&mut self, out: &mut Out, scene: &impl Scene, now: Timestamp) -> io::Result<()> {
+    fn show(&mut self, out: &mut Out, view: &impl DemoView, now: Timestamp) -> io::Result<()> {
         if out.is_terminal() {
-            let text = scene.picture(out.paint(), size().0);
+            let text = view.picture(out.paint(), size().0);
             return self.screen.draw(out, &text);
         }
-        let line = scene.sentence(out.paint());
+        let line = view.sentence(out.paint());
         if line != self.last {
             let elapsed = span(now.duration_since(self.began).as_secs());
             out.line(&format!("{elapsed:>5}  {line}"))?;
@@ -97,12 +97,12 @@ impl Stage {
     }
 
     /// The end of a step, where it is not that all is well.
-    fn settle(&mut self, out: &mut Out, scene: &impl Scene, exit: Exit) -> io::Result<()> {
+    fn settle(&mut self, out: &mut Out, view: &impl DemoView, exit: Exit) -> io::Result<()> {
         if exit == Exit::Done {
             return Ok(());
         }
-        let reason = scene.reason();
-        let words = format!("the step {:?} did not end well: {exit:?}: {reason}", self.title);
+        let reason = view.reason();
+        let words = format!("the step {:?} failed: {exit:?}: {reason}", self.title);
         let words = out.paint().text(Tone::Bad, &words);
         out.line(&words)
     }
