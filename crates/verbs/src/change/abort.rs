@@ -109,7 +109,7 @@ fn left_behind(workload: &WorkloadFacts, to: &Revision, patch: &Value) -> String
     if !unready.is_empty() && (on_delete || workload.kind.name() == "StatefulSet") {
         let names: Vec<&str> = unready.iter().map(|pod| pod.name.as_str()).collect();
         advice.push_str(&format!(
-            ". It may not replace unready Pods by itself; delete them:\n  \
+            ". If that does not replace the unready Pods, delete them:\n  \
         kubectl -n {} delete pod {}",
             workload.namespace,
             names.join(" ")

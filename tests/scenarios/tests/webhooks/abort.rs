@@ -38,7 +38,11 @@ async fn recover(harness: Harness, kind: Kind, before: &Value) -> Stage {
     sleep(Duration::from_secs(30)).await;
     user.wait(Goal::Done).await;
     let after = user.workload(kind).await;
-    for field in ["template", "strategy", "updateStrategy", "paused"] {
+    // Kruise stores its revisions with an empty `resources`, which comes back with the template.
+    let template =
+        |it: &Value| it["spec"]["template"].to_string().replace(r#","resources":{}"#, "");
+    assert_eq!(template(&after), template(&before), "{kind:?}");
+    for field in ["strategy", "updateStrategy", "paused"] {
         assert_eq!(meant(&after["spec"][field]), meant(&before["spec"][field]), "{kind:?} {field}");
     }
     // Removing an annotation counts as a generation of a Deployment; holding it again would be two more.
