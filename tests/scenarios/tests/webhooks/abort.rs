@@ -41,7 +41,7 @@ async fn recover(harness: Harness, kind: Kind, before: &Value) -> Stage {
     // Kruise stores its revisions with an empty `resources`, which comes back with the template.
     let template =
         |it: &Value| it["spec"]["template"].to_string().replace(r#","resources":{}"#, "");
-    assert_eq!(template(&after), template(&before), "{kind:?}");
+    assert_eq!(template(&after), template(before), "{kind:?}");
     for field in ["strategy", "updateStrategy", "paused"] {
         assert_eq!(meant(&after["spec"][field]), meant(&before["spec"][field]), "{kind:?} {field}");
     }
