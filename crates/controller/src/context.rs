@@ -1,4 +1,4 @@
-//! What the loop is handed, and what its looks share.
+//! The controller's dependencies and the state that all reconciles share.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -12,22 +12,22 @@ use crate::gates::Gates;
 use crate::metrics::Metrics;
 use crate::outbox::Outbox;
 
-/// How the loop is set.
+/// The controller's configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// What decisions are made by.
+    /// The engine's settings.
     pub engine: engine::world::Settings,
-    /// The same, of Rollouts.
+    /// The engine's settings for Rollouts.
     pub rollout: engine::front::rollout::Settings,
-    /// What is switched on and off.
+    /// The feature gates.
     pub gates: Gates,
     /// The namespace to serve; `None` for all.
     pub namespace: Option<String>,
-    /// How many rollouts are looked at at once.
+    /// The maximum number of concurrent reconciles.
     pub concurrency: usize,
-    /// Spreads pauses after failures; the same seed gives the same pauses.
+    /// Seeds the backoff jitter; the same seed gives the same delays.
     pub seed: u64,
-    /// Who we are in Events.
+    /// The name of this replica in Events.
     pub identity: String,
 }
 
@@ -45,20 +45,20 @@ impl Default for Settings {
     }
 }
 
-/// All that the loop is handed.
+/// The controller's dependencies.
 #[derive(Clone)]
 pub struct Context {
     /// Talks to the API server; must not retry by itself.
     pub client: Client,
-    /// Says what time it is.
+    /// The time source.
     pub clock: Clock,
-    /// How the loop is set.
+    /// The controller's configuration.
     pub settings: Settings,
     /// Whether this process may write.
     pub leadership: watch::Receiver<Leadership>,
-    /// What is counted.
+    /// The Prometheus metrics.
     pub metrics: Metrics,
-    /// What is known of the cluster, and who is to be looked at.
+    /// The caches and the reconciles that they request.
     pub triggers: Triggers,
 }
 
@@ -69,19 +69,19 @@ impl Context {
     }
 }
 
-/// Which rollouts are to be looked at, as the caches say. Clones share it.
+/// Collects reconcile requests from the caches and from background tasks. Clones share them.
 #[derive(Clone)]
 pub struct Triggers {
-    /// The caches that feed it.
+    /// The caches whose changes trigger reconciles.
     pub caches: Arc<Caches>,
     woken: Arc<Mutex<BTreeMap<Subject, Trigger>>>,
     notified: Arc<Notify>,
-    /// Weak, as it wakes those that are woken here.
+    /// Weak to avoid a cycle: the detector's callback holds a clone of these triggers.
     original: Arc<OnceLock<Weak<Original>>>,
 }
 
 impl Triggers {
-    /// Empty caches that call for attention.
+    /// Creates empty caches that report their changes here.
     #[expect(clippy::new_without_default, reason = "it makes caches, not a default value")]
     pub fn new() -> Self {
         let woken: Arc<Mutex<BTreeMap<Subject, Trigger>>> = Arc::default();
@@ -96,24 +96,25 @@ impl Triggers {
         Self { caches, woken, notified, original: Arc::default() }
     }
 
-    /// Hands in who knows whether the original's manager runs.
+    /// Registers the detector for a running OpenKruise Rollouts manager.
     pub(crate) fn ask(&self, original: &Arc<Original>) {
-        // A second loop over one set of caches knows the same.
+        // If two controllers share the caches, the first one's detector serves both.
         let _ = self.original.set(Arc::downgrade(original));
     }
 
-    /// Whether the original's manager runs, so that its resources and workloads are left to it.
+    /// Whether OpenKruise Rollouts is running, in which case we leave its resources and workloads
+    /// alone.
     pub(crate) fn original_runs(&self, now: Timestamp) -> bool {
         let original = self.original.get().and_then(Weak::upgrade);
         original.is_some_and(|original| original.running(now).is_some())
     }
 
-    /// Resolves when somebody was woken.
+    /// Resolves when a reconcile has been requested.
     pub(crate) async fn notified(&self) {
         self.notified.notified().await;
     }
 
-    /// Wakes all that stand aside while the original's manager runs.
+    /// Requests a reconcile of every Rollout and BatchRelease.
     pub(crate) fn wake_batches(&self) {
         let batches = self.caches.subjects().into_iter();
         let batches = batches.filter(|subject| subject.front != Front::StatefulsetRollout);
@@ -129,17 +130,17 @@ impl Triggers {
         self.notified.notify_one();
     }
 
-    /// Who was woken since, and why.
+    /// Takes the requests made since the last call.
     pub(crate) fn take(&self) -> BTreeMap<Subject, Trigger> {
         std::mem::take(&mut *self.woken.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-/// What every look shares.
+/// The state that all reconciles share.
 pub(crate) struct Reconciler {
     pub(crate) context: Context,
     pub(crate) api_client: ApiClient,
     pub(crate) outbox: Outbox,
-    /// Whether the original's manager runs.
+    /// Detects a running OpenKruise Rollouts manager.
     pub(crate) original: Arc<Original>,
 }

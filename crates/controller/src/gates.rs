@@ -1,21 +1,22 @@
-//! What can be switched on and off, by the names that the original has for it.
+//! Feature gates, named as in OpenKruise Rollouts.
 
 /// The feature gates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gates {
-    /// `AdvancedDeployment`: Deployments are released in batches. Off, their changes are let be.
+    /// `AdvancedDeployment`: release Deployments in batches. When off, their changes are not held.
     pub advanced_deployment: bool,
-    /// `MinReadySecondsStrategy`: Deployments are held by their own minReadySeconds, not by pausing them.
+    /// `MinReadySecondsStrategy`: hold Deployments through `minReadySeconds` instead of pausing
+    /// them. Accepted, but has no effect yet.
     pub min_ready_seconds_strategy: bool,
-    /// `KeepWorkloadPausedOnRolloutDeletion`: a workload whose Rollout is deleted in mid-release stays
-    /// held where it is.
+    /// `KeepWorkloadPausedOnRolloutDeletion`: keep a workload held if its Rollout is deleted during
+    /// a release.
     pub keep_workload_paused_on_rollout_deletion: bool,
-    /// `RolloutHistory`: each release leaves a RolloutHistory behind.
+    /// `RolloutHistory`: record each release in a RolloutHistory.
     pub rollout_history: bool,
 }
 
 impl Default for Gates {
-    /// As the original's own manifests have them.
+    /// The values in the manifests of OpenKruise Rollouts.
     fn default() -> Self {
         Self {
             advanced_deployment: true,

@@ -1,4 +1,4 @@
-//! What one process remembers of a rollout between two looks. All of it may be lost in a crash.
+//! Per-rollout state that is kept in memory between reconciles. Losing it in a crash is safe.
 
 use std::time::Duration;
 
@@ -11,26 +11,26 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::notices::Notices;
 
-/// What is remembered of one rollout.
+/// The in-memory state of one rollout.
 #[derive(Debug)]
 pub struct ReconcileState {
-    /// What came of our actions, as far as the caches do not show it yet.
+    /// Results of our actions that the caches do not show yet.
     pub outcome: Outcome,
-    /// Writes that the caches do not show yet; those of the batches' fronts.
+    /// Writes for a Rollout or BatchRelease that the caches do not show yet.
     pub unseen: Unseen,
-    /// Writes of a Rollout that somebody else undoes.
+    /// Backs off from writes that another client keeps reverting.
     pub(crate) undone: Undone,
     /// Writes of the webhook's label, counted apart so that other writes neither wait for them nor reset them.
     pub(crate) labelled: Undone,
     /// Fields in which the StatefulSet differed from the spec right after our own apply.
     pub(crate) accepted_drift: Vec<String>,
-    /// What is left behind of releases.
+    /// Progress in writing the RolloutHistory.
     pub(crate) history: History,
     /// Notices on their way to becoming Events.
     pub(crate) notices: Notices,
     /// When the status was last written.
     pub wrote_at: Option<Timestamp>,
-    /// The pauses after failed writes.
+    /// The backoff after failed writes.
     backoff: Backoff,
     /// How many writes to the StatefulSet failed in a row.
     failed_applies: u32,
@@ -38,32 +38,32 @@ pub struct ReconcileState {
     failed: Option<(&'static str, Timestamp)>,
 }
 
-/// What is remembered of what releases leave behind. A process that begins anew writes what is written already once more, which
-/// changes nothing.
+/// Tracks which RolloutHistory writes are done. After a restart they are repeated, which is
+/// harmless.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct History {
-    /// The id of the release that is under way, once it is written down.
+    /// The id of the current release, once its RolloutHistory exists.
     pub(crate) begun: Option<String>,
-    /// Whether the last one is known to be complete.
+    /// Whether the last RolloutHistory is known to be complete.
     pub(crate) settled: bool,
 }
 
-/// An action that has to be done again and again: somebody else undoes it each time, and a race helps nobody.
+/// Detects a write that another client keeps reverting, and backs off instead of racing it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Undone {
-    /// What was done last, and when.
+    /// The last write and its time.
     last: Option<(String, Timestamp)>,
-    /// How often in a row.
+    /// How many times in a row that write was repeated.
     times: u32,
 }
 
 impl Undone {
-    /// One done again later than this is not one that was undone.
+    /// A write only counts as a repeat within this window.
     const MEMORY: SignedDuration = SignedDuration::from_secs(120);
-    /// How long it is left alone at most.
+    /// The maximum backoff.
     const LONGEST: SignedDuration = SignedDuration::from_secs(30);
 
-    /// It was done; `what` tells it from others.
+    /// Records a write; `what` identifies it.
     pub(crate) fn done(&mut self, what: String, now: Timestamp) {
         let last = self.last.as_ref();
         let again =
@@ -78,7 +78,7 @@ impl Undone {
         at.checked_add(Self::MEMORY).ok().filter(|until| *until > now)
     }
 
-    /// Until when this one has to wait. The second time it need not.
+    /// When the backoff for this write ends. The first repeat is not delayed.
     pub(crate) fn until(&self, what: &str, now: Timestamp) -> Option<Timestamp> {
         let (_, at) = self.last.as_ref().filter(|(last, _)| last == what && self.times > 0)?;
         let pause = SignedDuration::from_secs(2_i64.saturating_pow(self.times)).min(Self::LONGEST);
@@ -86,11 +86,12 @@ impl Undone {
     }
 }
 
-/// A write to the StatefulSet that fails this often in a row is told: once or twice passes by itself.
+/// Failed StatefulSet writes are reported after this many in a row; one or two are usually
+/// transient.
 const WORTH_TELLING: u32 = 3;
 
 impl ReconcileState {
-    /// Nothing yet. `seed` spreads the pauses after failures.
+    /// An empty state. `seed` seeds the backoff jitter.
     pub fn new(seed: u64) -> Self {
         Self {
             outcome: Outcome::default(),
@@ -107,7 +108,7 @@ impl ReconcileState {
         }
     }
 
-    /// Until when this action on a release has to wait, because one has failed, or it was undone before.
+    /// When the backoff for `action` ends, after a failed action or a reverted write.
     pub fn held_back(&self, action: &Action, now: Timestamp) -> Option<Timestamp> {
         // A write that stops Pods from moving only waits after its own failure.
         let holds =
@@ -123,14 +124,14 @@ impl ReconcileState {
         self.failed = until.map(|until| (action.name(), until));
     }
 
-    /// An action on a release was carried out.
+    /// Records a successful BatchRelease action.
     pub fn done(&mut self, action: &Action, now: Timestamp) {
         self.succeeded();
         self.failed = None;
         self.undone.done(format!("{action:?}"), now);
     }
 
-    /// Takes in what came of an action.
+    /// Records the result of an action.
     pub fn learn(&mut self, mut report: ActReport) {
         let failed = report.apply_failed.take();
         if report.requests > 0 {
@@ -142,19 +143,20 @@ impl ReconcileState {
         }
     }
 
-    /// A write failed: how long to leave it.
+    /// Records a failed write and returns the delay before the retry.
     pub fn failed(&mut self) -> Duration {
         self.backoff.pause()
     }
 
-    /// A write went through.
+    /// Resets the backoff after a successful write.
     pub fn succeeded(&mut self) {
         self.backoff.reset();
     }
 
-    /// The earliest time at which an event, as opposed to a change of the rollout, is worth a look:
-    /// the status is not written more than once in an interval, and nothing is done within one of the
-    /// last action, so that a look before would only tell of a move that is not made.
+    /// The earliest time to reconcile for a watch event; changes of the rollout itself don't wait.
+    ///
+    /// Status writes and actions are limited to one per interval, so an earlier reconcile would
+    /// only announce an action that it cannot take.
     pub fn settled_at(&self, now: Timestamp, interval: SignedDuration) -> Timestamp {
         let last = self.wrote_at.max(self.outcome.acted_at);
         let next = last.and_then(|at| at.checked_add(interval).ok());

@@ -1,4 +1,4 @@
-//! What is counted. Labels are words of ours, never names of objects: the number of series is fixed.
+//! Prometheus metrics. Labels never contain object names, so the number of series is bounded.
 
 use cluster::Front;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -7,7 +7,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-/// A word out of a fixed set.
+/// The `word` label, whose values come from a fixed set.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Word {
     word: String,
@@ -107,7 +107,7 @@ impl Metrics {
         self.admissions.get_or_create(&Word::new(verdict)).inc();
     }
 
-    /// Moves one rollout from where it stood to where it stands.
+    /// Replaces one rollout's contribution to the gauges.
     pub(crate) fn rollouts(&self, before: Option<&Gauges>, after: Option<&Gauges>) {
         for (gauges, by) in [(before, -1), (after, 1)] {
             let Some(gauges) = gauges else { continue };
@@ -124,14 +124,14 @@ impl Metrics {
     }
 }
 
-/// Where one rollout stands, as far as it is counted.
+/// One rollout's contribution to the gauges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Gauges {
-    /// Whose rules it is looked at by.
+    /// The rollout's resource kind.
     pub front: Front,
     /// `status.phase`.
     pub phase: &'static str,
-    /// The word for what blocks it.
+    /// The reason code, if the rollout is blocked.
     pub blocked: Option<String>,
     /// Leaked Pods.
     pub leaked: u32,

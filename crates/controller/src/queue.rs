@@ -1,8 +1,7 @@
-//! The queue: who is looked at next, and when.
+//! The work queue.
 //!
-//! Ordered by time and then by subject, so that the same history gives the same order in every run. One
-//! that is being looked at waits in the queue until that look is over: it is never looked at
-//! twice at once.
+//! Entries are ordered by time and then by subject, which keeps runs deterministic. A subject is
+//! never reconciled twice at once: a new request waits until the running reconcile has finished.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +17,7 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// Asks for a look at `subject`, no later than `at`. An earlier request stands.
+    /// Schedules a reconcile of `subject` at `at`, unless an earlier one is scheduled.
     pub fn ask(&mut self, subject: &Subject, at: Timestamp) {
         match self.at.get(subject) {
             Some(earlier) if *earlier <= at => {}
@@ -35,7 +34,7 @@ impl Queue {
         self.at.insert(subject.clone(), at);
     }
 
-    /// The next rollout that is due and not being looked at; it counts as being looked at from now.
+    /// Takes the next subject that is due and not running, and marks it as running.
     pub fn take(&mut self, now: Timestamp) -> Option<Subject> {
         let subject = self
             .due
@@ -49,17 +48,17 @@ impl Queue {
         Some(subject)
     }
 
-    /// Whether `subject` is being looked at.
+    /// Whether `subject` is being reconciled.
     pub fn is_running(&self, subject: &Subject) -> bool {
         self.running.contains(subject)
     }
 
-    /// A look at `subject` is over.
+    /// Marks the reconcile of `subject` as finished.
     pub fn over(&mut self, subject: &Subject) {
         self.running.remove(subject);
     }
 
-    /// When the next rollout is due that is not being looked at.
+    /// When the next subject is due, ignoring the running ones.
     pub fn next(&self) -> Option<Timestamp> {
         self.due.iter().find(|(_, subject)| !self.running.contains(subject)).map(|(at, _)| *at)
     }
@@ -69,7 +68,7 @@ impl Queue {
         self.at.len()
     }
 
-    /// Whether none is.
+    /// Whether the queue is empty.
     pub fn is_empty(&self) -> bool {
         self.at.is_empty()
     }

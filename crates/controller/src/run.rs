@@ -1,5 +1,5 @@
-//! The loop around the reconciles: one task owns the queue and all memory, and lets a bounded number of
-//! reconciles run at once.
+//! The control loop. One task owns the queue and all per-rollout state, and runs a bounded number
+//! of reconciles concurrently.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -25,16 +25,17 @@ use crate::outbox::Outbox;
 use crate::queue::Queue;
 use crate::reconcile::{Reconciled, reconcile};
 
-/// The lease was lost: somebody else may act now, so this process must not.
+/// The lease was lost. Another replica may be acting, so this one must stop.
 #[derive(Debug, Error)]
 #[error("the lease was lost")]
 pub struct Lost;
 
-/// Batches have no interval: as many events as come within this time are one.
+/// Rollouts and BatchReleases have no reconcile interval; their events are coalesced over this
+/// period.
 const BATCHES: SignedDuration = SignedDuration::from_millis(200);
 
-/// How long after the end of a Rollout its workload is looked for: watches of two kinds keep no pace with
-/// each other.
+/// The delay between a Rollout's deletion and the search for orphans. Watches of different kinds
+/// can lag behind each other.
 const SETTLED: SignedDuration = SignedDuration::from_secs(5);
 
 /// How long running reconciles and background tasks may take to finish at shutdown.
@@ -158,19 +159,19 @@ impl Controller {
 
 type Reconciles = FuturesUnordered<BoxFuture<'static, Reconciled>>;
 
-/// What the loop's one task owns.
+/// The state that the loop's task owns.
 struct State {
     reconciler: Arc<Reconciler>,
     queue: Queue,
     /// One for each background task.
     inboxes: Vec<InboxSender>,
     memories: BTreeMap<Subject, ReconcileState>,
-    /// Those that something happened around while they were being looked at.
+    /// Subjects that received an event while they were being reconciled.
     overtaken: BTreeSet<Subject>,
     rollouts: BTreeMap<Subject, Gauges>,
-    /// Workloads whose release nobody goes on with.
+    /// Workloads that are still marked for a release whose Rollout and BatchRelease are gone.
     orphans: BTreeSet<Orphan>,
-    /// When they are looked for again: somebody has gone.
+    /// When to search for orphans next. Set after a subject is deleted.
     sweep: Option<Timestamp>,
 }
 
@@ -188,7 +189,7 @@ impl State {
         }
     }
 
-    /// Least time between two reconciles that only events ask for.
+    /// The minimum time between two reconciles triggered by watch events.
     fn interval(&self, subject: &Subject) -> SignedDuration {
         match subject.front {
             Front::StatefulsetRollout => self.reconciler.context.settings.engine.interval,
@@ -200,13 +201,14 @@ impl State {
         self.reconciler.context.leads() && self.reconciler.context.triggers.caches.ready()
     }
 
-    /// Takes in who was woken, and starts reconciles as far as there is room.
+    /// Queues the triggered subjects and starts due reconciles, up to `concurrency`.
     fn start(&mut self, reconciles: &mut Reconciles, concurrency: usize) {
         let now = self.reconciler.context.clock.now();
         let Settings { seed, .. } = self.reconciler.context.settings;
         for (subject, why) in self.reconciler.context.triggers.take() {
             if why == Trigger::Event && self.queue.is_running(&subject) {
-                // Its memory is with the look: what comes after is paced when that is over.
+                // The running reconcile has the state needed for pacing, so `finish` queues this
+                // one.
                 self.overtaken.insert(subject);
                 continue;
             }
@@ -230,11 +232,11 @@ impl State {
         }
     }
 
-    /// Tells of workloads that are marked by a release that is no more.
+    /// Reports workloads that are still marked for a release that no longer exists.
     fn find_orphans(&mut self, now: Timestamp) {
         let first = self.sweep.take() == Some(Timestamp::MIN);
         if first {
-            // What was listed first may be older than what was listed last.
+            // The initial lists were taken at different times; let the watches catch up.
             self.sweep = now.checked_add(SETTLED).ok();
             return;
         }
@@ -300,7 +302,7 @@ impl State {
     }
 }
 
-/// Whether this process may write, followed over time.
+/// Tracks whether this process is the leader.
 struct Lease {
     leadership: watch::Receiver<Leadership>,
     clock: Clock,
@@ -313,7 +315,7 @@ impl Lease {
         Self { leadership, clock, led: false }
     }
 
-    /// Resolves when something about the lease has changed: `Lost` once it was held and is not.
+    /// Resolves when the lease changes. Returns `Lost` if we held it and no longer do.
     async fn change(&mut self) -> Result<(), Lost> {
         let (known, now) = (*self.leadership.borrow_and_update(), self.clock.now());
         let held = known.holds(now);
@@ -336,7 +338,7 @@ impl Lease {
             biased;
             () = expiry => {}
             changed = self.leadership.changed() => if changed.is_err() {
-                // Nobody is left to renew it: it holds until it runs out.
+                // The elector has stopped, so the lease lasts until it expires.
                 match known.valid_until < Timestamp::MAX {
                     true => tokio::time::sleep(until(known.valid_until, now)).await,
                     false => std::future::pending().await,
@@ -347,7 +349,7 @@ impl Lease {
     }
 }
 
-/// How long until then; at least the grain of the timer, so that no loop spins.
+/// The time until `at`, but at least one timer tick so that callers cannot spin.
 fn until(at: Timestamp, now: Timestamp) -> Duration {
     let pause = Duration::try_from(at.duration_since(now)).unwrap_or_default();
     pause.max(Duration::from_millis(1))

@@ -1,4 +1,4 @@
-//! The admission endpoint: its certificate kept fresh, the API server told of it, requests served.
+//! Keeps the webhook's certificate valid and the webhook registered with the API server.
 
 use crate::Error;
 use crate::certificates::{Authority, AuthorityStore, Serving, Shown};
@@ -12,13 +12,14 @@ use jiff::Timestamp;
 use std::time::Duration;
 use tracing::{info, warn};
 
-/// How long it is slept at once until a certificate is due: a machine may stand still, and its clock go on.
+/// The longest single sleep before a renewal. Timers stop while a machine is suspended, but
+/// certificates keep ageing.
 const NAP: Duration = Duration::from_secs(3600);
 
-/// What is needed to keep a certificate fresh.
+/// Renews the webhook's certificate and maintains its registration.
 pub(crate) struct Upkeep {
     pub(crate) connection: Connection,
-    /// Where the authority's Secret is.
+    /// The namespace of the certificate authority's Secret.
     pub(crate) namespace: String,
     pub(crate) way: Endpoint,
     /// The one namespace that is served; `None` for all.
@@ -27,13 +28,14 @@ pub(crate) struct Upkeep {
 }
 
 impl Upkeep {
-    /// Gets a certificate, shows it, and replaces it when its time comes or another replica has made
-    /// another authority, for ever; what the API server was told is told again when it does not stand any more.
-    /// Releases the handle when the first one is shown; a renewal that fails is tried again while the old one
-    /// still has a third of its time.
+    /// Issues and serves a certificate, then runs forever: renews it when it is due or another
+    /// replica has replaced the authority, and restores the registration when it is changed.
+    ///
+    /// Releases `handle` once the first certificate is served. Renewal starts with a third of the
+    /// lifetime left and is retried until it succeeds.
     ///
     /// # Errors
-    /// [`Error::Certificate`] and [`Error::WebhookUrl`], which no waiting mends.
+    /// [`Error::Certificate`] and [`Error::WebhookUrl`], which a retry cannot fix.
     pub(crate) async fn keep(&self, shown: &Shown, handle: Handle) -> Result<(), Error> {
         let names = self.way.names()?;
         let mut handle = Some(handle);
@@ -48,7 +50,7 @@ impl Upkeep {
             info!("webhook: serving a certificate for {}, valid until {until}", names.join(", "));
             let missing: Vec<&str> = missing(&told).collect();
             if !missing.is_empty() {
-                // Whoever has no use for them need not install them.
+                // Not an error: these CRDs are optional.
                 warn!("waiting for CRDs to be installed: {}", missing.join(", "));
             }
             if let Some(handle) = handle.take() {
@@ -58,7 +60,7 @@ impl Upkeep {
             while let Some(thing) = self.until_altered(&mut registration_watch, &told, due).await {
                 let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
                 let shared = store.authority(self.clock.now()).await;
-                // Nobody is to be told of an authority that the others do not share any more.
+                // Don't register an authority that another replica has replaced.
                 if shared.is_ok_and(|it| it.bundle_pem != authority.bundle_pem) {
                     break;
                 }
@@ -68,7 +70,8 @@ impl Upkeep {
         }
     }
 
-    /// What does not stand as it was told, as soon as something does not; `None` when a certificate is due.
+    /// Waits for a registered object to change and returns its name, or `None` when a renewal is
+    /// due.
     async fn until_altered(
         &self,
         registration_watch: &mut RegistrationWatch,
@@ -90,7 +93,7 @@ impl Upkeep {
         }
     }
 
-    /// A certificate, and the authority that vouches for it.
+    /// Issues a certificate and returns it with the authority that signed it.
     async fn renew(
         &self,
         names: &[String],
@@ -105,7 +108,8 @@ impl Upkeep {
         Ok((authority, serving))
     }
 
-    /// The API server is told of the authority before its certificate is shown.
+    /// Registers the webhook. The API server must trust the authority before we serve its
+    /// certificate.
     async fn tell(&self, registration: &Registration, handle: Option<&Handle>) -> Registered {
         let client = &self.connection.client;
         let mut told = until_it_works(handle, "webhook configurations sluice", || async {
@@ -121,7 +125,7 @@ impl Upkeep {
     }
 }
 
-/// The definitions that are not installed.
+/// The CRDs that are not installed.
 fn missing(told: &Registered) -> impl Iterator<Item = &'static str> {
     told.iter().filter(|(_, version)| version.is_none()).map(|(name, _)| *name)
 }
@@ -141,7 +145,7 @@ mod tests {
     const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     const SECRET: &str = "/api/v1/namespaces/default/secrets/sluice-webhook-authority";
 
-    /// A cluster with our definitions, and what is asked of it by the operator, lists and watches apart.
+    /// A cluster with our CRDs that records the operator's requests, except lists and watches.
     struct Stage {
         upkeep: Upkeep,
         user: Client,
@@ -200,7 +204,7 @@ mod tests {
         }
     }
 
-    /// All that the API server is told.
+    /// The requests of one registration.
     fn told() -> Vec<String> {
         vec![
             format!("PATCH {HOOKS}/validatingwebhookconfigurations/sluice"),
@@ -240,13 +244,13 @@ mod tests {
         assert_eq!(stage.asked(), again);
         let after = stage.send("GET", &mutating, &Value::Null).await;
         assert_eq!(after["webhooks"], before["webhooks"], "taken away");
-        // Somebody else's manifest, and soon after.
+        // Another tool overwrites the configuration soon after.
         stage.send("PATCH", &mutating, &json!({"webhooks": null})).await;
         passes(3).await;
         assert_eq!(stage.asked(), again);
         let after = stage.send("GET", &mutating, &Value::Null).await;
         assert_eq!(after["webhooks"], before["webhooks"], "altered");
-        // A definition that is installed anew converts nothing.
+        // Reinstalling a CRD drops its conversion settings.
         let definition = format!("{DEFINITIONS}/rollouts.rollouts.kruise.io");
         let none = json!({"spec": {"conversion": {"strategy": "None", "webhook": null}}});
         stage.send("PATCH", &definition, &none).await;
@@ -258,7 +262,7 @@ mod tests {
         passes(3600).await;
         assert_eq!(stage.asked(), Vec::<String>::new(), "what is mended is let be");
 
-        // Another replica finds no Secret, makes another authority, and tells of that.
+        // Another replica finds no Secret, creates a new authority and registers it.
         stage.send("DELETE", SECRET, &json!({})).await;
         stage.send("PATCH", &mutating, &json!({"webhooks": null})).await;
         passes(10).await;

@@ -1,4 +1,4 @@
-//! The way to the cluster: configuration, client, and waiting for what must be there.
+//! Connects to the cluster, and waits for the API server and our CRD.
 
 use crate::Error;
 use crate::patience::until_it_works;
@@ -10,11 +10,11 @@ use kube::{Client, Config};
 use std::path::Path;
 use tracing::info;
 
-/// Where discovery lists our resources: answers without any permission of ours.
+/// The discovery path of our API group. Reading it needs no permission.
 const DISCOVERY: &str = "/apis/bedrock.operator.slack.com/v1";
 const RESOURCE: &str = "statefulsetrollouts";
 
-/// A client, and what is worth telling people about it.
+/// A client with its server address and default namespace.
 #[derive(Clone)]
 pub(crate) struct Connection {
     pub(crate) client: Client,
@@ -51,7 +51,7 @@ pub(crate) async fn configuration(file: Option<&Path>) -> Result<Config, Error> 
         }
         None => Config::incluster().map_err(|error| Error::NoCluster(Box::new(error)))?,
     };
-    // It would repeat every request up to fifteen times, POST too, with no word to us.
+    // kube would silently retry every request up to fifteen times, including POSTs.
     config.default_retry = false;
     Ok(config)
 }
@@ -96,7 +96,7 @@ async fn served(connection: &Connection) -> Result<(), String> {
     let request = Request::get(DISCOVERY).body(Vec::new()).map_err(|error| error.to_string())?;
     let list: serde_json::Value = match client.request(request).await {
         Ok(list) => list,
-        // By the code: for a group that it doesn't know the server answers in plain text.
+        // Match on the code: for an unknown group the server answers in plain text.
         Err(kube::Error::Api(status)) if status.code == 404 => return Err(missing()),
         Err(error) => return Err(format!("{address}: {}", said(&error))),
     };
@@ -105,8 +105,8 @@ async fn served(connection: &Connection) -> Result<(), String> {
     if found { Ok(()) } else { Err(missing()) }
 }
 
-/// The server's own words, or those of the connection: kube's would have the whole answer as Rust
-/// prints it.
+/// The message of the server or the connection. kube's own text is a debug dump of the whole
+/// response.
 fn said(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if !status.message.is_empty() => status.message.clone(),

@@ -1,4 +1,4 @@
-//! Taking part in the election while the controller runs, and giving the Lease back after it.
+//! Runs leader election alongside the controller and releases the Lease afterwards.
 
 use crate::Error;
 use crate::flags::Flags;
@@ -14,12 +14,11 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
-/// What the controller hears about the Lease, and the task that takes part in the election.
+/// This process's part in the leader election.
 pub(crate) enum Election {
-    /// No election: this process leads from the start. The sender is kept, or the leadership would
-    /// be over.
+    /// Election is off and this process is always the leader. The sender keeps the channel open.
     Off(watch::Sender<Leadership>),
-    /// A candidate.
+    /// This process competes for the Lease.
     On {
         hears: watch::Receiver<Leadership>,
         /// `namespace/name` of the Lease, for messages.
@@ -58,12 +57,12 @@ impl Election {
             identity::seed(me),
         );
         let give_back = CancellationToken::new();
-        // A task of its own: no look at a rollout may keep a renewal waiting.
+        // A separate task, so that a slow reconcile cannot delay a renewal.
         let task = tokio::spawn(elector.run(give_back.clone().cancelled_owned()));
         Self::On { hears, lease, task, give_back }
     }
 
-    /// Whether this process leads, for the controller.
+    /// The channel that tells the controller whether it is the leader.
     pub(crate) fn leadership(&self) -> watch::Receiver<Leadership> {
         match self {
             Self::Off(tell) => tell.subscribe(),
@@ -71,7 +70,7 @@ impl Election {
         }
     }
 
-    /// What to say when the Lease is lost.
+    /// The error for a lost Lease.
     pub(crate) fn lost(&self) -> Error {
         let lease = match self {
             Self::Off(_) => "none".to_owned(),
@@ -80,7 +79,7 @@ impl Election {
         Error::LeaseLost { lease }
     }
 
-    /// Gives the Lease back. By now nothing may act any more: whoever stands by takes over at once.
+    /// Releases the Lease. Call this only after all work has stopped: a standby takes over at once.
     pub(crate) async fn leave(self) -> Result<(), Error> {
         let Self::On { task, give_back, .. } = self else { return Ok(()) };
         give_back.cancel();

@@ -1,4 +1,4 @@
-//! What ends the process with a failure.
+//! Fatal errors of the operator.
 
 use std::time::Duration;
 
@@ -6,19 +6,19 @@ use std::time::Duration;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The kubeconfig can't be read or makes no sense.
+    /// The kubeconfig is unreadable or invalid.
     #[error("kubeconfig {path}: {source}")]
     Kubeconfig { path: String, source: Box<kube::config::KubeconfigError> },
-    /// Neither a kubeconfig nor a Pod's account.
+    /// There is neither a kubeconfig nor a service account.
     #[error(
         "no cluster configured: set --kubeconfig or KUBECONFIG, or run in a Pod with a service \
          account ({0})"
     )]
     NoCluster(Box<kube::config::InClusterError>),
-    /// A client can't be made from the configuration, for instance of a bad certificate in it.
+    /// The client cannot be built, for example because of a bad certificate.
     #[error("client for {address}: {source}")]
     Client { address: String, source: Box<kube::Error> },
-    /// A server's address can't be had.
+    /// A server cannot bind its address.
     #[error(
         "{flag}={address}: cannot listen: {source}; give another address, or 0 to switch it off"
     )]
@@ -26,32 +26,32 @@ pub enum Error {
     /// A server stopped by itself.
     #[error("the server of {flag} stopped: {source}")]
     Serve { flag: &'static str, source: std::io::Error },
-    /// A part of the process died of a bug.
+    /// A task panicked.
     #[error("an operator task failed: {0}")]
     Task(tokio::task::JoinError),
-    /// The times of the leader election contradict each other.
+    /// The leader election durations contradict each other.
     #[error(
         "--leader-elect-lease-duration ({lease:?}) must be longer than \
          --leader-elect-renew-deadline ({renew:?}), and that longer than \
          --leader-elect-retry-period ({retry:?})"
     )]
     LeaseTimes { lease: Duration, renew: Duration, retry: Duration },
-    /// The address for the API server is none.
+    /// `--webhook-url` is invalid.
     #[error("--webhook-url={url}: {problem}; expected a URL like https://192.0.2.7:9443")]
     WebhookUrl { url: String, problem: String },
-    /// An address for the API server, but nothing is served there.
+    /// `--webhook-url` is set, but the webhook is off.
     #[error("--webhook-url is given, but the webhook is off: give --webhook-bind-address too")]
     UrlWithoutWebhook,
-    /// Making or loading a certificate.
+    /// A certificate cannot be created or loaded.
     #[error("certificate of the webhook: {0}")]
     Certificate(String),
-    /// Leadership went to somebody else, or couldn't be renewed in time.
+    /// Another replica took the Lease, or it was not renewed in time.
     #[error(
         "lost the lease {lease}: it could not be renewed in time, or another replica took it; stopping \
          so that only one replica acts"
     )]
     LeaseLost { lease: String },
-    /// The stop took longer than it may.
+    /// The shutdown exceeded its time limit.
     #[error("not stopped within {0:?} (--shutdown-timeout); unfinished work was cancelled")]
     StopTimedOut(Duration),
 }

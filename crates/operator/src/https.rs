@@ -1,4 +1,4 @@
-//! An HTTPS server, with a certificate that may change under way.
+//! An HTTPS server whose certificate can change while it runs.
 
 use axum::Router;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -12,12 +12,12 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 
-/// A handshake or a request's head that takes longer is given up.
+/// The timeout for a handshake and for reading request headers.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// After a failed accept (no file descriptors left, for instance) the next one waits this long.
 const AFTER_ERROR: Duration = Duration::from_millis(100);
 
-/// Serves until `stop`; then takes no new connection and lets the requests under way end.
+/// Serves until `stop`, then stops accepting connections and finishes the requests in flight.
 pub(crate) async fn serve(
     listener: TcpListener,
     tls: rustls::ServerConfig,
@@ -54,7 +54,7 @@ async fn connection(
 ) {
     let socket = match tokio::time::timeout(PATIENCE, acceptor.accept(socket)).await {
         Ok(Ok(socket)) => socket,
-        // Port scans and probes end here; no reason to wake anybody.
+        // Port scans and probes end up here, so don't warn.
         Ok(Err(error)) => return debug!("TLS handshake: {error}"),
         Err(_) => return debug!("TLS handshake: not done within {PATIENCE:?}"),
     };
@@ -94,7 +94,7 @@ mod tests {
         Timestamp::now()
     }
 
-    /// The answer's status line, as a client sees it that trusts `bundle` alone; and the certificate.
+    /// The status line and certificate seen by a client that trusts only `bundle`.
     async fn asked(
         address: SocketAddr,
         bundle: &str,
@@ -137,7 +137,7 @@ mod tests {
         let (status, first) = asked(address, bundle, "127.0.0.1").await.unwrap();
         assert_eq!(status, "HTTP/1.1 200 OK");
 
-        // The authority itself is succeeded; its successor's bundle is trusted for both.
+        // Rotate the authority. The new bundle covers both certificates.
         let next = authority.succeed(now() + SignedDuration::from_secs(1)).unwrap();
         asked(address, &next.bundle_pem, "127.0.0.1").await.unwrap();
         shown.show(&next.issue(&names, now()).unwrap());

@@ -1,9 +1,9 @@
-//! Who this process is among the replicas.
+//! The identity of this replica.
 
 use jiff::Timestamp;
 
-/// A name that no other process bears: the machine's (in a Pod: the Pod's), and something of this
-/// start, since a container that is restarted keeps the name of its Pod.
+/// A unique name: the host name (in a Pod, the Pod's name), start time and process id. The host
+/// name alone would survive a container restart.
 pub(crate) fn identity(now: Timestamp) -> String {
     // Not from the environment: shells know HOSTNAME but do not always pass it on.
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
@@ -12,9 +12,9 @@ pub(crate) fn identity(now: Timestamp) -> String {
     format!("{host}_{:x}-{:x}", now.as_millisecond(), std::process::id())
 }
 
-/// A number for spreading pauses; differs between replicas.
+/// A seed for backoff jitter that differs between replicas.
 pub(crate) fn seed(identity: &str) -> u64 {
-    // FNV-1a: any spread will do, and std's hasher promises nothing between versions.
+    // FNV-1a: any hash will do, but std's may change between Rust versions.
     identity.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     })

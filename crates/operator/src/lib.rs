@@ -1,7 +1,8 @@
-//! The process around the controller: flags, certificates, lease, metrics, health, signals.
+//! The operator process around the controller: flags, certificates, leader election, metrics,
+//! probes and signals.
 //!
-//! [`run`] serves until its `shutdown` argument resolves; it reads no signal itself. The binary
-//! hands it [`signals::shutdown`].
+//! Start at [`run`], which serves until its `shutdown` argument resolves. It installs no signal
+//! handlers; the binary passes it [`signals::shutdown`].
 
 mod error;
 mod run;

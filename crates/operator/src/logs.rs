@@ -1,10 +1,10 @@
-//! Log lines: JSON or text, on standard error.
+//! Sets up logging to standard error, as text or JSON.
 
 use crate::flags::{Flags, LogFormat};
 use std::io::IsTerminal;
 use tracing_subscriber::EnvFilter;
 
-/// Checks what `--log-level` takes: a level, or levels by part.
+/// Validates `--log-level`: one level, or levels per module.
 pub(crate) fn level(text: &str) -> Result<String, String> {
     EnvFilter::try_new(text).map(|_| text.to_owned()).map_err(|error| {
         format!("a level is error, warn, info, debug or trace, optionally per module: {error}")
@@ -28,8 +28,8 @@ pub fn start(flags: &Flags) {
     }
 }
 
-/// With kube's own line for each failed request left out, where nobody asks for it: whoever sent
-/// the request tells of it, with its object and once.
+/// Silences kube's log line for each failed request, unless the filter mentions kube. Our callers
+/// log the failure once, with the object's name.
 fn quiet(level: &str) -> String {
     if level.contains("kube") {
         return level.to_owned();

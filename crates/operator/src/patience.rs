@@ -1,4 +1,4 @@
-//! Trying until it works: what can't be had at the start is waited for, never a reason to die.
+//! Retries startup steps, so that the operator waits for a missing dependency instead of exiting.
 
 use crate::ready::Handle;
 use cluster::backoff::Backoff;
@@ -7,22 +7,22 @@ use std::future::Future;
 use std::time::Duration;
 use tracing::{debug, info, warn};
 
-/// One try; kube has no read time-out of its own.
+/// The timeout of one attempt; kube has no read timeout of its own.
 const PER_TRY: Duration = Duration::from_secs(10);
 
-/// Calls `attempt` until it succeeds. Every failure goes to the log and, with a handle, to /readyz;
-/// the same words again go to the log at debug level only.
+/// Calls `attempt` until it succeeds. Failures are logged and, given a handle, shown by `/readyz`.
+/// A repeated message is logged at debug level.
 pub(crate) async fn until_it_works<T, E: Display, F>(
     handle: Option<&Handle>,
     what: &str,
-    // No `AsyncFnMut`: its futures can't be known as `Send` here, and the process must be.
+    // Not `AsyncFnMut`: its futures cannot be required to be `Send`.
     mut attempt: impl FnMut() -> F,
 ) -> T
 where
     F: Future<Output = Result<T, E>>,
 {
     let mut last = String::new();
-    // Nothing else starts at this moment that these tries would have to be spread from.
+    // A fixed seed is fine: there are no concurrent retries to spread out.
     let mut backoff = Backoff::new(0);
     loop {
         let said = match tokio::time::timeout(PER_TRY, attempt()).await {

@@ -1,11 +1,10 @@
-//! What the operator may ask of the API server: one rule per resource, with its verbs and why.
+//! The operator's RBAC rules, each with its purpose.
 //!
-//! This is the one list of them. The roles in [`crate::manifests`] are made of it, and a test runs
-//! the operator under exactly those roles: a request that no rule covers fails it, and so does a
-//! rule that no request needs.
+//! [`crate::manifests`] builds the roles from this list, and a test runs the operator under exactly
+//! those roles. It fails on a request that no rule allows, and on a rule that no request needs.
 //!
-//! Not listed is what every authenticated account may: `/version` and discovery, by which the
-//! operator waits for the API server and for its custom resource.
+//! The operator also reads `/version` and discovery at startup. Every authenticated account may do
+//! that, so they are not listed.
 
 use crate::{certificates, registration};
 use api::batches::names::ORIGINAL_LEASE;
@@ -19,16 +18,16 @@ pub struct Rule {
     pub group: &'static str,
     /// Plural, with the subresource: `pods/eviction`.
     pub resource: &'static str,
-    /// As RBAC names them.
+    /// The RBAC verbs.
     pub verbs: &'static [&'static str],
-    /// The one object that they are meant for; `None` for all. A `create` by POST can't be held to
-    /// a name (the server does not know it yet); one by server-side apply can.
+    /// Restricts the rule to one object. RBAC cannot restrict a `create` by POST this way, because
+    /// the name is not in the URL; a server-side apply can be restricted.
     pub name: Option<&'static str>,
-    /// What the operator does with them.
+    /// Why the operator needs the rule.
     pub why: &'static str,
 }
 
-/// In every namespace that is served: the cluster, or one namespace with `--namespace`.
+/// Rules for every served namespace: all of them, or the one in `--namespace`.
 pub const SERVED: &[Rule] = &[
     Rule {
         group: "bedrock.operator.slack.com",
@@ -217,7 +216,7 @@ pub const SERVED: &[Rule] = &[
     },
 ];
 
-/// In the operator's own namespace: the election.
+/// Rules for leader election, in the operator's own namespace.
 pub const ELECTION: &[Rule] = &[
     Rule {
         group: "coordination.k8s.io",
@@ -235,7 +234,7 @@ pub const ELECTION: &[Rule] = &[
     },
 ];
 
-/// In the operator's own namespace: the authority of the webhook's certificates.
+/// Rules for the webhook's certificate authority, in the operator's own namespace.
 pub const AUTHORITY: &[Rule] = &[
     Rule {
         group: "",
@@ -253,7 +252,7 @@ pub const AUTHORITY: &[Rule] = &[
     },
 ];
 
-/// At the scope of the cluster: the webhook is told to the API server.
+/// Cluster-scoped rules for registering the webhook and watching CRDs.
 pub const REGISTRATION: &[Rule] = &[
     Rule {
         group: "admissionregistration.k8s.io",

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// `/healthz` says that the process is up; `/readyz` answers 503 with one line for each thing that
-/// is waited for, until there is none.
+/// `/healthz` succeeds while the process is up. `/readyz` answers 503, with one line per pending
+/// dependency, until the operator is ready.
 pub fn health(readiness: Readiness) -> Router {
     Router::new()
         .route("/healthz", get(async || "ok\n"))

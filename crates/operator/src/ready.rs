@@ -3,41 +3,41 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// What the process still waits for; shared by everything that has to be up first.
+/// The dependencies that the process is still waiting for. Clones share them.
 #[derive(Clone, Default)]
 pub struct Readiness {
     waiting: Arc<Mutex<BTreeMap<&'static str, String>>>,
     questions: Arc<Mutex<Vec<Question>>>,
 }
 
-/// A part that knows by itself what it waits for, asked whenever somebody wants to know.
+/// A readiness check that is evaluated on every probe.
 struct Question {
     name: &'static str,
     ask: Box<dyn Fn() -> Vec<String> + Send>,
 }
 
-/// One thing that is waited for. Readiness comes when every handle is released; one that is only
-/// dropped stays, so that a part that died never looks ready.
+/// One pending dependency. Dropping a handle does not release it, so a component that died never
+/// looks ready.
 pub struct Handle {
     name: &'static str,
     readiness: Readiness,
 }
 
 impl Readiness {
-    /// A new thing to wait for, until its handle is released.
+    /// Adds a dependency that is pending until its handle is released.
     pub fn wait_for(&self, name: &'static str) -> Handle {
         self.set(name, "not started yet".to_owned());
         Handle { name, readiness: self.clone() }
     }
 
-    /// Asks a part each time what it waits for; it is ready when it names nothing.
+    /// Adds a check that returns what it is waiting for, or nothing when ready.
     pub fn ask(&self, name: &'static str, ask: impl Fn() -> Vec<String> + Send + 'static) {
         let mut questions = self.questions.lock().unwrap_or_else(PoisonError::into_inner);
         questions.push(Question { name, ask: Box::new(ask) });
     }
 
-    /// One line for each thing that is waited for, `name: what it is at`, handles in order of names
-    /// and then the parts that are asked; empty when ready.
+    /// One `name: state` line per pending dependency: handles sorted by name, then checks. Empty
+    /// when ready.
     pub fn waiting(&self) -> Vec<String> {
         let waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let handles = waiting.iter().map(|(name, state)| format!("{name}: {state}"));
@@ -55,12 +55,12 @@ impl Readiness {
 }
 
 impl Handle {
-    /// Says what this part is at, for /readyz.
+    /// Sets the state that `/readyz` shows.
     pub fn says(&self, state: impl Into<String>) {
         self.readiness.set(self.name, state.into());
     }
 
-    /// Done: no longer waited for.
+    /// Marks the dependency as ready.
     pub fn release(self) {
         let mut waiting = self.readiness.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         waiting.remove(self.name);

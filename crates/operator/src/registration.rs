@@ -1,5 +1,5 @@
-//! Telling the API server of the webhook: two configurations that we apply, and where the custom resources
-//! with two versions are converted.
+//! Registers the webhook with the API server: applies both webhook configurations, and sets up
+//! conversion for the CRDs that have two versions.
 
 use crate::Error;
 use api::batches::CONVERT_PATH;
@@ -19,18 +19,18 @@ pub(crate) const NAME: &str = hooks::NAME;
 /// The CustomResourceDefinitions whose objects are converted.
 pub(crate) const CONVERTED: [&str; 2] =
     ["rollouts.rollouts.kruise.io", "batchreleases.rollouts.kruise.io"];
-/// The mark of each object that the API server was told by, by its plural or, of a definition, its
-/// name; `None` for a definition that is not installed.
+/// The fingerprint of each registered object, keyed by plural for configurations and by name for
+/// CRDs. `None` for a CRD that is not installed.
 pub(crate) type Registered = BTreeMap<&'static str, Option<String>>;
 /// The field manager of everything that Sluice applies.
 const MANAGER: &str = "sluice";
 
-/// The way from the API server to the webhook.
+/// How the API server reaches the webhook.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Endpoint {
     /// An address outside of the cluster, `https://host[:port]`.
     Url(String),
-    /// A Service inside of it, port 443.
+    /// A Service in the cluster, on port 443.
     Service { namespace: String, name: String },
 }
 
@@ -49,7 +49,7 @@ impl Endpoint {
         })
     }
 
-    /// As a webhook has it, and as the conversion of a custom resource has it.
+    /// The `clientConfig` of a webhook or a CRD conversion.
     fn client_config(&self, path: &str, bundle_pem: &str) -> Value {
         let ca_bundle = ByteString(bundle_pem.as_bytes().to_vec());
         match self {
@@ -86,7 +86,7 @@ pub(crate) fn host_of(url: &str) -> Result<String, Error> {
     Ok(host.trim_start_matches('[').trim_end_matches(']').to_owned())
 }
 
-/// The URL of somebody who listens on this port: in its place may be 0, which is any free one.
+/// Replaces port 0 in `url` with the port that was actually bound.
 pub(crate) fn at_port(url: &str, port: u16) -> String {
     match url.trim_end_matches('/').strip_suffix(":0") {
         Some(host) => format!("{host}:{port}"),
@@ -94,7 +94,7 @@ pub(crate) fn at_port(url: &str, port: u16) -> String {
     }
 }
 
-/// All that the API server is told.
+/// The objects and patches that register the webhook.
 #[derive(Debug, Clone)]
 pub(crate) struct Registration {
     validating: Value,
@@ -104,12 +104,12 @@ pub(crate) struct Registration {
 }
 
 impl Registration {
-    /// Of a webhook that is reached this way and whose certificates this bundle vouches for; with a
-    /// namespace, it is asked about that alone.
+    /// Builds the registration for an endpoint and CA bundle. `namespace` limits admission to one
+    /// namespace.
     pub(crate) fn new(way: &Endpoint, bundle_pem: &str, namespace: Option<&str>) -> Self {
         let client_config = |path: &str| way.client_config(path, bundle_pem);
         let mut conversion = client_config(CONVERT_PATH);
-        // The one or the other; what the manifest says of it is replaced.
+        // `url` and `service` exclude each other, so clear the one that the manifest may have set.
         let other = if conversion["url"].is_string() { "service" } else { "url" };
         conversion[other] = Value::Null;
         Self {
@@ -122,10 +122,10 @@ impl Registration {
         }
     }
 
-    /// Applies both configurations, over whatever stands there.
+    /// Force-applies both configurations.
     ///
     /// # Errors
-    /// What the API server says.
+    /// The API server's error.
     pub(crate) async fn apply(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
         let parameters = PatchParams::apply(MANAGER).force();
         let all: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
@@ -138,10 +138,10 @@ impl Registration {
         ]))
     }
 
-    /// Says where objects are converted.
+    /// Points the conversion of each installed CRD at the webhook.
     ///
     /// # Errors
-    /// What the API server says.
+    /// The API server's error.
     pub(crate) async fn convert(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
         let all: Api<CustomResourceDefinition> = Api::all(client.clone());
         let mut told = BTreeMap::new();
@@ -158,7 +158,8 @@ impl Registration {
     }
 }
 
-/// Tells an object from what somebody makes of it: its status, and who says what of it, make no difference.
+/// A fingerprint that changes when the object is edited or recreated. If the object has a
+/// generation, status and metadata changes don't affect it.
 pub(crate) fn mark(uid: &str, generation: Option<i64>, resource_version: &str) -> String {
     match generation {
         Some(generation) => format!("{uid} {generation}"),

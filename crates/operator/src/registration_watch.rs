@@ -1,7 +1,7 @@
-//! Whether what the API server was told still stands: each object that it was told by is watched, by its name.
-//! So nobody has to be told again and again, and what is deleted or altered is seen at once.
+//! Watches the webhook configurations and CRDs by name, to notice a change or deletion at once
+//! without polling.
 //!
-//! RBAC: `list` and `watch` on the two configurations and on the definitions of these names.
+//! RBAC: `list` and `watch` on the two configurations and the two CRDs.
 
 use crate::registration::{CONVERTED, NAME, Registered, mark};
 use cluster::watch::{Source, WatchUpdate, Watched, watch};
@@ -15,11 +15,11 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// What was changed so long after the last time is mended at once; sooner, with growing pauses, since somebody
-/// may change it back each time: a tool that applies another manifest, an operator of another version.
+/// After this long without a repair, a change is repaired at once. Earlier changes get a backoff,
+/// because a deployment tool or another operator version may be reverting ours.
 const CALM: Duration = Duration::from_secs(600);
 
-/// Where each object is watched that the API server is told by.
+/// The watch source of each registered object.
 fn watched() -> [(&'static str, Source); 4] {
     const ADMISSION: &[&str] = &["/apis/admissionregistration.k8s.io/v1"];
     const DEFINITIONS: &[&str] = &["/apis/apiextensions.k8s.io/v1"];
@@ -35,7 +35,7 @@ fn watched() -> [(&'static str, Source); 4] {
     ]
 }
 
-/// An object, as far as it says whether it is the one that was written.
+/// Just enough of an object to tell whether it has changed.
 #[derive(Clone, Debug, serde::Deserialize)]
 #[serde(from = "Value")]
 struct Version {
@@ -58,10 +58,10 @@ impl Watched for Version {
     }
 }
 
-/// The last news of each object that nobody has looked at: its mark, `None` where it is not there.
+/// The latest unprocessed fingerprint of each object; `None` if the object does not exist.
 type News = Arc<Mutex<BTreeMap<&'static str, Option<String>>>>;
 
-/// What stands on the API server.
+/// Watches the registered objects for changes.
 pub(crate) struct RegistrationWatch {
     news: News,
     heard: Arc<Notify>,
@@ -71,7 +71,7 @@ pub(crate) struct RegistrationWatch {
 }
 
 impl RegistrationWatch {
-    /// Watched from here on, whenever [`altered`](Self::altered) is awaited.
+    /// Creates the watches. They only run while [`altered`](Self::altered) is awaited.
     pub(crate) fn new(client: &kube::Client) -> Self {
         let (news, heard) = (News::default(), Arc::new(Notify::new()));
         let watches = watched().into_iter().map(|(thing, source)| {
@@ -92,8 +92,8 @@ impl RegistrationWatch {
         Self { news, heard, watches, mended: None, pause: Duration::ZERO }
     }
 
-    /// Resolves when something of what was told does not stand as it was written: with its name, and as soon as it
-    /// may be mended.
+    /// Waits until an object differs from what was registered and the backoff has passed. Returns
+    /// the object's name.
     pub(crate) async fn altered(&mut self, told: &Registered) -> &'static str {
         let thing = loop {
             let news =

@@ -1,4 +1,4 @@
-//! The whole process, put together.
+//! Wires up the operator: client, servers, webhook certificate, leader election and controller.
 
 use crate::admission::Upkeep;
 use crate::certificates::Shown;
@@ -23,15 +23,15 @@ const METRICS: &str = "--metrics-bind-address";
 const HEALTH: &str = "--health-probe-bind-address";
 const WEBHOOK: &str = "--webhook-bind-address";
 
-/// Serves the cluster until `shutdown` resolves; then the actions under way end and the Lease is
-/// given back, within `--shutdown-timeout`.
+/// Runs the operator until `shutdown` resolves, then finishes running actions and releases the
+/// Lease within `--shutdown-timeout`.
 ///
-/// An API server that is down, a custom resource that is not installed yet, and a permission that
-/// is missing are waited for; `/readyz` says which.
+/// The operator waits for an unreachable API server, a missing CRD or a missing permission;
+/// `/readyz` says which.
 ///
 /// # Errors
-/// What waiting does not mend: a wrong flag or kubeconfig, a taken port, a lost Lease, a stop that
-/// took too long.
+/// Problems that waiting cannot fix: a bad flag or kubeconfig, a port in use, a lost Lease, a
+/// shutdown timeout.
 pub async fn run(flags: Flags, shutdown: impl Future<Output = ()>) -> Result<(), Error> {
     let flags = flags.settled()?;
     let limit = flags.shutdown_timeout;
@@ -53,7 +53,7 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
     let webhook = listen(WEBHOOK, flags.webhook_bind_address).await?;
     servers.plain(METRICS, metrics, probes::metrics(parts.registry.clone()));
     servers.plain(HEALTH, health, probes::health(parts.readiness.clone()));
-    // Handshakes fail until there is a certificate to show.
+    // Handshakes fail until the first certificate is issued.
     let shown = match webhook {
         Some(listener) => {
             let shown = Shown::default();
@@ -81,10 +81,10 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
     ended
 }
 
-/// What the parts of the process share.
+/// The state that the operator's components share.
 struct Parts {
     connection: Connection,
-    /// Of our own Lease and Secret.
+    /// The namespace of our Lease and Secret.
     namespace: String,
     clock: Clock,
     readiness: Readiness,
@@ -147,7 +147,7 @@ impl Parts {
         }
     }
 
-    /// The controller, inside of the election.
+    /// Runs the controller under leader election.
     async fn control(&self, flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
         let Connection { client, .. } = &self.connection;
         let me = identity::identity(self.clock.now());
@@ -167,7 +167,7 @@ impl Parts {
         ended
     }
 
-    /// What judges reviews, by the same caches as the controller.
+    /// The webhook service, which shares the controller's caches.
     fn admission(&self, flags: &Flags) -> Admission {
         Admission {
             triggers: self.triggers.clone(),
@@ -179,7 +179,7 @@ impl Parts {
         }
     }
 
-    /// What keeps the admission endpoint's certificate fresh.
+    /// The task that maintains the webhook's certificate and registration.
     fn upkeep(&self, flags: &Flags, url: Option<String>) -> Upkeep {
         let way = match url {
             Some(url) => Endpoint::Url(url),
@@ -198,7 +198,7 @@ impl Parts {
     }
 }
 
-/// What the flags say to the loop.
+/// The controller's settings, from the flags.
 pub(crate) fn settings(flags: &Flags) -> Settings {
     let (namespace, gates) = (flags.namespace.clone(), flags.gates());
     let mut settings = Settings { namespace, gates, ..Settings::default() };

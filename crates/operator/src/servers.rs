@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
-/// Takes the address of a flag, so that a port that is taken is said before anything else is done.
+/// Binds a flag's address. Called first, so that a port in use is reported before any other work.
 ///
 /// # Errors
 /// [`Error::Listen`], with the flag.
@@ -49,7 +49,7 @@ impl Servers {
         });
     }
 
-    /// Runs whatever serves until the token that it is given.
+    /// Spawns a server that runs until its token is cancelled.
     pub(crate) fn other<F>(&mut self, serve: impl FnOnce(CancellationToken) -> F)
     where
         F: Future<Output = Result<(), Error>> + Send + 'static,
@@ -57,7 +57,7 @@ impl Servers {
         self.tasks.spawn(serve(self.stop.clone()));
     }
 
-    /// Resolves when a server ends by itself, with the reason; never without one.
+    /// Resolves only when a server fails, with its error.
     pub(crate) async fn failed(&mut self) -> Error {
         while let Some(ended) = self.tasks.join_next().await {
             match ended {
@@ -69,7 +69,7 @@ impl Servers {
         std::future::pending().await
     }
 
-    /// Takes no new connection and lets what is under way end.
+    /// Stops accepting connections and finishes the requests in flight.
     pub(crate) async fn stop(mut self) {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}

@@ -1,10 +1,10 @@
-//! Signals, in the one place that reads them.
+//! Handles SIGTERM and SIGINT.
 
 use std::future::Future;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::warn;
 
-/// Exit code of a process that was told twice to stop: 128 + SIGINT, as shells count.
+/// The exit code after a second stop signal: 128 + SIGINT, by shell convention.
 const IMPATIENT: i32 = 130;
 
 /// Resolves at the first SIGTERM or SIGINT; the second one ends the process at once.

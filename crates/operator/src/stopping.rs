@@ -1,4 +1,4 @@
-//! A graceful stop with a limit.
+//! Graceful shutdown with a timeout.
 
 use crate::Error;
 use std::future::Future;

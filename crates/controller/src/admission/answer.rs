@@ -1,23 +1,23 @@
-//! Verdicts on their way out, as the API server wants them.
+//! Builds the `AdmissionReview` response.
 
 use api::{Finding, Severity};
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
 
-/// A verdict.
+/// The webhook's result for one request.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Judgement {
-    /// Why it is kept out; let in without.
+    /// `None` allows the request.
     pub(super) denied: Option<Denial>,
-    /// What its author ought to know.
+    /// Warnings that the client shows to the user.
     pub(super) warnings: Vec<String>,
-    /// What is changed on the way in: a JSON merge patch on the object of the request.
+    /// The mutation, as a JSON merge patch on the request's object.
     pub(super) change: Option<Value>,
-    /// One word for the metrics.
+    /// The metric label, if it is not simply `allowed` or `denied`.
     pub(super) word: Option<&'static str>,
 }
 
-/// Why something is kept out.
+/// Why a request is denied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Denial {
     code: u16,
@@ -30,13 +30,13 @@ impl Judgement {
         Self { warnings, ..Self::default() }
     }
 
-    /// Kept out for what it says.
+    /// Denies the request because of its content.
     pub(super) fn invalid(message: String) -> Self {
         let denied = Some(Denial { code: 422, reason: "Invalid", message });
         Self { denied, ..Self::default() }
     }
 
-    /// Kept out for now.
+    /// Denies the request for now; the client may retry.
     pub(super) fn unavailable(message: String) -> Self {
         let denied = Some(Denial { code: 503, reason: "ServiceUnavailable", message });
         Self { denied, ..Self::default() }
@@ -70,8 +70,8 @@ impl Judgement {
     }
 }
 
-/// A merge patch as the steps of a JSON patch, which is all that a webhook may answer; `None` where
-/// nothing changes.
+/// Converts a merge patch to a JSON patch, the only format a webhook may return. `None` if nothing
+/// changes.
 fn steps(object: &Value, merge: &Value) -> Option<Value> {
     let mut changed = object.clone();
     json_patch::merge(&mut changed, merge);
@@ -79,13 +79,13 @@ fn steps(object: &Value, merge: &Value) -> Option<Value> {
     (!patch.0.is_empty()).then(|| json!(patch))
 }
 
-/// Whether the request is not about the object itself but about its status, scale or the like.
+/// Whether the request targets a subresource such as status or scale.
 pub(super) fn is_subresource(request: &Value) -> bool {
     !request["subResource"].is_null() && request["subResource"] != ""
 }
 
-/// What was wrong before is no reason to refuse a change of something else: a rollout that should
-/// never have come in can be paused all the same.
+/// Turns errors that the object already had into warnings, so that they don't block unrelated
+/// changes. Even an invalid rollout can then be paused.
 pub(super) fn demote(findings: &mut [Finding], known: impl Fn(&Finding) -> bool) {
     for finding in findings.iter_mut().filter(|finding| known(finding)) {
         finding.severity = Severity::Warning;
@@ -96,7 +96,7 @@ pub(super) fn words(findings: &[Finding]) -> Vec<String> {
     findings.iter().map(|finding| format!("{}: {}", finding.path, finding.message)).collect()
 }
 
-/// All errors in one message, as the API server words its own.
+/// Joins all errors into one message, in the API server's format.
 pub(super) fn denial(kind: &str, name: &str, findings: &[Finding]) -> Option<String> {
     let errors: Vec<Finding> =
         findings.iter().filter(|finding| finding.severity == Severity::Error).cloned().collect();

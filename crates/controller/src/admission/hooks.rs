@@ -1,13 +1,16 @@
-//! What the API server is told: which writes are asked about, where, and what holds while nobody answers.
+//! The webhook configurations: which writes the API server sends to which path, and what happens
+//! while the operator is down.
 //!
-//! | asked about | when nobody answers | because |
+//! | write | while the operator is down | why |
 //! | --- | --- | --- |
-//! | `StatefulsetRollout`, `Rollout`, `BatchRelease` | the write goes through | the loop refuses the same things with a reason in the status, and nobody must be kept from pausing |
-//! | direct edits of a managed StatefulSet | the write goes through | the answer is only a warning |
-//! | workloads | the write is refused | unheld, its own controller would replace the Pods past the steps; of a Deployment in release, which stands at `Recreate`, all at once |
+//! | our three resources | allowed | the status reports the same errors, and pausing must work |
+//! | direct edit of a managed StatefulSet | allowed | the webhook only warns |
+//! | workload | denied | its own controller would replace Pods regardless of the steps |
 //!
-//! Of a workload only those writes are asked about that could do that: another template, and in mid-release
-//! whatever lets go of it. Scaling, labels, status and everything else work while the operator is down.
+//! A Deployment is set to `Recreate` during a release, so it would lose all its Pods at once.
+//!
+//! Only risky workload writes are matched: a template change and, during a release, anything that
+//! lifts the hold. Scaling, labels, status and the rest work while the operator is down.
 
 use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
 use api::bedrock::OWNER_ANNOTATION;
@@ -24,8 +27,8 @@ const TIMEOUT: u32 = 5;
 /// The same for webhooks that only warn: an unreachable operator should not slow down scaling for long.
 const WARNING_TIMEOUT: u32 = 2;
 
-/// The `ValidatingWebhookConfiguration`. `client_config` makes that of a path; with a namespace, only what is
-/// written there is asked about.
+/// The `ValidatingWebhookConfiguration`. `client_config` builds the `clientConfig` for a path;
+/// `namespace` limits the webhooks to one namespace.
 pub fn validating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) -> Value {
     let hook = |name: &str, path, rule: Value| {
         let mut hook = common(name, &client_config(path), namespace);
@@ -51,7 +54,7 @@ pub fn validating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>
     for resource in ["rollouts", "batchreleases"] {
         let rule = rule(group, &["v1beta1", "v1alpha1"], resource);
         let mut hook = hook(&format!("{resource}.{group}"), ROLLOUTS, rule);
-        // Not about our own finalizers, marks and statuses.
+        // Skip updates that only touch finalizers, labels or the status.
         let annotations = |of: &str| {
             format!("(has({of}.metadata.annotations) ? {of}.metadata.annotations : {{}})")
         };
@@ -92,7 +95,7 @@ fn manual_edits(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
     [edits, hook("scale.statefulsets.apps.sluice.dev", "statefulsets/scale")]
 }
 
-/// The `MutatingWebhookConfiguration`; as [`validating`].
+/// The `MutatingWebhookConfiguration`. Takes the same arguments as [`validating`].
 pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) -> Value {
     let hook = |kind: Kind| {
         let facts = kind.facts();
@@ -104,7 +107,7 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
             "apiGroups": [facts.group],
             "apiVersions": versions.collect::<Vec<_>>(),
             "operations": ["UPDATE"],
-            // Without a slash: not its status, not its scale.
+            // The main resource only, not its status or scale.
             "resources": [source.plural],
             "scope": "Namespaced",
         }]);
@@ -123,8 +126,8 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
     configuration("MutatingWebhookConfiguration", &webhooks)
 }
 
-/// Which updates of a workload are asked about, as CEL: the template, the rollout id; and in mid-release what
-/// lets go of it, and the loss of any of our marks.
+/// The CEL condition for workload updates that need review: a new template or rollout id and,
+/// during a release, lifting the hold or removing one of our labels or annotations.
 fn condition(kind: Kind) -> String {
     let lifts_hold = kind.lifts_hold();
     let annotations = [vec![IN_PROGRESSING, CONTROL_INFO], kind.extra_annotations()].concat();
@@ -224,7 +227,7 @@ mod tests {
 
     #[test]
     fn every_field_is_one_that_the_api_knows() {
-        /// A field that the API doesn't know is lost on the way through its type.
+        /// A round trip through the API type drops unknown fields.
         fn check<T: DeserializeOwned + Serialize>(configuration: &Value) {
             let typed: T = serde_json::from_value(configuration.clone()).unwrap();
             assert_eq!(json!(typed), *configuration);

@@ -1,13 +1,12 @@
-//! The admission service: reviews in, verdicts out, by the same engine and the same caches as the loop.
+//! The admission and conversion webhook. It uses the same engine and caches as the control loop.
 //!
-//! A plain tower service, so that the embedded cluster calls it in process and the operator serves it
-//! over HTTPS. One file per path, and [`hooks`] for what the API server is told of them.
+//! [`Admission`] is a plain tower service: the embedded cluster calls it in process, and the
+//! operator serves it over HTTPS. Each path has its own file; [`hooks`] builds the configurations.
 //!
-//! Of its own resources it refuses little: what the loop would refuse with a reason in the status
-//! anyway, told at the moment of writing; without caches it lets all in that is sound, since an operator
-//! that has just started must not keep anybody from pausing a rollout. The change of a workload is
-//! another matter: let in, it would run ahead of the loop. Until it can be said who releases it, it has to
-//! wait.
+//! For our own resources, the webhook only denies what the loop would reject in the status anyway.
+//! Until the caches have synced it allows every valid object, so that a restart never stops anyone
+//! from pausing. Workload changes are different: once stored they reach Pods before the loop can
+//! react, so they are denied until the caches show which Rollout manages the workload.
 
 mod answer;
 mod ending;
@@ -46,28 +45,28 @@ pub const STATEFULSETS: &str = "/admit/statefulsets";
 
 /// A review holds the object twice; etcd takes objects of 1.5 MiB.
 const LARGEST: usize = 8 << 20;
-/// A list is converted in one piece: 10,000 Rollouts with their status come to some 40 MiB.
+/// A list is converted in one request: 10,000 Rollouts with their status are about 40 MiB.
 const LARGEST_LIST: usize = 256 << 20;
 
-/// Judges what is written, and converts what is read. Clones share the caches.
+/// The webhook service. Clones share the caches.
 #[derive(Clone)]
 pub struct Admission {
-    /// What is known of the cluster.
+    /// Gives access to the controller's caches.
     pub triggers: Triggers,
-    /// Says what time it is.
+    /// The time source.
     pub clock: Clock,
-    /// What decisions are made by.
+    /// The engine's settings.
     pub settings: Settings,
-    /// What may be set about the rules for Rollouts.
+    /// Options for validating Rollouts.
     pub rules: Rules,
-    /// What is switched on and off.
+    /// The feature gates.
     pub gates: Gates,
-    /// What is counted.
+    /// Counts the reviews.
     pub metrics: Metrics,
 }
 
 impl Admission {
-    /// Whether the original's manager runs: what is its is left to it.
+    /// Whether OpenKruise Rollouts is running, in which case we leave its resources alone.
     fn stands_aside(&self) -> bool {
         self.triggers.original_runs(self.clock.now())
     }

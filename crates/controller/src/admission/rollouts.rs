@@ -1,7 +1,7 @@
-//! `Rollout`s and `BatchRelease`s, in both versions: what is wrong with one by its own content, and
-//! whether another names its workload.
+//! Validates `Rollout`s and `BatchRelease`s, including conflicts over a workload.
 //!
-//! It is asked in the version of the request, so that a message names the field that its author wrote.
+//! An object is validated in the API version of the request, so that messages name the fields that
+//! the user wrote.
 
 use api::batches::{Context, Rules, validate};
 use api::{Finding, Severity};
@@ -10,16 +10,16 @@ use serde_json::Value;
 use super::answer::{Judgement, denial, is_subresource, words};
 use super::{Admission, ending};
 
-/// Judges one.
+/// Reviews a create or update.
 pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let (object, old) = (&request["object"], &request["oldObject"]);
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {
-        // A finalizer has to come off whatever else is wrong.
+        // Removing a finalizer must work even on an invalid object.
         return Judgement::default();
     }
     if admission.stands_aside() {
-        // It may do what is not served here.
+        // OpenKruise Rollouts supports features that we would reject.
         return Judgement::default();
     }
     let namespace = request["namespace"].as_str().unwrap_or_default();
@@ -48,7 +48,8 @@ fn found(
 ) -> Vec<Finding> {
     let before = old.is_object().then_some(old);
     let mut findings = validate(object, &Context { before, others, rules });
-    // Two that name one workload, as they may have come in without a webhook, can be mended one by one.
+    // Two Rollouts for one workload may have been created while the webhook was down. Allow
+    // disabling one to resolve the conflict.
     let disabled = object["spec"]["disabled"] == true;
     for finding in &mut findings {
         if disabled && before.is_some() && finding.message.starts_with("This rollout conflict with")

@@ -1,4 +1,4 @@
-//! `StatefulsetRollout`s: what is wrong with one, by its own content and by what the cluster holds.
+//! Validates `StatefulsetRollout`s, first on their own and then against the cluster.
 
 use api::bedrock::validate::{Capabilities, immutable_changes, validate};
 use api::{Finding, Severity};
@@ -13,7 +13,7 @@ use super::answer::{Judgement, demote, denial, is_subresource, words};
 /// The kind, in messages.
 const KIND: &str = "StatefulsetRollout";
 
-/// Judges one.
+/// Reviews a create or update.
 pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let object = &request["object"];
     let capabilities = Capabilities {
@@ -23,7 +23,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     };
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {
-        // A finalizer has to come off whatever else is wrong.
+        // Removing a finalizer must work even on an invalid object.
         return Judgement::default();
     }
     let mut findings = validate(object, &capabilities);
@@ -47,7 +47,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     }
 }
 
-/// The rollout is sound in itself; now what the cluster has to say.
+/// Checks a valid rollout against the state of the cluster.
 fn weigh(
     admission: &Admission,
     name: &str,
@@ -61,7 +61,7 @@ fn weigh(
         .map(|(old, _)| old);
     match admit(&Asked { before }, &candidate.world, admission.clock.now()) {
         Verdict::Allow { warnings } => {
-            // Not before: whose set it is comes before how it differs.
+            // Checked last: an ownership conflict matters more than a changed field.
             if let (Some(live), Ok(desired)) = (&candidate.live, &candidate.desired) {
                 let mut changes = immutable_changes(live, desired.document());
                 let asked = |object: &Value| object["spec"]["statefulset"].clone();

@@ -111,7 +111,7 @@ fn update(old: &Value, new: &Value) -> Value {
     })
 }
 
-/// What the API server makes of the answer.
+/// The object after the API server has applied the webhook's patch.
 fn patched(request: &Value) -> Value {
     let response = answer(WORKLOADS, request);
     assert_eq!(response["allowed"], true, "{response}");
@@ -177,7 +177,7 @@ async fn without_caches_a_first_change_has_to_wait_and_everything_else_has_not()
     }
 }
 
-/// The webhook's answer to the change of a workload of Kruise in release, which stands like this.
+/// The webhook's answer to a change of a Kruise workload that has `strategy` during a release.
 fn kruise(kind: &str, version: &str, strategy: &Value, change: &Value) -> Value {
     let stamp = if kind == "CloneSet" { "100%" } else { "32767" };
     let old = json!({

@@ -1,5 +1,5 @@
-//! Workloads, of whichever kind: the change of one that a Rollout names is held before it is written, and
-//! stays held.
+//! The mutating webhook for all workload kinds. It holds a change of a managed workload before the
+//! change is stored, and keeps later writes from lifting the hold.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID};
 use cluster::kind::Owns;
@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::Admission;
 use super::answer::{Judgement, is_subresource};
 
-/// Judges the update of one.
+/// Reviews an update.
 pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let kind = Kind::of(&text(&request["kind"]["group"]), &text(&request["kind"]["kind"]));
@@ -21,7 +21,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
         return Judgement::default();
     };
     if admission.stands_aside() {
-        // Its own webhook holds what it releases.
+        // OpenKruise Rollouts holds the workload through its own webhook.
         return Judgement::default();
     }
     let key = Key::new(text(&request["namespace"]), text(&request["name"]));
@@ -31,7 +31,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let sized = kind.facts().owns == Owns::ReplicaSets;
     let served = !sized || admission.gates.advanced_deployment;
     if !served && !marks(old).in_progressing && !marks(old).control {
-        // Switched off, nobody would let it go again. One that is in release already is kept.
+        // With the gate off, nothing would lift a new hold. A running release keeps its hold.
         return Judgement::default();
     }
     match decide(&asked, &around.around) {
@@ -44,7 +44,8 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
         Verdict::KeepHeld { restart, mark, control } => {
             let keep = KeepHeld { restart, mark, control };
             let change = kind.keep_held(old, new, keep);
-            // Whoever lifts a pause or lowers a partition is told so, and would wait for Pods in vain.
+            // Warn a user who unpauses or lowers the partition, or they would wait for Pods in
+            // vain.
             let taken_back = !restart && change["spec"].is_object();
             let warnings = taken_back.then(|| stays_held(&workload, old)).into_iter().collect();
             Judgement { warnings, ..changed(change, "kept-held") }

@@ -1,4 +1,4 @@
-//! One look at one `BatchRelease`.
+//! Reconciles a `BatchRelease`.
 
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{Observed, Terms, observe};
@@ -14,11 +14,11 @@ use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
 
-/// How long a status that tells of nothing but numbers may wait for the next one: people look at them, and
-/// nothing waits for them.
+/// The minimum time between status writes that only change counts. Only people read those, so the
+/// delay blocks nothing.
 const NUMBERS: SignedDuration = SignedDuration::from_secs(5);
 
-/// Looks at `subject` once.
+/// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
@@ -46,8 +46,7 @@ pub(super) async fn reconcile(
     memory.outcome = observed.world.outcome.clone();
     let gauges = Some(Gauges::of_release(&decision.status));
     let mut wake = decision.wake;
-    // What failed, or had to be done again, is left alone for a while; that it is to be done stays unsaid
-    // until it is.
+    // While the action is in backoff, skip the status write that would announce it too.
     let action = decision.action.as_ref();
     let held = action.and_then(|action| memory.held_back(action, now));
     if let Some(at) = held {
@@ -58,7 +57,7 @@ pub(super) async fn reconcile(
         StatusWrite::At(at) => wake = earlier(wake, Some(at)),
         StatusWrite::Now => {
             match write(reconciler, &subject, &observed, &decision, &mut memory, now).await {
-                // What is written next is written over this.
+                // The action's write must be based on the new resourceVersion.
                 Ok(version) => observed.resource_version = version,
                 Err(error) => {
                     let wake = unwritten(reconciler, &subject, &error, &mut memory);
@@ -86,8 +85,8 @@ pub(super) async fn reconcile(
     Reconciled { subject, memory: Some(memory), wake, gauges }
 }
 
-/// Without the gate `AdvancedDeployment` no Deployment is taken over; one that was is given back when its
-/// release ends.
+/// With the `AdvancedDeployment` gate off, no Deployment is taken over. One that is already held is
+/// handed back when its release ends.
 fn leave_deployments(observed: &mut Observed) {
     let release = &mut observed.world.release;
     if release.kind == "Deployment" {

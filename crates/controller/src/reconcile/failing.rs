@@ -1,4 +1,4 @@
-//! What is said of writes that failed, and when they are tried again.
+//! Logs and counts failed writes, and schedules their retries.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use tracing::{debug, warn};
 use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 
-/// A status was not written, and so nothing is done. When to look again; of what is gone, never.
+/// Handles a failed status write. Returns when to retry, or `None` if the object is gone.
 pub(super) fn unwritten(
     reconciler: &Reconciler,
     subject: &Subject,
@@ -20,7 +20,7 @@ pub(super) fn unwritten(
     if error.is_gone() { None } else { again(reconciler, error, memory) }
 }
 
-/// One request of an action failed. When to look again.
+/// Handles a failed request of an action. Returns when to retry.
 pub(super) fn undone(
     reconciler: &Reconciler,
     subject: &Subject,
@@ -31,7 +31,7 @@ pub(super) fn undone(
     again(reconciler, error, memory)
 }
 
-/// Counts what came of an action on Pods and their workload, and says what failed.
+/// Counts an action's disruptions and errors, and logs a failure.
 pub(super) fn disrupted(reconciler: &Reconciler, subject: &Subject, report: &ActReport) {
     let metrics = &reconciler.context.metrics;
     metrics.disruptions("accepted", report.accepted.len());
@@ -49,13 +49,13 @@ fn say(reconciler: &Reconciler, subject: &Subject, error: &Error, what: &str) {
     if error.is_conflict() || error.is_gone() {
         debug!(%subject, %error, "{what}");
     } else {
-        // Nobody can read it in the status.
+        // This error does not appear in the status, so it has to show in the log.
         warn!(%subject, %error, "{what}");
     }
 }
 
-/// After a conflict the newer version is on its way and wakes the subject by itself; this is for the case
-/// that its event is lost.
+/// When to retry. After a conflict the watch event triggers a reconcile anyway; the timer covers a
+/// lost event.
 fn again(reconciler: &Reconciler, error: &Error, memory: &mut ReconcileState) -> Option<Timestamp> {
     let asked = match error {
         Error::Unknown { retry_after: Some(seconds), .. } => u64::from(*seconds),

@@ -1,4 +1,4 @@
-//! Behind the gate `RolloutHistory`: each release leaves one behind.
+//! Records each release in a RolloutHistory, if that feature gate is on.
 
 use cluster::act::history;
 use cluster::observe::rollout::Observed;
@@ -8,7 +8,7 @@ use tracing::{debug, warn};
 use crate::context::Reconciler;
 use crate::memory::{History, ReconcileState};
 
-/// Keeps it; `false` where that has to be tried again.
+/// Creates or completes the RolloutHistory. Returns `false` if a retry is needed.
 pub(super) async fn keep(
     reconciler: &Reconciler,
     seen: &Observed,
@@ -22,7 +22,7 @@ pub(super) async fn keep(
     let over = canary.finalising == Some(Finalising::End);
     match status.phase {
         Some(Phase::Progressing) if rolls && memory.history.begun.as_deref() != Some(id) => {
-            // One that another change came on top of is as complete as it will ever be.
+            // The previous release was superseded, so close its record first.
             if let Some(before) = memory.history.begun.take()
                 && !done(&history::complete(&reconciler.api_client, seen, &before).await)
             {
@@ -47,7 +47,7 @@ pub(super) async fn keep(
     }
 }
 
-/// Whether there is nothing to be tried again.
+/// Returns `false` if the write should be retried.
 fn done(written: &Result<(), cluster::Error>) -> bool {
     match written {
         Ok(()) => true,

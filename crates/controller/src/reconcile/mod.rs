@@ -1,4 +1,4 @@
-//! One look at one subject: observe, decide, write the status, act. One file per front, same shape.
+//! One reconcile: observe, decide, write the status, act. Each front has a file of the same shape.
 
 use api::StoredNotice;
 use cluster::{Event, Front, Subject};
@@ -16,25 +16,25 @@ pub(crate) mod history;
 mod rollout;
 mod statefulset_rollout;
 
-/// What a look leaves behind.
+/// The result of a reconcile.
 pub(crate) struct Reconciled {
     pub(crate) subject: Subject,
     /// `None` once the subject is gone.
     pub(crate) memory: Option<ReconcileState>,
-    /// When to look again though nothing happens.
+    /// When to reconcile again even if no event arrives.
     pub(crate) wake: Option<Timestamp>,
-    /// Where it stands now.
+    /// The subject's new contribution to the gauges.
     pub(crate) gauges: Option<Gauges>,
 }
 
 impl Reconciled {
-    /// There is nothing to be looked at.
+    /// The result for a subject that was deleted or cannot be parsed.
     fn gone(subject: Subject) -> Self {
         Self { subject, memory: None, wake: None, gauges: None }
     }
 }
 
-/// Looks at `subject` once.
+/// Reconciles `subject` once.
 pub(crate) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
@@ -49,7 +49,8 @@ pub(crate) async fn reconcile(
             statefulset_rollout::reconcile(reconciler, subject, memory).await
         }
         Front::Rollout => rollout::reconcile(reconciler, subject, memory, original.as_ref()).await,
-        // What holds of its Rollouts is said there; one of its own stays as it is.
+        // Leave BatchReleases to OpenKruise Rollouts. The Rollouts report the conflict in their
+        // status.
         Front::BatchRelease if original.is_some() => {
             let wake = original.map(|running| running.until);
             Reconciled { subject, memory: Some(memory), wake, gauges: None }
@@ -65,8 +66,8 @@ enum StatusWrite {
     At(Timestamp),
 }
 
-/// What says where a release stands is written at once, and before the action; `numbers` may wait that long
-/// after the last write.
+/// A state change is written at once, before the action. A change of counts alone waits until
+/// `numbers` after the last write.
 fn due(
     change: Change,
     memory: &ReconcileState,
@@ -92,19 +93,19 @@ fn any_new(events: &[Event], stored: &[StoredNotice], now: Timestamp) -> bool {
     events.iter().any(|event| !stored.iter().any(|notice| event.repeats(notice, now)))
 }
 
-/// A status was written.
+/// Records a successful status write.
 fn wrote(reconciler: &Reconciler, memory: &mut ReconcileState, now: Timestamp) {
     reconciler.context.metrics.status_write();
     memory.wrote_at = Some(now);
     memory.succeeded();
 }
 
-/// The earlier of two times to look again.
+/// The earlier of two optional times.
 fn earlier(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp> {
     one.into_iter().chain(other).min()
 }
 
-/// What is told of a release in batches.
+/// Converts a release's notice to an Event.
 fn told(Notice { reason, warning, text }: Notice) -> Event {
     Event { warning, reason, action: "Release".to_owned(), note: text }
 }

@@ -1,4 +1,4 @@
-//! One look at one `Rollout`.
+//! Reconciles a `Rollout`.
 
 use cluster::act::rollout::{Report, act};
 use cluster::kind::Owns;
@@ -15,13 +15,13 @@ use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
 
-/// How long a status that tells of nothing but numbers may wait for the next one.
+/// The minimum time between status writes that only change counts.
 const NUMBERS: SignedDuration = SignedDuration::from_secs(1);
 
-/// When to look again after a write, or while one has not been shown, though no event comes of it.
+/// The requeue delay after a write, or while the caches lag behind one, in case no event arrives.
 const AGAIN: SignedDuration = SignedDuration::from_secs(2);
 
-/// Looks at `subject` once.
+/// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
@@ -43,7 +43,7 @@ pub(super) async fn reconcile(
     };
     let now = context.clock.now();
     if !memory.unseen.is_empty() {
-        // A decision on what was before would do it twice.
+        // Deciding on stale caches would repeat the write.
         let (wake, gauges) =
             (now.checked_add(AGAIN).ok(), Some(Gauges::of_rollout(&observed.world.status)));
         return Reconciled { subject, memory: Some(memory), wake, gauges };
@@ -77,7 +77,7 @@ pub(super) async fn reconcile(
                     wrote(reconciler, &mut memory, now);
                     memory.notices.send(outbox, &subject, &observed.uid, &notices);
                     log(&key, &observed.world.status, &decision.status);
-                    // What is written next is written over this.
+                    // The action's write must be based on the new resourceVersion.
                     observed.resource_version = version;
                 }
                 Err(error) => {
@@ -154,7 +154,7 @@ fn identify(action: &Action, observed: &Observed) -> String {
     format!("{} {uid} {}", action.name(), held.map_or("", |it| &it.update_revision))
 }
 
-/// Without the gate `AdvancedDeployment` nobody may hold a Deployment.
+/// Marks Deployments as unsupported, for when the `AdvancedDeployment` gate is off.
 fn leave_deployments(observed: &mut Observed) {
     let of_kind = |live: &Live| live.workload.kind.facts().owns == Owns::ReplicaSets;
     if let Some(workload) = &mut observed.world.workload
@@ -177,7 +177,7 @@ async fn carry_out(
             return GoOn::NotLeading;
         }
         let caches = &context.triggers.caches;
-        // One that is being deleted asks for nothing else any more.
+        // Spec changes no longer matter once the Rollout is being deleted.
         if rollout.deleted || caches.still_asks(subject, &observed.uid, rollout.generation) {
             GoOn::Yes
         } else {

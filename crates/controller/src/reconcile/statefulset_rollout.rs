@@ -1,4 +1,4 @@
-//! One look at one `StatefulsetRollout`.
+//! Reconciles a `StatefulsetRollout`.
 
 use cluster::act::statefulset_rollout::act;
 use cluster::observe::statefulset_rollout::{Observed, observe};
@@ -15,7 +15,7 @@ use crate::context::Reconciler;
 use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
 
-/// Looks at `subject` once.
+/// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
@@ -54,7 +54,7 @@ pub(super) async fn reconcile(
             wake = wake.max(later(now, memory.failed()));
         } else {
             memory.succeeded();
-            // The interval counts from the action, which may have taken its time.
+            // The interval starts at the end of the action, which may have been slow.
             wake = wake.max(now.checked_add(settings.interval).ok());
         }
     }

@@ -1,4 +1,5 @@
-//! The authority that signs the webhook's certificates; its key never leaves the Secret.
+//! The certificate authority that signs the webhook's certificates. Its key is stored only in the
+//! Secret.
 
 use super::{Serving, Validity, wrong};
 use crate::Error;
@@ -17,8 +18,7 @@ pub(crate) struct Authority {
     pub(crate) certificate_pem: String,
     pub(crate) key_pem: String,
     pub(crate) validity: Validity,
-    /// What the API server is told to trust: this authority, and the one before it while
-    /// certificates of that one may still be served.
+    /// The `caBundle`: this authority and its predecessor, whose certificates may still be in use.
     pub(crate) bundle_pem: String,
 }
 
@@ -36,7 +36,7 @@ impl Authority {
         Ok(Self { certificate_pem, key_pem: key.serialize_pem(), validity, bundle_pem })
     }
 
-    /// The next authority; the present one stays trusted beside it.
+    /// Creates the next authority, keeping this one in its bundle.
     ///
     /// # Errors
     /// As [`Authority::create`].
@@ -46,10 +46,10 @@ impl Authority {
         Ok(next)
     }
 
-    /// A certificate for a server of these names (DNS names or IP addresses), good for thirty days.
+    /// Issues a serving certificate for these DNS names or IP addresses, valid for thirty days.
     ///
     /// # Errors
-    /// [`Error::Certificate`] for a name that no certificate can hold, or a damaged key.
+    /// [`Error::Certificate`] for an invalid name or a damaged key.
     pub(crate) fn issue(&self, names: &[String], now: Timestamp) -> Result<Serving, Error> {
         let validity = Validity::of(now, SERVING_LIFETIME)?;
         let own_key = KeyPair::from_pem(&self.key_pem).map_err(|error| wrong(&error))?;
@@ -73,7 +73,7 @@ fn parameters(validity: Validity) -> Result<CertificateParams, Error> {
     let mut parameters = CertificateParams::new(Vec::new()).map_err(|error| wrong(&error))?;
     set(&mut parameters, validity);
     parameters.distinguished_name = rcgen::DistinguishedName::new();
-    // The moment in the name keeps an authority apart from its successor in one bundle.
+    // The timestamp distinguishes an authority from its successor in the same bundle.
     let name = format!("sluice webhook authority {}", validity.from.as_second());
     parameters.distinguished_name.push(DnType::CommonName, name);
     parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -81,7 +81,7 @@ fn parameters(validity: Validity) -> Result<CertificateParams, Error> {
     Ok(parameters)
 }
 
-/// rcgen speaks of time in another crate's type; it is reached by counting from the epoch.
+/// Sets the validity. rcgen uses the `time` crate, so convert through the Unix epoch.
 fn set(parameters: &mut CertificateParams, validity: Validity) {
     let since =
         |at: Timestamp| std::time::Duration::from_secs(at.as_second().max(0).unsigned_abs());

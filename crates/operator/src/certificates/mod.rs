@@ -1,4 +1,5 @@
-//! The webhook's own certificates: an authority, what it signs, and when to renew.
+//! The webhook's self-signed certificate authority, its serving certificates, and their renewal
+//! times.
 
 mod authority;
 mod serving;
@@ -11,7 +12,7 @@ pub(crate) use store::{AuthorityStore, SECRET};
 use crate::Error;
 use jiff::{SignedDuration, Timestamp};
 
-/// From when until when a certificate is good.
+/// A certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Validity {
     pub(crate) from: Timestamp,
@@ -19,13 +20,13 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// From a little before `now`, for clocks that lag behind ours.
+    /// Starts a little before `now`, to allow for clock skew.
     fn of(now: Timestamp, lifetime: SignedDuration) -> Result<Self, Error> {
         let at = |offset| now.checked_add(offset).map_err(|error| wrong(&error));
         Ok(Self { from: at(-SignedDuration::from_mins(5))?, until: at(lifetime)? })
     }
 
-    /// When to replace it: after two thirds of its time, so that a third is left for trying.
+    /// When to renew: after two thirds of the lifetime, which leaves a third for retries.
     pub(crate) fn renew_at(&self) -> Timestamp {
         self.from + self.until.duration_since(self.from) * 2 / 3
     }

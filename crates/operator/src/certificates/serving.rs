@@ -1,4 +1,4 @@
-//! The certificate that the webhook serves, and its replacement without a restart.
+//! The webhook's serving certificate, which can be replaced without a restart.
 
 use super::{Validity, wrong};
 use crate::Error;
@@ -29,30 +29,30 @@ impl Serving {
     }
 }
 
-/// Where a TLS server finds its certificate at each handshake.
+/// Supplies the current certificate to each TLS handshake.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shown {
     current: Arc<RwLock<Option<Arc<CertifiedKey>>>>,
 }
 
 impl Shown {
-    /// From the next handshake on, this one.
+    /// Serves this certificate from the next handshake on.
     pub(crate) fn show(&self, serving: &Serving) {
         let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
         *current = Some(serving.certified.clone());
     }
 
-    /// What is shown, to be compared.
+    /// The current certificate, in DER.
     #[cfg(test)]
     pub(crate) fn certificate(&self) -> Option<Vec<u8>> {
         let current = self.current.read().unwrap_or_else(PoisonError::into_inner);
         current.as_ref().and_then(|it| it.cert.first().map(|it| it.to_vec()))
     }
 
-    /// The configuration of a server that shows what is shown here; HTTP/2 and 1.1.
+    /// A TLS configuration for HTTP/2 and HTTP/1.1 that serves the current certificate.
     ///
     /// # Errors
-    /// [`Error::Certificate`] when ring offers no TLS version, which it does.
+    /// [`Error::Certificate`] if ring supports no default TLS version, which does not happen.
     pub(crate) fn server_config(&self) -> Result<ServerConfig, Error> {
         let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()

@@ -1,4 +1,4 @@
-//! Where the authority is kept: one Secret for all replicas, so that the API server trusts each.
+//! Stores the certificate authority in one Secret, so that the API server trusts every replica.
 
 use super::{Authority, Validity};
 use crate::Error;
@@ -18,13 +18,13 @@ const BUNDLE: &str = "bundle.crt";
 const FROM: &str = "from";
 const UNTIL: &str = "until";
 
-/// The place of the authority in the cluster.
+/// Reads and writes the authority's Secret.
 #[derive(Debug, Clone)]
 pub(crate) struct AuthorityStore {
     secrets: Api<Secret>,
 }
 
-/// Why the authority couldn't be had; tried again by the caller.
+/// The authority could not be loaded or stored. The caller retries.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AuthorityStoreError {
     #[error("secret {SECRET}: {0}; the operator's role must allow get, create and update")]
@@ -40,11 +40,11 @@ impl AuthorityStore {
         Self { secrets: Api::namespaced(client, namespace) }
     }
 
-    /// The authority that all replicas share; makes it when there is none, or none that is readable,
-    /// and its successor when its time comes.
+    /// Loads the shared authority. Creates it if it is missing or unreadable, and rotates it when
+    /// due.
     ///
     /// # Errors
-    /// [`AuthorityStoreError::Outrun`] when another replica wrote at the same time: look again.
+    /// [`AuthorityStoreError::Outrun`] if another replica wrote at the same time; retry.
     pub(crate) async fn authority(&self, now: Timestamp) -> Result<Authority, AuthorityStoreError> {
         let Some(found) = self.secrets.get_opt(SECRET).await.map_err(Box::new)? else {
             let authority = Authority::create(now)?;
@@ -102,7 +102,7 @@ fn written(authority: &Authority, resource_version: Option<String>) -> Secret {
     secret
 }
 
-/// `None` when an entry is missing or makes no sense.
+/// `None` if an entry is missing or invalid.
 fn read(secret: &Secret) -> Option<Authority> {
     let entry = |key: &str| {
         let ByteString(bytes) = secret.data.as_ref()?.get(key)?;
@@ -132,7 +132,7 @@ mod tests {
         NOW.parse().unwrap()
     }
 
-    /// An API server of one Secret.
+    /// A store backed by a fake API server that holds one Secret.
     fn store(kept: Arc<Mutex<Option<Secret>>>) -> AuthorityStore {
         let router = axum::Router::new().fallback(move |request: Request<Body>| {
             let kept = kept.clone();

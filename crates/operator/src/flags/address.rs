@@ -46,10 +46,10 @@ impl fmt::Display for Address {
 }
 
 impl Address {
-    /// A listener, or `None` when the server is off.
+    /// Binds the address. Returns `None` if the server is off.
     ///
     /// # Errors
-    /// What the operating system says.
+    /// The operating system's error.
     pub(crate) async fn listen(self) -> std::io::Result<Option<TcpListener>> {
         match self {
             Self::Off => Ok(None),

@@ -4,16 +4,16 @@ use super::go;
 use controller::Gates;
 use std::collections::BTreeMap;
 
-/// Gates that the original knew once and that change nothing here, with why.
+/// Former OpenKruise Rollouts gates that have no effect here, each with the reason.
 const WITHOUT_EFFECT: [(&str, &str); 1] =
     [("AppendPodSelector", "it is about the Services of canary releases")];
 
-/// Sets all that are not set by name; every gate is alpha.
+/// Sets every gate that is not set by name, since all of them are alpha.
 const ALL_ALPHA: &str = "AllAlpha";
-/// There is none to be set.
+/// Accepted, although there are no beta gates.
 const ALL_BETA: &str = "AllBeta";
 
-/// Where a gate stands among the others.
+/// Selects a gate's field.
 type Place = fn(&mut Gates) -> &mut bool;
 
 /// The gates by name.
@@ -26,14 +26,14 @@ const NAMES: [(&str, Place); 4] = [
     ("RolloutHistory", |gates| &mut gates.rollout_history),
 ];
 
-/// One of the items: a gate and what it is set to; `None` for an empty one.
+/// One `Name=value` item; `None` for an empty item.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item(Option<(String, bool)>);
 
-/// An item of the list.
+/// Parses one item of the list.
 ///
 /// # Errors
-/// Says what is wrong with it, and which gates there are; clap adds the flag and the value.
+/// Names the problem and the known gates; clap adds the flag and the value.
 pub(super) fn item(text: &str) -> Result<Item, String> {
     let text = text.trim();
     if text.is_empty() {
@@ -56,7 +56,7 @@ fn known() -> String {
     NAMES.map(|(name, _)| name).join(", ")
 }
 
-/// All items together, the last of a name counting; with what ought to be said about them.
+/// Combines the items into gates and warnings. The last item for a name wins.
 pub(super) fn gates(items: &[Item]) -> (Gates, Vec<String>) {
     let set: BTreeMap<&str, bool> = items
         .iter()
@@ -72,7 +72,7 @@ pub(super) fn gates(items: &[Item]) -> (Gates, Vec<String>) {
     let remarks = remarks.map(|(name, why)| format!("gate {name} has no effect: {why}"));
     let mut remarks: Vec<String> = remarks.collect();
     if gates.min_ready_seconds_strategy {
-        // Not silently: whoever asks for it counts on it.
+        // Warn, because a user who sets this gate relies on it.
         remarks.push(
             "gate MinReadySecondsStrategy has no effect yet: Deployments are held by pausing them, as without it"
                 .to_owned(),

@@ -1,4 +1,4 @@
-//! Values as Go programs write them, which is how operators' manifests are written.
+//! Parses durations and booleans in Go's syntax, which operator manifests use.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The flags of `sluice operator`; each has a twin in the environment, `SLUICE_` and its name.
+//! The flags of `sluice operator`. Each can also be set by a `SLUICE_*` environment variable.
 
 mod address;
 mod gates;
@@ -126,7 +126,7 @@ pub struct Flags {
     )]
     pub feature_gates: Vec<gates::Item>,
 
-    /// What may be set about the rules for Rollouts.
+    /// Options for validating Rollouts.
     #[command(flatten)]
     pub rules: original::Rules,
 
@@ -164,7 +164,7 @@ pub struct Flags {
     pub log_level: String,
 }
 
-/// clap's own parser of paths refuses the empty one, which a variable that is set but empty gives.
+/// Unlike clap's path parser, this accepts the value of an empty environment variable.
 fn path(text: &str) -> Result<PathBuf, std::convert::Infallible> {
     Ok(PathBuf::from(text))
 }
@@ -179,12 +179,12 @@ pub enum LogFormat {
 }
 
 impl Flags {
-    /// What is switched on and off.
+    /// The feature gates.
     pub fn gates(&self) -> controller::Gates {
         gates::gates(&self.feature_gates).0
     }
 
-    /// What may be set about the rules for Rollouts.
+    /// Options for validating Rollouts.
     pub(crate) fn rules(&self) -> api::batches::Rules {
         api::batches::Rules {
             partition_percent_limit: self.rules.partition_percent_limit,
@@ -192,7 +192,7 @@ impl Flags {
         }
     }
 
-    /// What is given and changes nothing, a sentence each.
+    /// A warning for each given flag or gate that has no effect.
     pub(crate) fn remarks(&self) -> Vec<String> {
         let (_, mut remarks) = gates::gates(&self.feature_gates);
         let ignored = self.ignored.given();
@@ -200,8 +200,7 @@ impl Flags {
         remarks
     }
 
-    /// Refuses what each flag alone can't see. A variable of the environment that is set but empty
-    /// counts as not set.
+    /// Validates the flags against each other. An empty environment variable counts as unset.
     pub(crate) fn settled(mut self) -> Result<Self, crate::Error> {
         self.kubeconfig = self.kubeconfig.filter(|path| !path.as_os_str().is_empty());
         self.namespace = self.namespace.filter(|name| !name.is_empty());
@@ -245,7 +244,7 @@ mod tests {
         for flag in command.get_arguments().filter(|flag| flag.get_id() != "help") {
             let name = flag.get_long().unwrap();
             if flag.is_hide_set() {
-                // Taken from the original's manifests, and without effect.
+                // An OpenKruise Rollouts flag that is accepted and ignored.
                 assert!(docs.contains(&format!("`--{name}`")), "docs/operator-flags.md: {name}");
                 continue;
             }

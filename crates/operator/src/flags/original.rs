@@ -1,10 +1,10 @@
-//! The arguments of the original's manager, so that its manifests run this operator as they are.
+//! Flags of the OpenKruise Rollouts manager, so that its manifests can run this operator unchanged.
 
 use super::go;
 use clap::Args;
 use std::time::Duration;
 
-/// Those that this operator has a use for.
+/// The flags that take effect.
 #[derive(Debug, Clone, Args)]
 pub struct Rules {
     /// Largest percentage of Pods for a step with traffic rules
@@ -31,8 +31,8 @@ pub struct Rules {
     pub filter_workload_type: bool,
 }
 
-/// Those that are taken and change nothing: how many look at what at once is no setting here, requests are
-/// counted and not throttled, and logs have flags of their own.
+/// The flags that are accepted and ignored: here concurrency is fixed, requests are not throttled,
+/// and logging has its own flags.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Ignored {
     #[arg(long, hide = true)]
@@ -72,7 +72,7 @@ pub(crate) struct Ignored {
 }
 
 impl Ignored {
-    /// Those that are given, as they are written.
+    /// The names of the flags that were given.
     pub(super) fn given(&self) -> Vec<&'static str> {
         let all = [
             ("--v", self.v.is_some()),

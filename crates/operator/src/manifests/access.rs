@@ -1,11 +1,11 @@
-//! The account, its roles, and what binds them.
+//! The ServiceAccount, its roles and their bindings.
 
 use super::{Install, NAME, labels};
 use crate::permissions::{AUTHORITY, ELECTION, REGISTRATION, Rule, SERVED};
 use serde_json::{Value, json};
 
-/// The role in the operator's own namespace. Apart from the other also by name: both may stand in
-/// one namespace.
+/// The Role in the operator's own namespace. It needs its own name because the served namespace may
+/// be the same one.
 const OWN: &str = "sluice-own";
 
 pub(super) fn manifests(install: &Install) -> Vec<Value> {
@@ -34,8 +34,7 @@ fn account(install: &Install) -> Value {
     })
 }
 
-/// A role of these rules and its binding to the account; at the scope of the cluster without a
-/// namespace.
+/// A role and its binding to the ServiceAccount; cluster-scoped if `namespace` is `None`.
 fn role(install: &Install, name: &str, namespace: Option<&str>, rules: &[Rule]) -> [Value; 2] {
     let mut metadata = json!({"name": name, "labels": labels()});
     let (role, binding) = match namespace {

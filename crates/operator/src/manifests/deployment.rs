@@ -1,16 +1,16 @@
-//! The operator's Deployment and its own budget.
+//! The operator's Deployment and PodDisruptionBudget.
 
 use super::{Install, NAME, labels, selector};
 use serde_json::{Value, json};
 
-/// One acts, one stands by with warm caches.
+/// A leader, and a standby with warm caches.
 const REPLICAS: u32 = 2;
-/// More than the 20 s of `--shutdown-timeout`, so that the Lease is given back.
+/// Longer than the 20 s of `--shutdown-timeout`, so that the Lease gets released.
 const GRACE: u32 = 30;
 /// The user of the image; any number but 0 does.
 const USER: u32 = 65532;
 
-/// A drain takes one replica at a time; one that is unready is in nobody's way.
+/// Lets a drain evict one replica at a time. An unready replica never blocks it.
 pub(super) fn budget(install: &Install) -> Value {
     json!({
         "apiVersion": "policy/v1",
@@ -48,7 +48,7 @@ pub(super) fn deployment(install: &Install) -> Value {
                         "runAsGroup": USER,
                         "seccompProfile": {"type": "RuntimeDefault"},
                     },
-                    // On two Nodes where there are two: a Node that is lost takes one replica.
+                    // Prefer different Nodes, so that losing one Node costs only one replica.
                     "topologySpreadConstraints": [{
                         "maxSkew": 1,
                         "topologyKey": "kubernetes.io/hostname",
@@ -83,7 +83,7 @@ fn container(install: &Install) -> Value {
         "ports": ports,
         "livenessProbe": probe("/healthz"),
         "readinessProbe": probe("/readyz"),
-        // No limit of CPU: an operator that is throttled renews its Lease too late. The memory is
+        // No CPU limit: a throttled operator renews its Lease too late. The memory limit is sized
         // for 10,000 rollouts and 100,000 Pods.
         "resources": {
             "requests": {"cpu": "50m", "memory": "64Mi"},

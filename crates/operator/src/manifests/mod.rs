@@ -1,7 +1,7 @@
-//! The manifests of an installation: what `sluice install` prints and `deploy/install.yaml` holds.
+//! Builds the manifests for `sluice install` and `deploy/install.yaml`, without contacting a
+//! cluster.
 //!
-//! Plain values in, plain values out; nothing is asked of a cluster. What the account may do comes
-//! from [`crate::permissions`].
+//! The RBAC rules come from [`crate::permissions`].
 
 mod access;
 mod deployment;
@@ -9,36 +9,35 @@ mod network;
 
 use serde_json::{Value, json};
 
-/// Name of everything that is ours alone: account, roles, Deployment, budget.
+/// The name of the ServiceAccount, roles, Deployment and PodDisruptionBudget.
 const NAME: &str = "sluice";
-/// Where the operator lives unless told otherwise.
+/// The operator's default namespace.
 pub const NAMESPACE: &str = "sluice-system";
-/// The image unless told otherwise: what `deploy/Dockerfile` is built as.
+/// The default image, as tagged by the build command in `deploy/Dockerfile`.
 pub const IMAGE: &str = concat!("sluice:", env!("CARGO_PKG_VERSION"));
 
-/// What is to be installed.
+/// The options of an installation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Install {
-    /// Where the operator lives.
+    /// The operator's namespace.
     pub namespace: String,
-    /// The one namespace that is served, without any right at the scope of the cluster; `None`
-    /// serves all.
+    /// Serve only this namespace, with no cluster-scoped permissions; `None` serves all.
     pub only: Option<String>,
     /// The image of `sluice`.
     pub image: String,
-    /// Whether the CustomResourceDefinitions belong to it. Only an administrator can install them.
+    /// Whether to include the CRDs, which only an administrator can install.
     pub crds: bool,
 }
 
 impl Install {
-    /// The objects, in the order in which they are to be made.
+    /// The objects, in creation order.
     pub fn manifests(&self) -> Vec<Value> {
         let mut all = Vec::new();
         if self.crds {
             let service = (self.namespace.as_str(), network::WEBHOOK);
             all.extend(api::crds_converted_by(service).iter().map(|crd| json!(crd)));
         }
-        // Whoever has no right outside of namespaces can't make one.
+        // Creating a Namespace needs cluster-scoped permissions.
         if self.is_cluster_wide() {
             all.push(self.home());
         }
@@ -49,7 +48,7 @@ impl Install {
         all
     }
 
-    /// The same as YAML documents, with what has to be known before they are applied.
+    /// The objects as YAML documents, preceded by notes for the user.
     pub fn yaml(&self) -> String {
         let documents: Vec<String> = self.manifests().iter().map(api::to_yaml).collect();
         format!("{}{}", self.preface(), documents.join("---\n"))
@@ -83,7 +82,7 @@ impl Install {
 
     fn home(&self) -> Value {
         let mut labels = labels();
-        // What the Deployment asks for fits the strictest of the Pod Security Standards.
+        // The Deployment meets the strictest Pod Security Standard.
         labels["pod-security.kubernetes.io/enforce"] = json!("restricted");
         json!({
             "apiVersion": "v1",
@@ -92,13 +91,14 @@ impl Install {
         })
     }
 
-    /// `metadata` of an object beside the operator.
+    /// `metadata` for an object in the operator's namespace.
     fn metadata(&self, name: &str) -> Value {
         json!({"name": name, "namespace": self.namespace, "labels": labels()})
     }
 }
 
-/// What selects the operator's Pods; may never change, or a Deployment can't be applied over.
+/// The selector of the operator's Pods. Never change it: selectors are immutable, so upgrades would
+/// fail.
 fn selector() -> Value {
     json!({"app.kubernetes.io/name": NAME, "app.kubernetes.io/component": "operator"})
 }

@@ -1,4 +1,4 @@
-//! The Services: how the API server reaches the webhook, and a scraper the metrics.
+//! The Services for the webhook and the metrics.
 
 use super::{Install, selector};
 use serde_json::{Value, json};
@@ -16,7 +16,7 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
     all
 }
 
-/// A Service that leads to the port of this name.
+/// A Service that targets a named container port.
 fn service(install: &Install, name: &str, port: u16, leads_to: &str) -> Value {
     json!({
         "apiVersion": "v1",

@@ -125,7 +125,7 @@ fn versions_are_converted_where_the_operator_lives() {
     }
 }
 
-/// A field that the API doesn't know is lost on the way through its type.
+/// A round trip through the API type drops unknown fields.
 fn same<T: DeserializeOwned + Serialize>(one: &Value) -> bool {
     serde_json::from_value::<T>(one.clone()).is_ok_and(|typed| json!(typed) == *one)
 }

@@ -1,5 +1,5 @@
-//! Plays the authorizer of a real API server, by the roles in manifests: what they don't allow is
-//! answered with 403 and written down, and so is what they allow and nobody asked for.
+//! A test authorizer that enforces the roles in the manifests. It answers forbidden requests with
+//! 403 and records them, and it reports permissions that were never used.
 
 use axum::Router;
 use axum::body::Body;
@@ -26,10 +26,10 @@ struct Grant {
     name: Option<String>,
 }
 
-/// What somebody asks for.
+/// The RBAC attributes of a request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Wish {
-    /// Empty at the scope of the cluster.
+    /// Empty for a cluster-scoped request.
     namespace: String,
     group: String,
     /// With its subresource, as in `pods/eviction`.
@@ -49,11 +49,11 @@ impl Grant {
     }
 }
 
-/// What was seen.
+/// The record of used grants and refused requests.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
     used: BTreeSet<Grant>,
-    /// What no grant covers.
+    /// Requests that no grant covers.
     pub(super) refused: BTreeSet<String>,
 }
 
@@ -66,19 +66,19 @@ pub(super) struct Judge {
 }
 
 impl Judge {
-    /// By what the manifests grant to their ServiceAccount.
+    /// An authorizer for the permissions that the manifests give their ServiceAccount.
     pub(super) fn by(manifests: &[Value], server: Arc<Server>) -> Self {
         Self { server, grants: Arc::new(granted(manifests)), seen: Arc::default() }
     }
 
-    /// Without everything on one resource.
+    /// Removes all grants on one resource.
     pub(super) fn without(mut self, resource: &str) -> Self {
         let kept = self.grants.iter().filter(|grant| grant.resource != resource).cloned();
         self.grants = Arc::new(kept.collect());
         self
     }
 
-    /// Puts itself before a router.
+    /// Adds the authorizer to a router as middleware.
     pub(super) fn before(&self, router: Router) -> Router {
         router.layer(from_fn_with_state(self.clone(), judge))
     }
@@ -87,12 +87,12 @@ impl Judge {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What was granted and never asked for.
+    /// The grants that no request used.
     pub(super) fn unused(&self) -> Vec<String> {
         let seen = self.seen();
         let unused = self.grants.difference(&seen.used);
-        // These are no requests: what blocks the deletion of its owner needs them, where the API server is
-        // told to look (OwnerReferencesPermissionEnforcement).
+        // No request uses these. OwnerReferencesPermissionEnforcement checks them when an object
+        // sets `blockOwnerDeletion`.
         let unused = unused.filter(|grant| !grant.resource.ends_with("/finalizers"));
         unused.map(|grant| format!("{grant:?}")).collect()
     }
@@ -117,7 +117,7 @@ impl Judge {
 
 async fn judge(State(judge): State<Judge>, request: Request, next: Next) -> Response {
     let Some(wish) = Wish::of(&request) else {
-        // What the role system:discovery gives to every authenticated account.
+        // The role system:discovery allows these for every authenticated account.
         return next.run(request).await;
     };
     let mut wishes = vec![wish.clone()];
@@ -145,7 +145,7 @@ fn forbidden(wish: &Wish) -> Response {
 }
 
 impl Wish {
-    /// `None` for what is no resource: `/version`, discovery.
+    /// `None` for a non-resource URL such as `/version` or discovery.
     fn of(request: &Request) -> Option<Self> {
         let parts: Vec<&str> = request.uri().path().trim_matches('/').split('/').collect();
         let (group, rest) = match parts.as_slice() {
@@ -176,7 +176,7 @@ impl Wish {
             (&Method::DELETE, _) => "delete",
             (other, _) => other.as_str(),
         };
-        // A list or a watch of one name is one of that object, to RBAC as well.
+        // RBAC treats a list or watch that selects one name as a request for that object.
         let selected = query.split('&').find_map(|pair| {
             let selector = pair.strip_prefix("fieldSelector=")?;
             selector.strip_prefix("metadata.name%3D").or(selector.strip_prefix("metadata.name="))

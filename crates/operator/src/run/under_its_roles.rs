@@ -1,5 +1,5 @@
-//! The whole operator but its listeners, in virtual time, under the roles of its own manifests: they
-//! allow all that it asks for, and nothing that it never asks for.
+//! Runs the operator (without listeners, in virtual time) under the roles of its manifests, to
+//! check that they allow exactly the requests that it makes.
 
 use super::judge::Judge;
 use super::*;
@@ -21,7 +21,7 @@ const STEPS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/shop/rollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/shop/poddisruptionbudgets";
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-/// Definitions of the kinds that a cluster may be without.
+/// The optional CRDs.
 const MAY_BE_MISSING: [&str; 5] = [
     "rollouts.rollouts.kruise.io",
     "batchreleases.rollouts.kruise.io",
@@ -30,7 +30,7 @@ const MAY_BE_MISSING: [&str; 5] = [
     "daemonsets.apps.kruise.io",
 ];
 
-/// Whatever is released in batches, in one of its versions.
+/// Every workload kind, in one of its API versions.
 const KINDS: [(&str, &str); 6] = [
     ("apps/v1", "Deployment"),
     ("apps/v1", "StatefulSet"),
@@ -52,11 +52,11 @@ struct Stage {
     clock: Clock,
     install: Install,
     judge: Judge,
-    /// Everybody else.
+    /// A client that the roles don't restrict.
     user: Client,
 }
 
-/// One life of the operator.
+/// One run of the operator.
 struct Life {
     stop: CancellationToken,
     ended: JoinHandle<Result<(), Error>>,
@@ -78,7 +78,7 @@ impl Stage {
         };
         let judge = Judge::by(&install.manifests(), cluster.server().clone());
         let stage = Self { cluster, clock, install, judge, user };
-        // Of these two an installation for one namespace makes none.
+        // A single-namespace installation creates neither of these.
         let makes = stage.install.only.is_none().then_some(HOME);
         for name in [HOME, SERVED].into_iter().filter(|name| Some(*name) != makes) {
             let namespace = json!({"metadata": {"name": name}});
@@ -91,12 +91,12 @@ impl Stage {
         stage
     }
 
-    /// A Pod of the Deployment starts.
+    /// Starts the operator as its Deployment would.
     fn begin(&self) -> Life {
         let deployment = self.install.manifests().pop().expect("the Deployment is last");
         let container = &deployment["spec"]["template"]["spec"]["containers"][0];
         let arguments = container["args"].as_array().into_iter().flatten();
-        // With all that is behind a gate.
+        // Include the gated features.
         let gates = "--feature-gates=RolloutHistory=true";
         let arguments = arguments.map(|one| one.as_str().unwrap()).chain([gates]);
         let line = Line::try_parse_from(arguments).unwrap();
@@ -144,7 +144,7 @@ impl Stage {
         self.change(json!({"statefulset": {"spec": {"template": template}}})).await;
     }
 
-    /// Waits until the status of the rollout, as it is asked for now, is in this phase.
+    /// Waits until the rollout's current generation reaches this phase.
     async fn until(&self, phase: &str) {
         let mut last = Value::Null;
         for _ in 0..600 {
@@ -159,8 +159,8 @@ impl Stage {
         panic!("never {phase}: {:#}; refused: {refused:#?}", last["status"]);
     }
 
-    /// A release in batches of each kind. Nobody answers the webhook here: what is not held by hand is held
-    /// by the controller.
+    /// Releases each workload kind in batches. No webhook runs here, so the test or the controller
+    /// holds the change.
     async fn release(&self) {
         for (version, kind) in KINDS {
             let word = version.split('.').nth(1).unwrap_or("native");
@@ -174,7 +174,7 @@ impl Stage {
                 "containers": [{"name": "main", "image": "app:v2"}],
             }}}});
             if kind == "Deployment" {
-                // As the webhook writes it: the next ReplicaSet is the operator's to make.
+                // Hold it as the webhook would, so that the operator creates the next ReplicaSet.
                 let mark = json!({"rollouts.kruise.io/in-progressing": "{}"});
                 image["metadata"] = json!({"annotations": mark});
                 image["spec"]["paused"] = json!(true);
@@ -225,7 +225,7 @@ impl Stage {
         panic!("{rollout} is never let go");
     }
 
-    /// Everything that an operator ever does.
+    /// Exercises every request that the operator makes.
     async fn play(&self) {
         let first = self.begin();
         self.release().await;
@@ -237,7 +237,7 @@ impl Stage {
         self.image("app:v2").await;
         self.until("RolloutDone").await;
 
-        // The same is told twice.
+        // An Event is repeated.
         for paused in [true, false, true, false] {
             self.change(json!({"pauseRequested": paused})).await;
             tokio::time::sleep(Duration::from_secs(10)).await;
@@ -268,7 +268,7 @@ impl Stage {
         let second = self.begin();
         self.image("app:v4").await;
         self.until("RolloutDone").await;
-        // What a cluster may be without goes, and is waited for.
+        // The optional CRDs are deleted, and the operator waits for them.
         for name in MAY_BE_MISSING {
             self.send("DELETE", &format!("{DEFINITIONS}/{name}"), &json!({})).await;
         }
