@@ -1,5 +1,5 @@
-//! A hash of a JSON value that depends on nothing but the value: the same on every machine and in
-//! every release, since it is stored in a status.
+//! A stable hash of a JSON value. It is stored in statuses, so it must be the same on every machine
+//! and in every release.
 
 use serde_json::Value;
 

@@ -8,8 +8,7 @@ use serde_json::Value;
 use crate::batches;
 use crate::bedrock::StatefulsetRollout;
 
-/// Where the checked-in CRDs send conversions: `sluice-webhook` in `sluice-system`, as
-/// `sluice install` has it unless told otherwise.
+/// The conversion webhook's Service in the checked-in CRDs; the default of `sluice install`.
 const WEBHOOK: (&str, &str) = ("sluice-system", "sluice-webhook");
 
 /// Every CRD that Sluice serves, in the order in which they are installed.
@@ -17,7 +16,7 @@ pub fn crds() -> Vec<CustomResourceDefinition> {
     crds_converted_by(WEBHOOK)
 }
 
-/// The same, with the namespace and the name of the Service that leads to the webhook.
+/// Like [`crds`], given the namespace and name of the webhook's Service.
 pub fn crds_converted_by(service: (&str, &str)) -> Vec<CustomResourceDefinition> {
     let mut crds = vec![StatefulsetRollout::crd()];
     crds.extend(batches::crds(service));

@@ -1,10 +1,10 @@
-//! What validation has to say about a manifest: one finding per field, with its path.
+//! Validation results: errors and warnings, each with a field path.
 
 use std::fmt;
 
 use serde::Serialize;
 
-/// How much a finding weighs.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub enum Severity {
     /// The object cannot be rolled out as it is; the webhook denies it.
@@ -13,7 +13,7 @@ pub enum Severity {
     Warning,
 }
 
-/// One remark about one field.
+/// An error or warning about one field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Finding {
     pub severity: Severity,

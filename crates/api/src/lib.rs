@@ -1,8 +1,8 @@
-//! The custom resources that Sluice serves, and their way into and out of engine values.
+//! Sluice's custom resources: types, schemas, validation, and conversion to and from engine types.
 //!
-//! Reading order: [`bedrock`] holds the group `bedrock.operator.slack.com` (types, desired
-//! StatefulSet, validation, conversion), [`batches`] the group `rollouts.kruise.io`; [`crds`] lists what a cluster has to know; [`parse`] reads
-//! YAML; [`finding`] is how validation speaks. No client and no clock lives here.
+//! [`bedrock`] holds the group `bedrock.operator.slack.com`, and [`batches`] the group
+//! `rollouts.kruise.io`. [`crds`] builds the CRDs, [`parse`] reads YAML, and [`finding`] defines
+//! validation results. This crate uses no client and no clock.
 
 pub mod batches;
 pub mod bedrock;

@@ -1,9 +1,9 @@
-//! YAML (and so JSON) manifests as raw values, with line and column when they are malformed.
+//! Parses YAML and JSON manifests into raw values, reporting errors with line and column.
 
 use serde_json::Value;
 use thiserror::Error;
 
-/// A manifest that is no YAML, or not what a manifest may be.
+/// The input is not valid YAML, or not a manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ParseError {
     /// Malformed, with the place; lines and columns count from 1.
@@ -60,7 +60,7 @@ fn malformed(error: &serde_saphyr::Error) -> ParseError {
         Some(end) if whole[end..].contains("column") => whole[..end].to_owned(),
         _ => whole,
     };
-    // Its advice is for whoever calls it, not for the author of the manifest.
+    // The library's advice is meant for programmers, not for the manifest's author.
     let message = match message.split_once(", set DuplicateKeyPolicy") {
         Some((said, _)) => format!("{said}; keep one of the two"),
         None if message.starts_with("budget breached") => {

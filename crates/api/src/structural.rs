@@ -1,7 +1,7 @@
-//! A manifest against the schema of its CRD, without a server: shapes, limits, unknown fields.
+//! Checks a manifest against its CRD schema offline: types, limits and unknown fields.
 //!
-//! The words are for people who write manifests; the API server has its own. Rules in CEL are not
-//! evaluated here: validation says the same things by itself.
+//! The messages are written for manifest authors and differ from the API server's. CEL rules are
+//! not evaluated; the validation modules repeat them in Rust.
 
 use serde_json::{Map, Value};
 
@@ -53,7 +53,7 @@ fn walk(value: &Value, schema: &Value, path: &str, out: &mut Vec<Finding>) {
             limits(number.as_f64().unwrap_or_default(), value, schema, path, out);
         }
         (Some("number"), Value::Number(_)) | (Some("boolean"), Value::Bool(_)) | (None, _) => {}
-        // A null means the same as none, but for what is required.
+        // A null counts as absent; required fields are checked separately.
         (_, Value::Null) => {}
         (Some(wanted), _) => {
             let wanted = match wanted {
@@ -161,7 +161,7 @@ fn join(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
 
-/// The known name that is at most two slips away, or of which this is a longer or shorter form.
+/// The closest known name: at most two edits away, or a prefix match.
 fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a String>) -> Option<&'a str> {
     let name = name.to_lowercase();
     known

@@ -1,10 +1,11 @@
-//! The two writes to a StatefulSet: the whole of what is asked for, and its update strategy alone.
+//! The two writes to a managed StatefulSet: the whole desired object, and the update strategy
+//! alone.
 //!
 //! RBAC: `get`, `create` and `patch` on `statefulsets`.
 //!
-//! The whole is a server-side apply, forced: what the rollout asks for is ours, what others set
-//! beside it stays, and what we no longer ask for goes. The UID of the set that was looked at goes
-//! along, so that one that was deleted or made anew in between is not taken for it.
+//! The first is a forced server-side apply: we own the fields that the rollout sets, other managers
+//! keep theirs, and fields that the rollout drops are removed. It carries the observed UID, so it
+//! fails if the set was deleted or recreated meanwhile.
 
 use api::bedrock::replicas::REPLICAS_MANAGER;
 use api::bedrock::{self, Desired};
@@ -17,19 +18,19 @@ use crate::error::Error;
 use crate::observe::statefulset_rollout::Observed;
 use crate::wire::{self, ApiRequest, ApiResponse, Content, FIELD_MANAGER};
 
-/// What became of a write to the StatefulSet.
+/// The result of a write to the StatefulSet.
 #[derive(Debug)]
 pub(crate) enum ApplyResult {
-    /// It is done.
+    /// The write succeeded.
     Done {
         /// UID of the StatefulSet.
         uid: Uid,
-        /// The generation that came of it.
+        /// Its generation after the write.
         generation: i64,
     },
-    /// The server will not have it.
+    /// The server rejected the write.
     Refused(ApplyRefused),
-    /// Somebody was faster, or nobody knows: look again.
+    /// A conflict or an unknown result: reconcile again.
     Failed(Error),
 }
 
@@ -58,9 +59,10 @@ pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) 
     }
 }
 
-/// Makes sure that an apply that names no `replicas` does not take them away. What the caches hold
-/// has no `managedFields`, and may be older than our own last apply: so the set is read, which is
-/// rare. Says what came in between, if something did.
+/// Keeps an apply without `replicas` from resetting them. Returns a result only on failure.
+///
+/// This rare path reads the live set, because the cached one has no `managedFields` and may predate
+/// our last apply.
 async fn give_up_replicas(
     client: &Client,
     seen: &Observed,
@@ -68,7 +70,7 @@ async fn give_up_replicas(
 ) -> Option<ApplyResult> {
     let live = match read(client, seen).await {
         Ok(live) => live,
-        // The apply is for the set that was looked at, and will say so.
+        // The apply carries the UID, so it will report this itself.
         Err(Error::Gone { .. }) => return None,
         Err(error) => return Some(ApplyResult::Failed(error)),
     };
@@ -83,7 +85,7 @@ async fn give_up_replicas(
     }
 }
 
-/// The server says which fields may change; which one does is what its author has to know.
+/// Adds the offending fields to the message. The server only lists the fields that may change.
 async fn name_immutable(
     client: &Client,
     seen: &Observed,
@@ -104,14 +106,14 @@ async fn read(client: &Client, seen: &Observed) -> Result<Value, Error> {
     wire::ask(client, &ask).await
 }
 
-/// Words for errors, and the path.
+/// The set's name for error messages, and its API path.
 fn address(seen: &Observed) -> (String, String) {
     let (namespace, name) = (&seen.key.namespace, &seen.world.rollout.workload_name);
     let path = format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{name}");
     (format!("StatefulSet {namespace}/{name}"), path)
 }
 
-/// Changes the strategy and nothing else, if the set is still as it was looked at.
+/// Patches only the strategy, provided that the set is unchanged since it was observed.
 pub(crate) async fn set_strategy(
     client: &Client,
     seen: &Observed,
@@ -162,7 +164,7 @@ async fn patch(
                 }),
             }
         }
-        // Its namespace is not there; the set itself would be created.
+        // An apply creates a missing set, so a 404 means that the namespace is missing.
         Err(Error::Gone { message, .. }) if verb == "apply" => refused(seen, false, message),
         Err(Error::Refused { message, .. }) => refused(seen, false, message),
         Err(error) => ApplyResult::Failed(error),

@@ -1,10 +1,10 @@
-//! Pauses that grow, spread so that many do not come back at once, and replayable from a seed.
+//! Exponential backoff with jitter, reproducible from a seed.
 
 use std::time::Duration;
 
-/// The first pause, before it is spread.
+/// The first delay, before jitter.
 const FIRST: Duration = Duration::from_secs(1);
-/// The longest.
+/// The maximum delay.
 const LONGEST: Duration = Duration::from_secs(30);
 
 /// Doubles from 1 s to 30 s; each pause is shortened by up to a fifth.
@@ -15,7 +15,7 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// With a seed for the spread.
+    /// `seed` seeds the jitter.
     pub fn new(seed: u64) -> Self {
         Self { rng: fastrand::Rng::with_seed(seed), failures: 0 }
     }
@@ -27,7 +27,7 @@ impl Backoff {
         grown.mul_f64(1.0 - 0.2 * self.rng.f64())
     }
 
-    /// Something has worked: the next failure is a first one.
+    /// Starts over after a success.
     pub fn reset(&mut self) {
         self.failures = 0;
     }

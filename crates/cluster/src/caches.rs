@@ -1,7 +1,6 @@
-//! What is known of the cluster: one ordered table per kind, fed by watches, read by `observe`.
+//! The caches: one ordered table per kind, fed by watches and read by `observe`.
 //!
-//! Each change names the subjects that it concerns; those are given to the wake callback, after the
-//! tables show the change.
+//! After a change is stored, the wake callback is called for each subject that it affects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,16 +26,16 @@ use crate::unseen::Unseen;
 use crate::watch::{self, WatchUpdate};
 use crate::written::Written;
 
-/// Why a subject is to be looked at.
+/// Why a subject needs a reconcile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trigger {
-    /// Something around it has changed.
+    /// A related object or its own status has changed.
     Event,
-    /// What it asks for has changed: no interval holds it back.
+    /// Its desired state has changed, so the reconcile interval does not apply.
     Changed,
 }
 
-/// Told who is to be looked at, and why. It must not call back into [`Caches`].
+/// The callback that requests a reconcile. It must not call back into [`Caches`].
 pub type Wakes = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
 
 /// The tables, shared by watches and loop.
@@ -45,7 +44,7 @@ pub struct Caches {
     wakes: Wakes,
 }
 
-/// The tables themselves.
+/// The data behind the lock of [`Caches`].
 #[derive(Default)]
 pub(crate) struct Stores {
     pub(crate) statefulset_rollouts: Table<Resource<StatefulsetRollout>>,
@@ -56,7 +55,7 @@ pub(crate) struct Stores {
     pub(crate) revisions: Table<RevisionSeen>,
     pub(crate) pods: Table<PodSeen>,
     pub(crate) budgets: Table<BudgetSeen>,
-    /// Who names a workload.
+    /// The subjects that refer to each workload.
     by_workload: BTreeMap<Workload, BTreeSet<Subject>>,
     /// Statuses that we wrote ourselves and that the watch has not yet shown, by front.
     pub(crate) written: Written,
@@ -80,8 +79,7 @@ impl Workloads {
     }
 }
 
-/// Does the same for each table, in the order in which they are told: with the type of its rows, and the
-/// shelf that it stands on.
+/// Evaluates an expression for each table in a fixed order, binding its row type and store key.
 macro_rules! each_table {
     ($seen:ident, $store_key:ident => $what:expr) => {{
         let mut all = Vec::new();
@@ -104,14 +102,14 @@ macro_rules! each_table {
 }
 
 impl Caches {
-    /// Empty ones. `wakes` is told of every subject that a change concerns; not before all kinds
-    /// have been listed, and then of every subject once.
+    /// Creates empty caches. `wakes` is first called when all kinds have been listed, once for
+    /// every subject, and then for each subject that a change affects.
     pub fn new(wakes: Wakes) -> Arc<Self> {
         Arc::new(Self { stores: Mutex::default(), wakes })
     }
 
-    /// The watches that feed the tables, by kind, in a fixed order; each runs until dropped.
-    /// `namespace` is `None` for all; `seed` spreads their pauses.
+    /// The watches that feed the tables, in a fixed order; each runs until dropped. `namespace` is
+    /// `None` for all; `seed` seeds their backoff jitter.
     pub fn watches(
         self: &Arc<Self>,
         client: &Client,
@@ -139,7 +137,7 @@ impl Caches {
         (source.title, watch::watch(client, source, namespace, seed, tell).boxed())
     }
 
-    /// Takes what a watch has seen, and wakes whom it concerns.
+    /// Stores a watch update and wakes the affected subjects.
     fn take<K: Cached>(&self, store_key: K::StoreKey, seen: WatchUpdate<K>) {
         let woken = {
             let mut stores = self.lock();
@@ -172,17 +170,17 @@ impl Caches {
         }
     }
 
-    /// Whether every kind has been listed, so that absence means absence.
+    /// Whether every kind has been listed, so that a cache miss means the object does not exist.
     pub fn ready(&self) -> bool {
         self.lock().waiting_for().is_empty()
     }
 
-    /// The kinds that have not been listed, each with what stands in the way, as far as is known.
+    /// The kinds that have not been listed yet, each with its last error.
     pub fn waiting_for(&self) -> Vec<String> {
         self.lock().waiting_for()
     }
 
-    /// The kinds whose watch is broken just now, and why; what is shown of them may be old.
+    /// The kinds whose watch is failing, with the error. Their tables may be stale.
     pub fn broken(&self) -> BTreeMap<&'static str, String> {
         let stores = self.lock();
         let all = each_table!(K, store_key => {
@@ -192,20 +190,21 @@ impl Caches {
         all.into_iter().filter_map(|(kind, why)| Some((kind, why?))).collect()
     }
 
-    /// All that the loop looks at, in order.
+    /// All subjects, in order.
     pub fn subjects(&self) -> Vec<Subject> {
         self.lock().subjects().collect()
     }
 
-    /// Whether a subject still asks for what it asked for when it was observed: read again before
-    /// each single disruption, so that a pause (which is a new generation) stops a batch.
+    /// Whether the subject still has this UID and generation and is not being deleted. Checked
+    /// before every disruption, so that a pause stops a batch midway.
     pub fn still_asks(&self, subject: &Subject, uid: &Uid, generation: i64) -> bool {
         self.lock().meta(subject).is_some_and(|meta| {
             meta.uid == uid.0 && meta.generation == generation && meta.deletion_timestamp.is_none()
         })
     }
 
-    /// The same for one of the resources of releases in batches, of which annotations ask for something too.
+    /// The same check for a Rollout or BatchRelease, whose annotations are part of the desired
+    /// state.
     pub fn still_asks_as(&self, subject: &Subject, seen: &Meta) -> bool {
         self.lock().meta(subject).is_some_and(|meta| {
             (&meta.uid, meta.generation, &meta.annotations, meta.deletion_timestamp)
@@ -213,15 +212,15 @@ impl Caches {
         })
     }
 
-    /// Whether the Rollout that wrote this BatchRelease is paused: read again before each single
-    /// disruption, as a pause stops a batch before it has come through.
+    /// Whether the Rollout that owns this BatchRelease is paused. Checked before every disruption,
+    /// so that a pause takes effect before it is copied to the BatchRelease.
     pub fn is_paused_by_rollout(&self, key: &Key) -> bool {
         let stores = self.lock();
         stores.releases.get(key).is_some_and(|release| stores.is_paused_by_rollout(release))
     }
 
-    /// Remembers a status that we wrote, until the watch shows it: a decision on an older one would
-    /// take its step twice.
+    /// Remembers a status that we wrote until the watch shows it. Deciding on the older one would
+    /// repeat a step.
     pub(crate) fn wrote<T: Served>(
         &self,
         key: &Key,
@@ -236,7 +235,7 @@ impl Caches {
         stores.forget_written::<T>(key);
     }
 
-    /// Takes out of `unseen` what the tables show by now.
+    /// Removes the writes that the tables now show from `unseen`.
     pub fn forget_seen(&self, unseen: &mut Unseen) {
         let stores = self.lock();
         unseen.forget(|kind, version| {
@@ -253,7 +252,7 @@ impl Caches {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Stores> {
-        // A panic while it was held is a bug, but the tables are whole after each single change.
+        // Ignore poisoning: the tables are consistent after every single change.
         self.stores.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -313,7 +312,7 @@ impl Stores {
         format!("{}/{name}", source.collection(served, Some(namespace)))
     }
 
-    /// Who names a workload, in order.
+    /// The subjects that refer to a workload, in order.
     pub(crate) fn naming(&self, workload: &Workload) -> impl Iterator<Item = &Subject> + use<'_> {
         self.by_workload.get(workload).into_iter().flatten()
     }
@@ -344,12 +343,12 @@ impl Stores {
         rollout.object.as_deref().ok()
     }
 
-    /// Notes that a subject names a workload.
+    /// Adds a subject to the workload index.
     pub(crate) fn name(&mut self, workload: Workload, subject: Subject) {
         self.by_workload.entry(workload).or_default().insert(subject);
     }
 
-    /// Takes that back.
+    /// Removes a subject from the workload index.
     pub(crate) fn unname(&mut self, workload: &Workload, subject: &Subject) {
         if let Some(naming) = self.by_workload.get_mut(workload) {
             naming.remove(subject);
@@ -359,21 +358,21 @@ impl Stores {
         }
     }
 
-    /// Wakes those that name a workload.
+    /// Wakes the subjects that refer to a workload.
     pub(crate) fn wake_naming(&self, workload: &Workload, woken: &mut Woken) {
         for subject in self.naming(workload) {
             woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
     }
 
-    /// Wakes those that name any workload of a kind.
+    /// Wakes the subjects that refer to any workload of a kind.
     pub(crate) fn wake_naming_any(&self, kind: Kind, woken: &mut Woken) {
         for workload in self.by_workload.keys().filter(|workload| workload.kind == kind) {
             self.wake_naming(workload, woken);
         }
     }
 
-    /// Wakes those that look at the Pods of a workload one by one.
+    /// Wakes the subjects that react to every change of the workload's Pods.
     pub(crate) fn wake_for_pods(&self, workload: &Workload, woken: &mut Woken) {
         for subject in self.naming(workload).filter(|it| it.front != Front::Rollout) {
             woken.entry(subject.clone()).or_insert(Trigger::Event);

@@ -1,9 +1,9 @@
-//! The one clock: real in the operator, virtual wherever a run has to replay.
+//! The time source: the wall clock in the operator, virtual time in reproducible tests.
 
 use jiff::{SignedDuration, Timestamp};
 use tokio::time::Instant;
 
-/// Says what time it is. Clones agree with each other.
+/// A clock. Clones show the same time.
 #[derive(Clone, Debug)]
 pub struct Clock(Source);
 

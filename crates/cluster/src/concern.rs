@@ -1,4 +1,4 @@
-//! Whom a change concerns: for each kind, the subjects that have to be looked at.
+//! Maps a change of each watched kind to the subjects that need a reconcile.
 
 use std::collections::BTreeMap;
 
@@ -22,17 +22,18 @@ pub(crate) type Woken = BTreeMap<Subject, Trigger>;
 
 /// A kind with a table among the caches.
 pub(crate) trait Cached: Row {
-    /// What tells its table from others of the same rows.
+    /// Selects the table when several have the same row type.
     type StoreKey: Copy + Send + 'static;
 
-    /// Where it is watched.
+    /// The API endpoint to list and watch.
     fn source(store_key: Self::StoreKey) -> Source;
 
     fn table(stores: &Stores, store_key: Self::StoreKey) -> &Table<Self>;
 
     fn table_mut(stores: &mut Stores, store_key: Self::StoreKey) -> &mut Table<Self>;
 
-    /// After the table shows the change: keeps the indexes and adds the subjects concerned.
+    /// Updates the indexes and collects the affected subjects, after the table has stored the
+    /// change.
     fn concerned(
         stores: &mut Stores,
         store_key: Self::StoreKey,
@@ -40,14 +41,14 @@ pub(crate) trait Cached: Row {
         woken: &mut Woken,
     );
 
-    /// A whole list has come in.
+    /// Called after a full list.
     fn listed(_stores: &mut Stores) {}
 
-    /// The kind was not served and is, or the other way round, or in another version.
+    /// Called when the kind is installed, removed, or served in another version.
     fn comes_or_goes(_stores: &Stores, _store_key: Self::StoreKey, _woken: &mut Woken) {}
 }
 
-/// Tells of rows that have one table which it is, and where they are watched.
+/// Implements the table accessors and `source` for a row type that has a single table.
 macro_rules! table {
     ($name:ident, $source:expr) => {
         type StoreKey = ();
@@ -108,7 +109,7 @@ impl Cached for Resource<BatchRelease> {
 
     fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
-        // The Rollout that wrote it reads how far it is.
+        // The owning Rollout follows its progress.
         woken.entry(Subject::new(Front::Rollout, change.key.clone())).or_insert(Trigger::Event);
     }
 
@@ -117,7 +118,8 @@ impl Cached for Resource<BatchRelease> {
     }
 }
 
-/// A resource that is served: it itself, and those that wait for the workload that it names or named.
+/// Wakes a changed resource and, if its desired state changed, the subjects that share its old or
+/// new workload.
 fn resource<T: Served>(stores: &mut Stores, change: &Change<Resource<T>>, woken: &mut Woken)
 where
     Resource<T>: Cached<StoreKey = ()>,
@@ -135,7 +137,7 @@ where
     }
     if let Some(workload) = old.and_then(|old| old.workload.as_ref()) {
         stores.unname(workload, &subject);
-        // Those that wait for its claim.
+        // Others may be waiting to claim that workload.
         stores.wake_naming(workload, woken);
     }
     if let Some(workload) = new.and_then(|new| new.workload.as_ref()) {
@@ -176,7 +178,7 @@ impl Cached for WorkloadSeen {
     fn concerned(stores: &mut Stores, kind: Kind, change: &Change<Self>, woken: &mut Woken) {
         stores.wake_naming(&Workload::new(kind, change.key.clone()), woken);
         if kind == Kind::AdvancedStatefulSet && (change.old.is_none() || change.new.is_none()) {
-            // Its Pods have the names of those of a StatefulSet, which can have them now, or can not.
+            // Its Pod names collide with those of a native StatefulSet of the same name.
             stores.wake_naming(&Workload::new(Kind::StatefulSet, change.key.clone()), woken);
         }
     }
@@ -186,12 +188,12 @@ impl Cached for WorkloadSeen {
     }
 }
 
-/// Whether a workload that owns such things, and has them looked at, controls it.
+/// Whether the owner is a workload of a kind that owns such objects.
 fn belongs_to(owner: Option<&Owner>, owns: Owns) -> bool {
     owner.and_then(Owner::workload_kind).is_some_and(|kind| kind.facts().owns == owns)
 }
 
-/// Wakes those that name the workload that controls an object, or did before a change.
+/// Wakes the subjects of the workloads that own these objects.
 fn wake_for_owners<'a>(stores: &Stores, metas: impl Iterator<Item = &'a Meta>, woken: &mut Woken) {
     for meta in metas {
         let owner = meta.owner.as_ref();

@@ -1,5 +1,5 @@
-//! The definition of a kind that a cluster may be without. It is watched, by its name, while the kind is not
-//! served: so nobody has to ask for the kind again and again, and it is seen at once when it comes.
+//! Waits for an optional CRD. Watching it by name avoids polling and notices an installation at
+//! once.
 //!
 //! RBAC: `list` and `watch` on the `customresourcedefinitions` of these names.
 
@@ -15,12 +15,12 @@ use tokio::sync::Notify;
 
 use crate::watch::{Source, WatchUpdate, Watched, watch};
 
-/// How long until a kind is looked for again whose definition is there, or cannot be watched just now.
+/// The retry delay when the CRD exists but its kind is not served, or the CRD watch fails.
 const ABSENT: Duration = Duration::from_secs(30);
-/// How long until it is where only one namespace is looked at: definitions are in none, and not to be watched.
+/// The polling interval in single-namespace mode, which may not watch cluster-scoped CRDs.
 pub(crate) const UNWATCHED: Duration = Duration::from_secs(300);
 
-/// A CustomResourceDefinition, as far as it says whether its kind is there.
+/// Just enough of a CRD to tell whether its kind is served.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Value")]
 struct Definition {
@@ -50,18 +50,18 @@ impl Watched for Definition {
     }
 }
 
-/// What is known of a definition.
+/// The last known state of a CRD.
 enum News {
-    /// It is not there, or serves no version that is asked for.
+    /// The CRD is missing, or serves none of the versions that we need.
     Absent,
-    /// It is, as of this resourceVersion.
+    /// The CRD is served, at this resourceVersion.
     There(String),
-    /// It cannot be watched.
+    /// The watch has failed.
     Unknown,
 }
 
-/// Returns when there is reason to look for a kind again: its definition has come, or has changed since
-/// `tried`, its resourceVersion when the kind was looked for last.
+/// Resolves when listing the kind is worth another try: its CRD has appeared, or has changed since
+/// `tried`, its resourceVersion at the last attempt.
 pub(crate) fn comes<'a>(
     client: &'a Client,
     source: Source,

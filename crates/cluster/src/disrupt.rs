@@ -1,12 +1,11 @@
-//! One Pod is asked to go: by eviction, or, of one that is not ready, by deletion; and what the answer means.
+//! Evicts a Pod, or deletes an unready one, and interprets the response.
 //!
 //! RBAC: `create` on `pods/eviction`, `delete` on `pods`.
 //!
-//! An eviction has the Pod's UID as precondition. The API asks the budget first and checks the precondition
-//! after, so that a wrong UID uses up a slot of the budget until its controller counts again: evict only what
-//! the cache has just shown. A deletion is guarded by the resourceVersion as well, so that a Pod that has
-//! become ready since it was looked at is left alone. No grace period is sent: the Pod's own holds, and nothing
-//! is forced.
+//! An eviction has the Pod's UID as a precondition. The API server charges the budget before it
+//! checks that, so a stale UID wastes a disruption until the budget is recomputed: only evict Pods
+//! fresh from the cache. A deletion also checks the resourceVersion, which spares a Pod that has
+//! become ready meanwhile. Neither overrides the Pod's grace period.
 
 use std::time::Duration;
 
@@ -21,32 +20,32 @@ use crate::wire::{self, ApiRequest, ApiResponse, Content};
 /// The API server retries a conflicting eviction for a little over 10 s before it answers.
 const TIME_OUT: Duration = Duration::from_secs(15);
 
-/// How a Pod is asked to go.
+/// How to remove a Pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Removal {
-    /// Its disruption budgets are asked.
+    /// Respects disruption budgets.
     Evict,
-    /// Nobody is asked.
+    /// Bypasses disruption budgets.
     Delete,
 }
 
-/// What became of one Pod.
+/// The result of an eviction or deletion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Disruption {
-    /// Its deletion is under way; it is not gone yet.
+    /// The Pod is terminating.
     Accepted,
-    /// Nothing was done to it.
+    /// The Pod was not touched.
     Refused {
         /// Why.
         refusal: Refusal,
-        /// How many seconds the server wants to be left alone, if it says so.
+        /// The server's `Retry-After`, in seconds.
         retry_after: Option<u32>,
     },
-    /// Nobody knows; the next look will show it. The words of the server or of the connection.
+    /// The result is unknown until the next reconcile. Holds the error message.
     Unknown(String),
 }
 
-/// Asks `victim` to go, once.
+/// Evicts or deletes `victim`, without retrying.
 pub async fn disrupt(
     client: &Client,
     namespace: &str,
@@ -87,17 +86,17 @@ pub async fn disrupt(
     }
 }
 
-/// Tells the answers apart, as Kubernetes 1.36 gives them. Of budgets only the Eviction API speaks.
+/// Classifies a response of Kubernetes 1.36. Only evictions can fail because of a budget.
 fn read(answer: &ApiResponse) -> Disruption {
     let message = answer.message.clone();
     let refusal = match answer.effective_code() {
         200..300 => return Disruption::Accepted,
-        // A budget without room says so in a cause; a busy server (priority and fairness) has none.
+        // An exhausted budget sets a cause; API priority and fairness does not.
         429 if answer.has_cause("DisruptionBudget") => Refusal::Budget(budget_words(answer)),
         429 => Refusal::Overloaded,
-        // Another Pod by now, gone, or changed since: the next look decides anew.
+        // The Pod was replaced, deleted or changed. The next reconcile decides again.
         404 | 409 => Refusal::Gone,
-        // It has no reason and no cause; the words are all there is.
+        // This error has no reason or cause, so match on the message.
         500 if message.contains("more than one PodDisruptionBudget") => {
             Refusal::AmbiguousBudget(message)
         }

@@ -1,9 +1,9 @@
-//! Takes part in an election by Lease and tells whether this process leads.
+//! Leader election through a Lease.
 //!
 //! RBAC: `get`, `create` and `update` on `leases` in the operator's own namespace.
 //!
-//! A leader that cannot renew stops by its own clock, before others may take over; it need not hear
-//! from the API server to know that it has lost.
+//! A leader that cannot renew steps down by its own clock before others may take over, even if it
+//! cannot reach the API server.
 
 use std::time::Duration;
 
@@ -22,25 +22,25 @@ use crate::wire::{self, ApiRequest, Content};
 /// The name of the Lease.
 pub const NAME: &str = "sluice";
 
-/// How often giving the lease back is tried when it has changed in the meantime.
+/// How many times to try releasing the lease on conflicts.
 const RELEASES: usize = 3;
 
-/// Whether this process leads.
+/// Whether this process is the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
-    /// Whether it does, as of the last attempt.
+    /// The result of the last attempt.
     pub leading: bool,
-    /// Until when, if no renewal succeeds.
+    /// When leadership ends unless it is renewed.
     pub valid_until: Timestamp,
 }
 
 impl Leadership {
-    /// Leads for ever: where there is no election.
+    /// Always the leader, for when election is off.
     pub const ALONE: Self = Self { leading: true, valid_until: Timestamp::MAX };
-    /// Does not.
+    /// Not the leader.
     pub const NOT: Self = Self { leading: false, valid_until: Timestamp::MIN };
 
-    /// Whether it leads at this moment.
+    /// Whether this process is the leader at `now`.
     pub fn holds(&self, now: Timestamp) -> bool {
         self.leading && now < self.valid_until
     }
@@ -60,7 +60,7 @@ pub struct Elector {
 }
 
 impl Elector {
-    /// A candidate of this identity, which no other may bear. `seed` spreads its attempts.
+    /// A candidate with the unique identity `me`. `seed` seeds the retry jitter.
     pub fn new(
         client: Client,
         clock: Clock,
@@ -83,9 +83,9 @@ impl Elector {
         (elector, hear)
     }
 
-    /// Takes part until `stop`, then gives the lease back if it has it.
+    /// Runs the election until `stop`, then releases the lease if we hold it.
     ///
-    /// By then nothing may act any more: whoever waits for the lease takes over at once.
+    /// All work must have ended before `stop`, because a standby takes over at once.
     pub async fn run(mut self, stop: impl Future<Output = ()>) {
         tokio::pin!(stop);
         let mut cut_off = false;
@@ -93,7 +93,7 @@ impl Elector {
             let pause = tokio::select! {
                 biased;
                 () = &mut stop => {
-                    // It may have taken or renewed the lease all the same.
+                    // The cancelled attempt may still have acquired or renewed the lease.
                     cut_off = true;
                     self.known = None;
                     break;
@@ -113,7 +113,7 @@ impl Elector {
         }
     }
 
-    /// One attempt, given up in time for a leader to notice that it has lost; the pause until the
+    /// Makes one attempt, which times out before leadership expires. Returns the delay until the
     /// next.
     async fn attempt(&mut self) -> Duration {
         let current = *self.tell.borrow();
@@ -128,7 +128,7 @@ impl Elector {
         } else {
             wire::TIME_OUT
         };
-        // One answer that is lost must leave time for a second attempt.
+        // A lost response must leave time for a second attempt.
         let half = Duration::try_from(self.durations.renew_deadline / 2).unwrap_or(wire::TIME_OUT);
         match tokio::time::timeout(left.min(half), self.try_once(now)).await {
             Ok(Ok(leadership)) => self.announce(leadership),
@@ -150,7 +150,7 @@ impl Elector {
     /// `sent` is when the attempt began: a leader counts from there, not from the answer.
     async fn try_once(&mut self, sent: Timestamp) -> Result<Leadership, Error> {
         let leading = self.tell.borrow().leading;
-        // A leader knows its lease: it writes without reading, and a conflict tells if it is wrong.
+        // The leader renews without reading first; a conflict reveals a stale copy.
         if !(leading && self.known.is_some()) {
             let read = self.read().await?;
             self.note(read, sent);
@@ -220,7 +220,7 @@ impl Elector {
             let Some(lease) = known.filter(|lease| lease.holder == self.me) else { return };
             match self.write(&lease.released(self.clock.now())).await {
                 Ok(_) => return info!(me = self.me, "gave the lease back"),
-                // What was cut off has only now gone through.
+                // The cancelled attempt has gone through in the meantime.
                 Err(error) if error.is_conflict() => known = self.read().await.ok().flatten(),
                 Err(error) => {
                     return warn!(me = self.me, %error, "could not give the lease back; it expires");

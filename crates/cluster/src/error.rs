@@ -1,16 +1,16 @@
-//! What can go wrong between us and the API server, told by what may be done about it.
+//! API request errors, classified by how the caller should react.
 
 use thiserror::Error;
 
-/// A request that did not do what it was meant to do. Each names the object.
+/// A failed request. Every variant names the object.
 #[derive(Debug, Error)]
 pub enum Error {
-    /// Somebody was faster: the object is no longer the one that was read (409).
+    /// The object has changed since it was read (409).
     #[error("{object} has changed since it was read: {message}")]
     Conflict {
         /// Kind and key.
         object: String,
-        /// The server's words.
+        /// The server's message.
         message: String,
     },
     /// There is no such object (404), or another one of the same name.
@@ -18,32 +18,31 @@ pub enum Error {
     Gone {
         /// Kind and key.
         object: String,
-        /// The server's words.
+        /// The server's message.
         message: String,
     },
     /// The server refuses (4xx), and will until something is changed.
     #[error("cannot {verb} {object}: {message}")]
     Refused {
-        /// What was tried.
+        /// The attempted operation.
         verb: &'static str,
         /// Kind and key.
         object: String,
         /// The HTTP status.
         code: u16,
-        /// The server's words, and the remedy where we know it.
+        /// The server's message, with a remedy if we know one.
         message: String,
     },
-    /// No answer, or one (429, 5xx) that says that the server could not do it now; whether the
-    /// write took effect is not known.
+    /// No response, a 429 or a 5xx. The write may or may not have taken effect.
     #[error("cannot {verb} {object} now: {message}")]
     Unknown {
-        /// What was tried.
+        /// The attempted operation.
         verb: &'static str,
         /// Kind and key.
         object: String,
-        /// Words of the server or of the connection.
+        /// The server's message or the connection error.
         message: String,
-        /// What the server asked for, in seconds, if it did.
+        /// The server's `Retry-After`, in seconds.
         retry_after: Option<u32>,
     },
     /// The answer was a success but cannot be read.
@@ -57,7 +56,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Whether the object has changed since it was read: look again.
+    /// Whether the object has changed since it was read.
     pub fn is_conflict(&self) -> bool {
         matches!(self, Self::Conflict { .. })
     }
@@ -67,7 +66,7 @@ impl Error {
         matches!(self, Self::Gone { .. })
     }
 
-    /// Whether trying again later may help without anybody changing anything.
+    /// Whether a plain retry may succeed.
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Conflict { .. } | Self::Unknown { .. })
     }

@@ -1,10 +1,9 @@
-//! Events: what `kubectl describe` shows of an object's life.
+//! Writes the Events that `kubectl describe` shows.
 //!
 //! RBAC: `create` and `patch` on `events` of `events.k8s.io`.
 //!
-//! Written by us and not by kube's recorder, which reads the wall clock and keeps the note of the
-//! first of a series. An Event is first prepared, which fixes its name, and can then be sent any number
-//! of times with the same result.
+//! We don't use kube's recorder, which reads the wall clock and keeps only the first note of a
+//! series. An Event is first prepared, which fixes its name; sending it is then idempotent.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,25 +23,25 @@ use crate::lease::stamp;
 use crate::subject::{Subject, Workload};
 use crate::wire::{self, ApiRequest, Content};
 
-/// How long a thing said again counts as the same series (as in Kubernetes' own recorders).
+/// A repeat within this time joins the same series, as in Kubernetes' own recorders.
 const SERIES: SignedDuration = SignedDuration::from_mins(6);
-/// The API server takes this many bytes of a note.
+/// The API server's limit for a note, in bytes.
 const NOTE: usize = 1024;
 /// How much of an object's name fits into the 253 characters of its Event's name.
 const NAME_PREFIX: usize = 236;
-/// An event may take this long.
+/// The timeout for writing an Event.
 const TIME_OUT: Duration = Duration::from_secs(5);
 
-/// Something to tell about an object.
+/// The content of an Event.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Event {
-    /// Whether it asks for somebody's attention.
+    /// Whether the type is Warning rather than Normal.
     pub warning: bool,
-    /// CamelCase, at most 128 bytes: why it is told.
+    /// CamelCase, at most 128 bytes: why it happened.
     pub reason: String,
     /// CamelCase, at most 128 bytes: what was done or tried.
     pub action: String,
-    /// A sentence. What is beyond 1,024 bytes is cut.
+    /// A sentence, truncated to 1,024 bytes.
     pub note: String,
 }
 
@@ -54,7 +53,7 @@ impl Event {
     }
 }
 
-/// What an event is about.
+/// The object that an Event is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Regarding {
     api_version: &'static str,
@@ -89,7 +88,7 @@ impl Regarding {
     }
 }
 
-/// Tells about objects, and remembers what it told a short while ago.
+/// The Event recorder. It remembers recent Events to group repeats into a series.
 pub struct Events {
     api_client: ApiClient,
     /// The Pod that runs this process.
@@ -215,8 +214,7 @@ impl Events {
     }
 }
 
-/// The same for the same thing told at the same time, so that a repeated request makes no second
-/// event, and a run replays.
+/// A deterministic name, so that a retry creates no duplicate and runs are reproducible.
 fn event_name(rollout: &str, uid: &Uid, event: &Event, now: Timestamp) -> String {
     let hash = api::canonical::fingerprint(&json!([
         uid.0,

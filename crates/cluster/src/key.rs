@@ -1,8 +1,8 @@
-//! The name of a namespaced object, ordered as it is shown.
+//! The key of a namespaced object, ordered by namespace and then name.
 
 use std::fmt;
 
-/// Namespace and name of an object; of a rollout where nothing else is said.
+/// The namespace and name of an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key {
     /// Namespace.
@@ -12,7 +12,7 @@ pub struct Key {
 }
 
 impl Key {
-    /// From both parts.
+    /// Creates a key.
     pub fn new(namespace: impl Into<String>, name: impl Into<String>) -> Self {
         Self { namespace: namespace.into(), name: name.into() }
     }

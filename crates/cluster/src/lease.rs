@@ -1,7 +1,7 @@
-//! Who leads: a pure judgement of a Lease.
+//! The pure logic of leader election.
 //!
-//! A lease is judged by how long *we* have seen the same record, on our own clock, and never by its
-//! stamps: the clocks of two machines need not agree. (client-go does the same.)
+//! A lease expires when *we* have seen it unchanged for its duration, on our own clock. As in
+//! client-go, its timestamps are never compared with ours, because clocks may differ.
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 /// The times of an election. The defaults are those of Kubernetes' own controllers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Durations {
-    /// How long a lease that is not renewed still keeps others away.
+    /// How long other candidates wait after the last renewal.
     pub lease: SignedDuration,
-    /// How long a leader goes on leading after its last renewal. Shorter than `lease`.
+    /// How long a leader keeps acting after its last renewal. Shorter than `lease`.
     pub renew_deadline: SignedDuration,
     /// The time between two attempts.
     pub retry: SignedDuration,
@@ -59,13 +59,13 @@ impl LeaseFacts {
         }
     }
 
-    /// Whether `other` is another record: its holder has renewed it, or there is another holder.
+    /// Whether the lease was renewed or has changed hands.
     pub fn differs(&self, other: &Self) -> bool {
         Self { resource_version: String::new(), ..self.clone() }
             != Self { resource_version: String::new(), ..other.clone() }
     }
 
-    /// What `me` writes to take the lease or to keep it.
+    /// The record that `me` writes to acquire or renew the lease.
     pub fn held_by(
         current: Option<&Self>,
         me: &str,
@@ -90,7 +90,7 @@ impl LeaseFacts {
         }
     }
 
-    /// What a leader writes that goes: the next need not wait.
+    /// The record that releases the lease, so that the next leader need not wait.
     pub fn released(&self, now: Timestamp) -> Self {
         let now = stamp(now);
         Self {
@@ -135,18 +135,18 @@ pub(crate) fn stamp(time: Timestamp) -> String {
 /// What to do about a lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Judgement {
-    /// Nobody has it: take it.
+    /// The lease is free or has expired.
     Acquire,
-    /// It is ours: keep it.
+    /// We hold the lease.
     Renew,
-    /// Somebody has it.
+    /// Another candidate holds the lease.
     Yield {
-        /// When to look again at the latest: then it will have expired, unless it is renewed.
+        /// When the lease expires unless it is renewed.
         until: Timestamp,
     },
 }
 
-/// Judges a lease that has been seen unchanged since `seen_since`.
+/// Decides what to do with a lease that has been unchanged since `seen_since`.
 pub fn evaluate(
     lease: Option<&LeaseFacts>,
     seen_since: Timestamp,

@@ -1,9 +1,12 @@
-//! Between the engine and the API server: watches that feed trimmed caches, worlds read from them,
-//! and the writes that decisions ask for.
+//! The layer between the engine and the API server. It reads and writes, but makes no rollout
+//! decisions.
 //!
-//! Reading order: [`watch`] feeds [`caches`]; [`mod@observe`] makes a world of them; [`mod@act`]
-//! carries out an action by way of `apply` and [`mod@disrupt`]; [`status`] writes what was decided;
-//! [`events`] tells people; [`lease`] and [`elector`] say who may do all that. Nothing here decides.
+//! - [`watch`] feeds the [`caches`] with trimmed objects.
+//! - [`mod@observe`] builds the engine's `World` from the caches.
+//! - [`status`] writes the decided status, and [`events`] the Events.
+//! - [`mod@act`] carries out the decided action, using `apply` and [`mod@disrupt`].
+//! - [`workload`] has an adapter for each workload kind.
+//! - [`lease`] and [`elector`] choose the replica that may write.
 
 pub mod act;
 mod apply;

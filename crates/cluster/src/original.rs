@@ -1,10 +1,9 @@
-//! The manager of the original, OpenKruise Rollouts: whether it still runs on this cluster. Two would drive
-//! one workload.
+//! Detects a running OpenKruise Rollouts manager, so that two operators never drive one workload.
 //!
-//! RBAC: `list` and `watch` on `leases` of its name.
+//! RBAC: `list` and `watch` on its Lease.
 //!
-//! Judged as a lease of an election is: by how long we have seen the same record, on our own clock. One that
-//! was left behind counts for as long as it says, once.
+//! As in leader election, a Lease expires once we have seen it unchanged for its duration. An
+//! abandoned Lease therefore counts for one duration after we start.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,36 +22,36 @@ use crate::key::Key;
 use crate::lease::LeaseFacts;
 use crate::watch::{self, Source, WatchUpdate, Watched};
 
-/// What is known of the original's manager.
+/// Tracks the Leases of the OpenKruise Rollouts manager.
 pub struct Original {
     clock: Clock,
     leases: Mutex<BTreeMap<Key, Record>>,
     wake: Box<dyn Fn() + Send + Sync>,
 }
 
-/// The leases of its name, where there are any.
+/// Selects its Leases by name.
 const LEASES: Source = Source {
     name: Some(ORIGINAL_LEASE),
     ..Source::of("leases", &["/apis/coordination.k8s.io/v1"])
 };
 
-/// A lease, and since when it has been like this.
+/// A Lease, and when we last saw it change.
 struct Record {
     facts: LeaseFacts,
     since: Timestamp,
 }
 
-/// That it runs, or may.
+/// A manager whose Lease has not expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Running {
-    /// Who holds its lease, for people.
+    /// The Lease's holder, for messages.
     pub holder: String,
-    /// Until when that is so, unless the lease is renewed.
+    /// When the Lease expires unless it is renewed.
     pub until: Timestamp,
 }
 
 impl Original {
-    /// Nothing yet. `wake` is called when one begins to run.
+    /// `wake` is called when a manager starts, or its Lease is released or deleted.
     pub fn new(clock: Clock, wake: Box<dyn Fn() + Send + Sync>) -> Arc<Self> {
         Arc::new(Self { clock, leases: Mutex::default(), wake })
     }
@@ -70,7 +69,7 @@ impl Original {
         watch::watch(client, LEASES, namespace, seed, tell).boxed()
     }
 
-    /// Whether it runs, as far as is known.
+    /// The running manager, if there is one.
     pub fn running(&self, now: Timestamp) -> Option<Running> {
         let leases = self.lock();
         let alive = leases.iter().filter_map(|(key, record)| {
@@ -124,7 +123,7 @@ impl Original {
 }
 
 impl Record {
-    /// `None` where it was given back.
+    /// When the Lease expires; `None` if it was released.
     fn until(&self) -> Option<Timestamp> {
         let length = SignedDuration::from_secs(self.facts.seconds.max(1));
         let until = self.since.saturating_add(length).unwrap_or(Timestamp::MAX);
@@ -132,7 +131,7 @@ impl Record {
     }
 }
 
-/// A Lease of the original's name.
+/// A watched Lease.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Value")]
 struct LeaseSeen {
@@ -189,7 +188,7 @@ mod tests {
         original.take(WatchUpdate::Applied(lease("one", "b", 2)));
         pass(10).await;
         assert!(runs());
-        // Another write to it is no sign of life.
+        // A write that does not renew the Lease does not count.
         original.take(WatchUpdate::Applied(lease("one", "b", 3)));
         pass(5).await;
         assert!(!runs());

@@ -1,10 +1,10 @@
-//! Writes statuses, each under the version that was read. On a conflict throw the decision away and look again:
-//! what a user wrote in between is seen then.
+//! Writes statuses at the observed resourceVersion. On a conflict the caller drops its decision and
+//! reconciles again, which picks up the concurrent edit.
 //!
 //! RBAC: `update` on `status` of `statefulsetrollouts`, `rollouts` and `batchreleases`.
 //!
-//! A PUT and no patch: a conflict is the answer that keeps a second leader from acting, and what is no
-//! longer true has to go. Nothing but the status is sent: the API server takes nothing else.
+//! We use PUT rather than PATCH: the conflict keeps a second leader from acting, and stale fields
+//! get removed. The API server ignores everything but the status.
 
 use api::StoredNotice;
 use api::batches::engine::rollout::rollout_status;
@@ -27,11 +27,11 @@ use crate::seen::{Resource, Served};
 use crate::subject::Subject;
 use crate::wire::{self, ApiRequest, Content};
 
-/// Writes the status of a `StatefulsetRollout` and remembers it until the watch shows it; answers with the
-/// version that came of it.
+/// Writes the status of a `StatefulsetRollout`, remembers it until the watch shows it, and returns
+/// the new resourceVersion.
 ///
 /// # Errors
-/// What the server said, or that it said nothing.
+/// The request failed or timed out.
 pub async fn statefulset_rollout(
     api_client: &ApiClient,
     caches: &Caches,
@@ -53,7 +53,7 @@ pub async fn statefulset_rollout(
 /// The same for a `Rollout`.
 ///
 /// # Errors
-/// What the server said, or that it said nothing.
+/// The request failed or timed out.
 pub async fn rollout(
     api_client: &ApiClient,
     caches: &Caches,
@@ -75,7 +75,7 @@ pub async fn rollout(
 /// The same for a `BatchRelease`.
 ///
 /// # Errors
-/// What the server said, or that it said nothing.
+/// The request failed or timed out.
 pub async fn batch_release(
     api_client: &ApiClient,
     caches: &Caches,
@@ -100,11 +100,11 @@ struct Target<'a, S> {
     uid: &'a Uid,
     /// The version that was read.
     resource_version: &'a str,
-    /// As it was read: the server wants it whole, and leaves it alone.
+    /// The observed spec. The server requires it, but does not change it.
     spec: &'a S,
 }
 
-/// Writes `status` and remembers it until the watch shows it; answers with the version that came of it.
+/// Writes `status`, remembers it until the watch shows it, and returns the new resourceVersion.
 async fn put<T: Served>(
     api_client: &ApiClient,
     caches: &Caches,

@@ -1,11 +1,11 @@
-//! Who is looked at by the loop, and which workload it names.
+//! Keys for the objects that the controller reconciles, and for their workloads.
 
 use std::fmt;
 
 use crate::key::Key;
 use crate::kind::Kind;
 
-/// The fronts: one for each served resource that the loop looks at.
+/// The resource kinds that the controller reconciles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Front {
     /// `StatefulsetRollout`.
@@ -37,7 +37,7 @@ impl Front {
         }
     }
 
-    /// Its resource in paths.
+    /// The plural name used in API paths.
     pub fn plural(self) -> &'static str {
         match self {
             Self::StatefulsetRollout => "statefulsetrollouts",
@@ -47,17 +47,17 @@ impl Front {
     }
 }
 
-/// One object that the loop looks at. Ordered by front and then by key, so that a run replays.
+/// An object to reconcile. Ordered by front and then by key, which keeps runs deterministic.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Subject {
-    /// Whose rules it is looked at by.
+    /// Its resource kind.
     pub front: Front,
     /// Namespace and name.
     pub key: Key,
 }
 
 impl Subject {
-    /// From both parts.
+    /// Creates a subject.
     pub fn new(front: Front, key: Key) -> Self {
         Self { front, key }
     }
@@ -76,7 +76,7 @@ impl fmt::Display for Subject {
     }
 }
 
-/// One workload. Ordered by kind and then by key.
+/// Identifies a workload. Ordered by kind and then by key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Workload {
     /// Its kind.
@@ -86,7 +86,7 @@ pub struct Workload {
 }
 
 impl Workload {
-    /// From both parts.
+    /// Creates a workload key.
     pub fn new(kind: Kind, key: Key) -> Self {
         Self { kind, key }
     }

@@ -1,4 +1,4 @@
-//! The objects of one kind, in order, and what changed when a watch told something.
+//! An ordered store for one kind, which turns watch updates into changes.
 
 use std::collections::btree_map::Keys;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,21 +12,21 @@ pub(crate) trait Row: Watched {
     /// Namespace and name.
     fn key(&self) -> Key;
 
-    /// UID of the owner that controls it, by which it can be found.
+    /// The UID of its controller, for the owner index.
     fn owner(&self) -> Option<&str> {
         None
     }
 
-    /// Whether it is kept at all; one that is not counts as gone.
+    /// Whether to cache the object. If not, it counts as deleted.
     fn kept(&self) -> bool {
         true
     }
 
-    /// Whether nothing that anybody looks at has changed.
+    /// Whether all fields that we use are equal.
     fn says_the_same_as(&self, other: &Self) -> bool;
 }
 
-/// What happened to one object. Both are there when it changed.
+/// A change of one object. An update has both `old` and `new`.
 #[derive(Debug)]
 pub(crate) struct Change<K> {
     pub(crate) key: Key,
@@ -38,9 +38,9 @@ pub(crate) struct Change<K> {
 #[derive(Debug)]
 pub(crate) struct Table<K> {
     rows: BTreeMap<Key, Arc<K>>,
-    /// Who is controlled by a UID.
+    /// Keys by the UID of their controller.
     owned: BTreeMap<Box<str>, BTreeSet<Key>>,
-    /// The latest resourceVersion that was seen: what was written under an earlier one is shown.
+    /// The latest resourceVersion seen. The table reflects all writes up to it.
     version: u128,
     listed: bool,
     /// Where the kind is served, as far as is known.
@@ -62,7 +62,7 @@ impl<K> Default for Table<K> {
 }
 
 impl<K: Row> Table<K> {
-    /// Takes what a watch has told; answers with what changed, in order of keys.
+    /// Applies a watch update and returns the changes, ordered by key.
     pub(crate) fn take(&mut self, seen: WatchUpdate<K>) -> Vec<Change<K>> {
         self.broken = None;
         match seen {
@@ -85,9 +85,9 @@ impl<K: Row> Table<K> {
             }
             WatchUpdate::All(rows, version) => {
                 self.listed = true;
-                // A list has a version; where none could be made, the kind is not served.
+                // A list without a version means that the kind is not served.
                 self.served = self.served.filter(|_| !version.is_empty());
-                // A cluster that was restored from a backup counts from an earlier one again.
+                // Versions can go backwards when a cluster is restored from a backup.
                 self.version = 0;
                 self.has_come_to(&version);
                 let rows: BTreeMap<Key, K> = rows.into_iter().map(|row| (row.key(), row)).collect();
@@ -106,8 +106,8 @@ impl<K: Row> Table<K> {
         self.version = self.version.max(version.parse().unwrap_or(0));
     }
 
-    /// Whether a write that the server answered with this resourceVersion is in the table by now. One that
-    /// is no number is never waited for.
+    /// Whether the table reflects the write with this resourceVersion. Always true for a
+    /// non-numeric one.
     pub(crate) fn shows(&self, version: &str) -> bool {
         !version.parse::<u128>().is_ok_and(|version| version > self.version)
     }
@@ -118,7 +118,7 @@ impl<K: Row> Table<K> {
             return self.remove(key);
         }
         self.index(&key, &row);
-        // Shared with who is told of it: a first list tells of every row there is.
+        // Share the row instead of cloning it: the first list reports every row as a change.
         let row = Arc::new(row);
         let old = self.rows.insert(key.clone(), row.clone());
         if old.as_ref().is_some_and(|old| row.says_the_same_as(old)) {
@@ -170,13 +170,13 @@ impl<K: Row> Table<K> {
         self.rows.keys()
     }
 
-    /// Those that this UID controls, by name.
+    /// The rows that this UID controls, ordered by name.
     pub(crate) fn owned_by<'a>(&'a self, uid: &str) -> impl Iterator<Item = &'a K> {
         let keys = self.owned.get(uid).into_iter().flatten();
         keys.filter_map(|key| self.rows.get(key)).map(|row| &**row)
     }
 
-    /// Those of one namespace, by name.
+    /// The rows in one namespace, ordered by name.
     pub(crate) fn in_namespace<'a>(&'a self, namespace: &'a str) -> impl Iterator<Item = &'a K> {
         let from = Key::new(namespace, "");
         let rows = self.rows.range(from..).take_while(move |(key, _)| key.namespace == namespace);

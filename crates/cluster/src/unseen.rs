@@ -1,14 +1,13 @@
-//! Writes of ours that the watches have not shown yet: a decision on what was before would do them
-//! twice.
+//! Tracks our writes until the caches show them. Deciding on stale caches would repeat them.
 
 use std::collections::BTreeMap;
 
-/// The latest write to each kind, by plural, as the resourceVersion that the server answered with.
+/// The resourceVersion of our latest write to each kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Unseen(BTreeMap<&'static str, String>);
 
 impl Unseen {
-    /// A write of ours: `plural` and `metadata.resourceVersion` of the answer.
+    /// Records a write, with the resourceVersion from its response.
     pub fn note(&mut self, plural: &'static str, resource_version: &str) {
         let later = |known: &String| {
             let number = |text: &str| text.parse::<u128>().unwrap_or(0);
@@ -19,7 +18,7 @@ impl Unseen {
         }
     }
 
-    /// Takes the writes of another over as well.
+    /// Merges in the writes of `other`.
     pub fn add(&mut self, other: &Self) {
         for (plural, version) in &other.0 {
             self.note(plural, version);
@@ -31,7 +30,7 @@ impl Unseen {
         self.0.is_empty()
     }
 
-    /// Forgets what `shown` says is shown: asked with plural and resourceVersion.
+    /// Drops the writes for which `shown(plural, resource_version)` is true.
     pub(crate) fn forget(&mut self, mut shown: impl FnMut(&str, &str) -> bool) {
         self.0.retain(|plural, version| !shown(plural, version));
     }

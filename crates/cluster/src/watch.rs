@@ -1,12 +1,14 @@
-//! A list and then a watch of one kind, for ever, with its own back-off: nothing is lost when a
-//! watch breaks, since what a new list no longer holds has been deleted.
+//! Lists and then watches one kind forever, with backoff. A broken watch loses nothing: objects
+//! missing from the next list count as deleted.
 //!
 //! RBAC: `list` and `watch` on the kind.
 //!
-//! Our own and not kube-runtime's `watcher`, for three reasons (kube-runtime 5.0.0): it opens a
-//! watch that ends at once again without a pause; after a 410 at the opening it asks for the same
-//! version again; and its back-off starts anew with each attempt that gets as far as a connection.
-//! It also wants whole metadata, of which most would be thrown away for each Pod.
+//! We don't use the `watcher` of kube-runtime (5.0.0), because it:
+//!
+//! - reopens a watch that ends immediately without any delay;
+//! - asks for the same version again after a 410 on opening;
+//! - resets its backoff whenever an attempt gets as far as a connection;
+//! - needs full metadata, most of which we would discard for each Pod.
 
 use std::time::Duration;
 
@@ -21,13 +23,13 @@ use tracing::{debug, warn};
 use crate::backoff::Backoff;
 use crate::{definition, wire};
 
-/// Objects of a page of a list.
+/// The page size for lists.
 const PAGE: u32 = 500;
 /// How long the server is asked to keep a watch open, in seconds.
 const OPEN: u32 = 290;
-/// How long a watch may be silent: the server closes it before, if the connection still stands.
+/// The idle timeout. On a live connection the server closes the watch before this.
 const SILENCE: Duration = Duration::from_secs(295);
-/// A watch that ends sooner than this, without a word, has failed.
+/// A watch that ends this quickly without an event counts as failed.
 const TOO_SHORT: Duration = Duration::from_secs(1);
 /// How long a page of a list may take.
 const PAGE_TIME_OUT: Duration = Duration::from_secs(60);
@@ -35,37 +37,37 @@ const PAGE_TIME_OUT: Duration = Duration::from_secs(60);
 /// Where the objects of a kind are listed and watched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Source {
-    /// What it is called where people are told of it: no two kinds have the same.
+    /// A unique name for logs and messages.
     pub title: &'static str,
     /// Plural, as in paths.
     pub plural: &'static str,
-    /// Where it may be served, the first that is being taken: `/api/v1`, `/apis/apps/v1`.
+    /// Candidate API prefixes in order of preference, such as `/api/v1` or `/apis/apps/v1`.
     pub served: &'static [&'static str],
-    /// The CustomResourceDefinition of a kind that a cluster may be without: until it comes, there are none.
+    /// The CRD of an optional kind. The kind counts as empty until it is installed.
     pub definition: Option<&'static str>,
-    /// The one name that objects are looked at by; `None` for all.
+    /// Watch only objects of this name; `None` for all.
     pub name: Option<&'static str>,
 }
 
 impl Source {
-    /// A kind that is there in any cluster.
+    /// A kind that must exist in the cluster.
     pub const fn of(plural: &'static str, served: &'static [&'static str]) -> Self {
         Self { title: plural, plural, served, definition: None, name: None }
     }
 
-    /// It may be missing: the name of its definition.
+    /// Makes the kind optional, given the name of its CRD.
     #[must_use]
     pub const fn optional(self, definition: &'static str) -> Self {
         Self { definition: Some(definition), ..self }
     }
 
-    /// Another kind has the same plural.
+    /// Sets the title, for a kind whose plural is not unique.
     #[must_use]
     pub const fn titled(self, title: &'static str) -> Self {
         Self { title, ..self }
     }
 
-    /// Its objects in the API; `served` is one of where it may be served, `namespace` is `None` for all.
+    /// The collection's path under the prefix `served`. `namespace` is `None` for all.
     pub fn collection(&self, served: &str, namespace: Option<&str>) -> String {
         match namespace {
             Some(namespace) => format!("{served}/namespaces/{namespace}/{}", self.plural),
@@ -78,26 +80,25 @@ impl Source {
     }
 }
 
-/// A kind that can be watched: the part of its objects that is used. Whatever else they hold is
-/// dropped while decoding, and nothing in them may make decoding fail, or one odd object would hide
-/// all others.
+/// The trimmed form of a watched kind; other fields are dropped while decoding. Decoding must not
+/// fail, or one odd object would hide all the others.
 pub trait Watched: DeserializeOwned + Clone + Send + 'static {
     /// `metadata.resourceVersion`.
     fn resource_version(&self) -> &str;
 }
 
-/// What a watch has to tell.
+/// An update from a watch.
 #[derive(Clone, Debug, PartialEq)]
 pub enum WatchUpdate<K> {
-    /// Where the kind is served, one of [`Source::served`]; told before a list.
+    /// The prefix from [`Source::served`] that serves the kind. Sent before each list.
     Served(&'static str),
-    /// All objects that there are, and as of which resourceVersion: any other is gone.
+    /// A full list and its resourceVersion. Objects not in it are gone.
     All(Vec<K>, String),
-    /// One is new or has changed.
+    /// An object was added or modified.
     Applied(K),
-    /// One is gone; its last content.
+    /// An object was deleted; this is its last state.
     Deleted(K),
-    /// The watch has failed and will be tried again: why.
+    /// The watch failed with this error and will be retried.
     Broken(String),
     /// The watch that had failed is open again; nothing was missed.
     Open,
@@ -120,9 +121,9 @@ struct ListMeta {
 
 /// Why a list or a watch came to an end.
 enum End {
-    /// Go on from the last version: the watch has run its time.
+    /// The watch timed out normally; resume from the last version.
     Resume,
-    /// Go on from the last version, after a pause.
+    /// Resume from the last version after a backoff.
     Failed(String, Option<u32>),
     /// The version is too old, or something cannot be read: list again, after a pause.
     Desynced(String),
@@ -130,9 +131,9 @@ enum End {
     Unknown(String),
 }
 
-/// Lists and watches until dropped; every change is given to `tell`, in order.
+/// Lists and watches until dropped, passing every update to the callback in order.
 ///
-/// `namespace` is `None` for all. `jitter` seeds the spread of the pauses.
+/// `namespace` is `None` for all. `jitter` seeds the backoff.
 pub async fn watch<K: Watched>(
     client: Client,
     source: Source,
@@ -144,9 +145,9 @@ pub async fn watch<K: Watched>(
     let mut backoff = Backoff::new(jitter);
     let mut version: Option<String> = None;
     let mut broken = false;
-    // Where it is served: the one that is tried, and those that are to be tried after it.
+    // The API prefixes to try.
     let mut places = Places::new(source.served);
-    // The definition as it was when the kind was looked for in vain.
+    // The CRD's resourceVersion at the last failed attempt.
     let mut tried = String::new();
     loop {
         let at = At { client: &client, source, path: places.path(source, namespace.as_deref()) };
@@ -177,8 +178,8 @@ pub async fn watch<K: Watched>(
             End::Resume => continue,
             End::Failed(why, asked) => (why, asked),
             End::Desynced(why) => {
-                // The server answers again: what it cost to wait for it is over, and until the list
-                // nothing is seen, a pause that is asked for among it.
+                // The server is answering again, so relist soon. Until then we miss every change,
+                // including a pause.
                 backoff.reset();
                 version = None;
                 (why, None)
@@ -210,12 +211,12 @@ pub async fn watch<K: Watched>(
     }
 }
 
-/// Where a kind may be served: a round ends where it has been asked for at each place in vain, and another
-/// begins at the preferred one.
+/// Cycles through a kind's API prefixes. When all have failed, it starts again at the preferred
+/// one.
 struct Places {
     all: &'static [&'static str],
     at: usize,
-    /// How many have said no since one said yes.
+    /// Misses since the last success.
     vain: usize,
 }
 
@@ -228,13 +229,13 @@ impl Places {
         source.collection(self.all.get(self.at).copied().unwrap_or_default(), namespace)
     }
 
-    /// It is served here.
+    /// Records a success and returns the current prefix.
     fn found(&mut self) -> &'static str {
         self.vain = 0;
         self.all.get(self.at).copied().unwrap_or_default()
     }
 
-    /// Not here: whether there is another place to ask at, before the round is over.
+    /// Records a miss and moves on. Returns `false` once all prefixes have been tried.
     fn next(&mut self) -> bool {
         self.vain += 1;
         let over = self.vain >= self.all.len();
@@ -246,14 +247,14 @@ impl Places {
     }
 }
 
-/// What is asked, and where.
+/// The target of a list or watch request.
 struct At<'a> {
     client: &'a Client,
     source: Source,
     path: String,
 }
 
-/// All pages, and the version at which to go on.
+/// Fetches all pages. Returns the items and the version to watch from.
 async fn list<K: Watched>(at: &At<'_>) -> Result<(Vec<K>, String), End> {
     let request = Request::new(at.path.as_str());
     let mut items = Vec::new();
@@ -299,7 +300,7 @@ async fn open<K: Watched>(at: &At<'_>, version: &str) -> Result<Events<K>, End> 
     }
 }
 
-/// One watch to its end; `version` goes on with what is told.
+/// Follows one watch until it ends, advancing `version` with each event.
 async fn follow<K: Watched>(
     mut stream: Events<K>,
     version: &mut String,
@@ -349,7 +350,7 @@ fn failed(error: &kube::Error) -> End {
     match error {
         kube::Error::Api(status) if status.code == 410 => End::Desynced(status.message.clone()),
         kube::Error::Api(status) if status.code == 404 => End::Unknown(status.message.clone()),
-        // kube takes any line that is no event for a Status, and finds an empty one.
+        // kube parses any line that is not an event as an empty Status.
         kube::Error::Api(status) if status.code == 0 => {
             End::Desynced("cannot read an event".to_owned())
         }

@@ -1,7 +1,8 @@
-//! One request, one answer: every write goes through here, with a time-out and without a retry.
+//! Sends single API requests, with a timeout and no retry. Every write of this crate goes through
+//! here.
 //!
-//! Not through `kube::Api`: its eviction drops the preconditions (2026-11, kube 5.0.0), and its
-//! errors drop the header `Retry-After`, which alone tells how long a busy server wants to be left.
+//! We bypass `kube::Api` because in kube 5.0.0 its eviction drops the preconditions, and its errors
+//! drop the `Retry-After` header that we need to back off.
 
 use std::time::Duration;
 
@@ -13,13 +14,13 @@ use serde_json::Value;
 
 use crate::error::Error;
 
-/// How long a request may take. Without it one that hangs would hold its rollout for ever.
+/// The request timeout. Without it a hanging request would block its rollout forever.
 pub const TIME_OUT: Duration = Duration::from_secs(10);
 
-/// Who we are in `managedFields`.
+/// Our name in `managedFields`.
 pub const FIELD_MANAGER: &str = "sluice";
 
-/// What a body is.
+/// The content type of a request body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Content {
     Json,
@@ -51,13 +52,13 @@ pub(crate) struct ApiRequest<'a> {
     pub(crate) body: Option<&'a Value>,
 }
 
-/// What the server said, success or not.
+/// The server's response, successful or not.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ApiResponse {
     pub(crate) code: u16,
     /// The header `Retry-After`, else `details.retryAfterSeconds`.
     pub(crate) retry_after: Option<u32>,
-    /// `null` when it is no JSON.
+    /// `null` if the body is not JSON.
     pub(crate) body: Value,
     /// `message` of a Status, else the text of the body.
     pub(crate) message: String,
@@ -70,7 +71,7 @@ impl ApiResponse {
         (200..300).contains(&self.code) && self.body["status"] != "Failure"
     }
 
-    /// A code that speaks for the whole answer: that of a `Failure` inside a success.
+    /// The status code to act on. A `Failure` inside a 2xx response supplies its own.
     pub(crate) fn effective_code(&self) -> u16 {
         if (200..300).contains(&self.code) && !self.succeeded() {
             let inner = self.body["code"].as_u64().and_then(|code| u16::try_from(code).ok());
@@ -93,7 +94,7 @@ impl ApiResponse {
         self.body["details"]["causes"].as_array().into_iter().flatten()
     }
 
-    /// The body of a success, or what is to be done about a failure.
+    /// The body on success, else the classified error.
     pub(crate) fn or_error(self, verb: &'static str, object: &str) -> Result<Value, Error> {
         if self.succeeded() {
             return Ok(self.body);
@@ -110,7 +111,7 @@ impl ApiResponse {
 
 fn with_remedy(code: u16, message: String) -> String {
     match code {
-        // The server's words name the account, the verb and the resource.
+        // The server's message names the account, the verb and the resource.
         403 => format!(
             "{message}; the operator's account needs this permission, or a policy has to allow it; \
              `sluice install` prints the roles that it needs"
@@ -120,13 +121,13 @@ fn with_remedy(code: u16, message: String) -> String {
     }
 }
 
-/// Sends, and takes the body of a success out of the answer.
+/// Sends a request and returns the body of a successful response.
 pub(crate) async fn ask(client: &Client, ask: &ApiRequest<'_>) -> Result<Value, Error> {
     send(client, ask).await?.or_error(ask.verb, ask.object)
 }
 
-/// Sends, and reads the answer whole. An error means that there was none: the write may have taken
-/// effect all the same.
+/// Sends a request and reads the whole response. An error means that none arrived; the write may
+/// still have taken effect.
 pub(crate) async fn send(client: &Client, ask: &ApiRequest<'_>) -> Result<ApiResponse, Error> {
     send_within(client, ask, TIME_OUT).await
 }
@@ -178,7 +179,8 @@ async fn exchange(client: &Client, request: Request<Body>) -> Result<ApiResponse
     Ok(ApiResponse { code, retry_after: from_header.or(from_body), body, message })
 }
 
-/// An error with all that is behind it, since the outer layers of a connection error say nothing.
+/// Formats an error with its sources, since the outer layers of a connection error are
+/// uninformative.
 pub fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();

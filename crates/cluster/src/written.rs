@@ -1,4 +1,4 @@
-//! Statuses that we wrote ourselves and that the watch has not yet shown.
+//! Overlays our own status writes on the caches until the watch shows them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use engine::world::Uid;
 use crate::key::Key;
 use crate::seen::meta::Meta;
 
-/// Of all fronts.
+/// The pending statuses of all fronts.
 #[derive(Default)]
 pub struct Written {
     pub(crate) statefulset_rollouts: Statuses<StatefulsetRolloutStatus>,
@@ -17,7 +17,7 @@ pub struct Written {
     pub(crate) releases: Statuses<BatchReleaseStatus>,
 }
 
-/// Of one front.
+/// The pending statuses of one front.
 #[derive(Debug)]
 pub struct Statuses<S>(BTreeMap<Key, Own<S>>);
 
@@ -41,7 +41,7 @@ impl<S> Statuses<S> {
         self.0.insert(key.clone(), Own { uid, resource_version, status });
     }
 
-    /// What we wrote on top of this object, if the watch has not yet shown it.
+    /// Our status for this object, if it is newer than the cached one.
     pub(crate) fn over(&self, seen: &Meta) -> Option<&Own<S>> {
         let own = self.0.get(&seen.key())?;
         let shown = seen.uid != own.uid
@@ -49,22 +49,22 @@ impl<S> Statuses<S> {
         (!shown).then_some(own)
     }
 
-    /// Forgets it where it is shown, or the object is gone.
+    /// Drops the entry once the cache has caught up or the object is gone.
     pub(crate) fn forget(&mut self, key: &Key, seen: Option<&Meta>) {
         if seen.is_none_or(|seen| self.over(seen).is_none()) {
             self.0.remove(key);
         }
     }
 
-    /// A list is at least as new as any write before it. Clearing what is outstanding lets go of
-    /// versions that never come: those of a cluster that was restored from a backup.
+    /// Called after a list, which is at least as new as any earlier write. This also drops versions
+    /// that will never arrive because the cluster was restored from a backup.
     pub(crate) fn clear(&mut self) {
         self.0.clear();
     }
 }
 
-/// Whether a resourceVersion is another or a later one; `None` if they are not numbers.
+/// Whether `theirs` is at least as new as `ours`; `None` if either is not a number.
 fn is_at_least(theirs: &str, ours: &str) -> Option<bool> {
-    // Comparable as whole numbers since Kubernetes 1.35 says so, and before by what etcd gives.
+    // Kubernetes guarantees numeric order since 1.35; before that, etcd provided it in practice.
     Some(theirs.parse::<u128>().ok()? >= ours.parse::<u128>().ok()?)
 }

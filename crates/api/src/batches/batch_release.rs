@@ -1,4 +1,4 @@
-//! `BatchRelease`, as v1beta1 has it: one release of one workload, written by a Rollout or by hand.
+//! The v1beta1 `BatchRelease`: one release of one workload, created by a Rollout or by hand.
 
 use jiff::Timestamp;
 use kube::CustomResource;
@@ -11,7 +11,7 @@ use super::rollout::WorkloadRef;
 use super::rollout_status::{Condition, is_zero};
 use super::schema;
 
-/// What is released, and how far it may go.
+/// The workload to release, and how far the release may go.
 #[derive(CustomResource, JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[kube(
     group = "rollouts.kruise.io",
@@ -53,26 +53,27 @@ pub struct BatchReleaseSpec {
     pub rest: Map<String, Value>,
 }
 
-// Apart from the canary of a Rollout, of which it has some fields: a plan routes no traffic.
-/// The batches, and what holds for all of them.
+// Shares some fields with a Rollout's `Canary`, but is a separate type because it has no traffic
+// routing.
+/// The batches and their common settings.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain)]
 pub struct ReleasePlan {
-    /// In order; each says how many Pods are updated at its end.
+    /// The batches, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub batches: Option<Vec<Batch>>,
 
-    /// The last batch that may be begun, from 0; absent, the release is brought to its end.
+    /// Zero-based index of the last batch that may start. If unset, the release is finalized.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]
     pub batch_partition: Option<i64>,
 
-    /// Id of this release, as its Pods are labelled.
+    /// The release id that its Pods are labelled with.
     #[serde(default, rename = "rolloutID", skip_serializing_if = "Option::is_none")]
     pub rollout_id: Option<String>,
 
-    /// How many updated Pods of a batch may be unready; absent, the workload's maxUnavailable.
+    /// How many updated Pods of a batch may be unready. Defaults to the workload's maxUnavailable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::count")]
     pub failure_threshold: Option<IntOrString>,
@@ -81,16 +82,16 @@ pub struct ReleasePlan {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finalizing_policy: Option<String>,
 
-    /// For the Pods of a canary Deployment; kept, without effect on batches.
+    /// Metadata for the Pods of a canary Deployment. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::pod_template_metadata")]
     pub patch_pod_template_metadata: Option<Value>,
 
-    /// Partition; Canary and BlueGreen are not served.
+    /// Must be Partition; Canary and BlueGreen are not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolling_style: Option<String>,
 
-    /// True asks for a canary Deployment, which is not served; no matter on other kinds.
+    /// Requests a canary Deployment, which is not supported. Ignored for other workload kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enable_extra_workload_for_canary: Option<bool>,
 
@@ -104,7 +105,7 @@ pub struct ReleasePlan {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, extend("required" = ["canaryReplicas"]))]
 pub struct Batch {
-    /// How many Pods are updated at the end of this batch, those before included: a number or a percentage.
+    /// Total updated Pods at the end of this batch, as a number or a percentage.
     #[serde(default)]
     #[schemars(schema_with = "schema::count")]
     pub canary_replicas: IntOrString,
@@ -114,16 +115,16 @@ pub struct Batch {
     pub rest: Map<String, Value>,
 }
 
-/// Where a release stands.
+/// The observed state of the release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status)]
 pub struct BatchReleaseStatus {
-    /// What went wrong or is slow.
+    /// Conditions that report progress and problems.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
 
-    /// The batch that is under way.
+    /// The current batch.
     pub canary_status: BatchStatus,
 
     /// The revision before this release.
@@ -134,25 +135,25 @@ pub struct BatchReleaseStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub update_revision: String,
 
-    /// The generation that this status speaks of.
+    /// The generation that this status describes.
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_generation: i64,
 
-    /// The rolloutID that this status speaks of.
+    /// The rolloutID that this status describes.
     #[serde(rename = "observedRolloutID", skip_serializing_if = "String::is_empty")]
     pub observed_rollout_id: String,
 
-    /// Replicas of the workload when the batch was last counted; -1 for never.
+    /// The workload's replicas when the batch size was last computed; -1 before that.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(schema_with = "schema::small_integer")]
     pub observed_workload_replicas: i64,
 
-    /// For names of canary Deployments; kept.
+    /// Used to name canary Deployments. Stored, but has no effect.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]
     pub collision_count: Option<i64>,
 
-    /// Hash of the plan that is followed.
+    /// Hash of the plan in effect.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub observed_release_plan_hash: String,
 
@@ -160,11 +161,11 @@ pub struct BatchReleaseStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub phase: String,
 
-    /// What it waits for, for people.
+    /// A human-readable description of what the release is waiting for.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
 
-    /// UIDs of the Pods that are about to be evicted, or were and have not gone.
+    /// UIDs of Pods that are about to be evicted, or were evicted and still exist.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub evicting: Vec<String>,
 
@@ -173,12 +174,12 @@ pub struct BatchReleaseStatus {
     #[schemars(schema_with = "schema::date_time")]
     pub last_eviction_time: Option<Timestamp>,
 
-    /// When the batch last got on; absent while nothing is waited for.
+    /// When the batch last made progress. Unset while it is not waiting for Pods.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub last_progress_time: Option<Timestamp>,
 
-    /// How far it had come at lastProgressTime.
+    /// The progress, in Pods, at lastProgressTime.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(schema_with = "schema::small_integer")]
     pub progressed_replicas: i64,
@@ -214,11 +215,11 @@ pub struct BatchStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub batch_state: String,
 
-    /// Which batch, from 0.
+    /// Zero-based index of the batch.
     #[schemars(schema_with = "schema::small_integer")]
     pub current_batch: i64,
 
-    /// Since when it is ready.
+    /// When the batch became ready.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub batch_ready_time: Option<Timestamp>,
@@ -233,7 +234,7 @@ pub struct BatchStatus {
     #[schemars(schema_with = "schema::small_integer")]
     pub updated_ready_replicas: i64,
 
-    /// Pods that ran the revision already, in a roll back in batches.
+    /// In a rollback in batches, the Pods that already ran the target revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]
     pub no_need_update_replicas: Option<i64>,

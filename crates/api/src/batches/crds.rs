@@ -16,13 +16,12 @@ use super::{BatchRelease, Rollout, RolloutHistory, v1alpha1};
 /// The path at which the API server asks for conversion.
 pub const CONVERT_PATH: &str = "/convert";
 
-/// `Rollout` and `BatchRelease` in both versions, `RolloutHistory`; in the order in which they are
-/// installed.
+/// The CRDs in installation order: `Rollout` and `BatchRelease` in both versions, then
+/// `RolloutHistory`.
 ///
-/// `service` is the namespace and name of the Service that leads to the webhook, on port 443. The
-/// certificate of its authority is not in here: whoever issues it writes it into
-/// `spec.conversion.webhook.clientConfig.caBundle`. Until then the API server can only serve objects
-/// in the version that they are stored in.
+/// `service` is the namespace and name of the webhook's Service (port 443). The operator fills in
+/// the conversion's `caBundle` at startup; until then the API server can only serve objects in
+/// their stored version.
 pub fn crds(service: (&str, &str)) -> Vec<CustomResourceDefinition> {
     let both = |beta, alpha| {
         let mut crd = merge_crds(vec![beta, alpha], "v1beta1")
@@ -44,7 +43,7 @@ pub fn crds(service: (&str, &str)) -> Vec<CustomResourceDefinition> {
     crds
 }
 
-/// An absent count is absent; the derivation would have it null as well.
+/// Removes the `nullable` that the derive adds to optional counts.
 fn without_null_counts(schema: &mut JSONSchemaProps) {
     if schema.x_kubernetes_int_or_string == Some(true) {
         schema.nullable = None;

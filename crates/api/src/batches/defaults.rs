@@ -1,4 +1,4 @@
-//! What the API server fills into an object before anybody sees it, without an API server.
+//! Applies the CRD's defaults offline, as the API server would.
 
 use serde_json::Value;
 
@@ -6,8 +6,8 @@ use super::crds::schema_of;
 
 /// The object with the defaults of its CRD: `spec.disabled` false, `gracePeriodSeconds` 3.
 ///
-/// Nothing else is a default of the interface: an absent threshold, pause or policy means something
-/// of its own. An object of another kind comes back as it is.
+/// There are no other defaults: an absent threshold, pause or policy has its own meaning. Objects
+/// of other kinds are returned unchanged.
 pub fn defaulted(object: &Value) -> Value {
     let mut object = object.clone();
     if let Some(schema) = schema_of(&object) {

@@ -1,10 +1,11 @@
 //! The group `rollouts.kruise.io`: `Rollout`, `BatchRelease`, `RolloutHistory`.
 //!
-//! [`names`] has what stands on other objects; [`rollout`], [`rollout_status`], [`batch_release`] and
-//! [`rollout_history`] are the types, in the stored version, [`v1alpha1`] the older one. [`replicas`]
-//! and [`plan`] read what they say; [`convert()`] goes between the versions, [`engine`] into the
-//! engine's values and out of them; [`validate()`] says what is wrong with an object, [`defaults`] what
-//! the API server would fill in.
+//! - [`rollout`], [`rollout_status`], [`batch_release`] and [`rollout_history`] define the stored
+//!   types, and [`v1alpha1`] the older version.
+//! - [`names`] lists the labels, annotations and finalizers.
+//! - [`replicas`] and [`plan`] parse counts and steps.
+//! - [`convert()`] converts between API versions, and [`engine`] to and from the engine's types.
+//! - [`validate()`] checks an object, and [`defaults`] applies the CRD's defaults.
 
 pub mod batch_release;
 pub mod convert;

@@ -1,6 +1,6 @@
-//! Names of the group `rollouts.kruise.io` that stand on objects: annotations, labels, finalizers.
+//! The annotations, labels and finalizers of the group `rollouts.kruise.io`.
 //!
-//! They are the interface: other tools (`kubectl kruise`, Argo CD, scripts) read and write them.
+//! They are public API: other tools (`kubectl kruise`, Argo CD, scripts) read and write them.
 
 /// The API group.
 pub const GROUP: &str = "rollouts.kruise.io";
@@ -12,10 +12,11 @@ pub const ROLLING_STYLE: &str = "rollouts.kruise.io/rolling-style";
 /// Annotation of a v1alpha1 Rollout: the TrafficRouting that v1beta1 has as `trafficRoutingRef`.
 pub const TRAFFIC_ROUTING: &str = "rollouts.kruise.io/trafficrouting";
 
-/// Annotation of ours: what the other version of an object cannot say, see [`super::convert`].
+/// Sluice's annotation for data that an API version cannot express; see [`super::convert`].
 pub const CONVERSION: &str = "sluice.dev/conversion";
 
-/// Annotation of a workload in release, JSON `{"rolloutName":"…"}`; its presence is what counts.
+/// Annotation of a workload during a release, JSON `{"rolloutName":"…"}`. Its presence marks the
+/// release.
 pub const IN_PROGRESSING: &str = "rollouts.kruise.io/in-progressing";
 
 /// Annotation of a workload under a BatchRelease: its owner reference as JSON.
@@ -24,8 +25,8 @@ pub const CONTROL_INFO: &str = "batchrelease.rollouts.kruise.io/control-info";
 /// Annotation of a Rollout: the hash of its plan.
 pub const PLAN_HASH: &str = "rollouts.kruise.io/hash";
 
-/// Label of a workload (a user's) and of its Pods: the id of a release. On a workload the original's
-/// webhook reads an annotation of this name as well.
+/// Label with a release's id, set on a workload by the user and on its Pods by us. OpenKruise's
+/// webhook also reads a workload annotation of this name.
 pub const ROLLOUT_ID: &str = "rollouts.kruise.io/rollout-id";
 
 /// Label of a Pod: the batch that it was updated in, counted from 1.
@@ -34,7 +35,8 @@ pub const BATCH_ID: &str = "rollouts.kruise.io/rollout-batch-id";
 /// Label of a Pod: the id of the release for which it needs no update, in a roll back in batches.
 pub const NO_NEED_UPDATE: &str = "rollouts.kruise.io/no-need-update";
 
-/// Annotation of a Rollout (a user's) and of its BatchRelease: `true` rolls back through the steps.
+/// Annotation that a user sets on a Rollout, copied to its BatchRelease: `true` rolls back through
+/// the steps.
 pub const ROLLBACK_IN_BATCH: &str = "rollouts.kruise.io/rollback-in-batch";
 
 /// Label of a workload that a Rollout names: `deployment`, `statefulset`, `daemonset` or `cloneset`.
@@ -50,7 +52,7 @@ pub const DEPLOYMENT_STRATEGY: &str = "rollouts.kruise.io/deployment-strategy";
 /// Annotation of a Deployment: `{updatedReadyReplicas, expectedUpdatedReplicas}` as JSON.
 pub const DEPLOYMENT_EXTRA_STATUS: &str = "rollouts.kruise.io/deployment-extra-status";
 
-/// Label `true` of a Deployment whose ReplicaSets are sized by us.
+/// Label `true` of a Deployment whose ReplicaSets we scale.
 pub const CONTROLLED_BY_ADVANCED: &str =
     "rollouts.kruise.io/controlled-by-advanced-deployment-controller";
 
@@ -64,23 +66,22 @@ pub const DAEMONSET_ADVANCED_CONTROL: &str = "rollouts.kruise.io/daemonset-advan
 pub const DAEMONSET_ORIGINAL_STRATEGY: &str =
     "rollouts.kruise.io/daemonset-original-update-strategy";
 
-/// Annotation of ours, of a workload in release that a partition holds: its `updateStrategy` before, as JSON.
+/// Sluice's annotation on a workload held by a partition: its previous `updateStrategy`, as JSON.
 pub const ORIGINAL_STRATEGY: &str = "sluice.dev/original-update-strategy";
 
-/// Annotation of ours, of a workload in release: the partition that holds it, a number or a percentage.
-/// Whoever releases it writes both at once; a partition that is lowered below this one is somebody else's doing,
-/// and the webhook takes it back.
+/// Sluice's annotation with the partition that holds a workload, as a number or a percentage. The
+/// operator writes it together with the partition, so the webhook can recognise and revert a
+/// partition that someone else lowers.
 pub const HELD_PARTITION: &str = "sluice.dev/held-partition";
 
-/// Annotation of ours, of a BatchRelease: `true` leaves everything where it is, the batch that is under way
-/// too.
+/// Sluice's annotation on a BatchRelease: `true` pauses it, even in the middle of a batch.
 pub const PAUSED: &str = "sluice.dev/paused";
 
 /// Annotation of ours, of a workload that `sluice abort` handed back without the operator: the resourceVersion
 /// that this update replaced. It exempts that one update from the webhook. The operator removes it.
 pub const ABORTED: &str = "sluice.dev/aborted";
 
-/// Label of a RolloutHistory: the Rollout that it is of.
+/// Label of a RolloutHistory: the name of its Rollout.
 pub const ROLLOUT_NAME: &str = "rollouts.kruise.io/rollout-name";
 
 /// Finalizer of a Rollout.
@@ -96,5 +97,6 @@ pub const CONTROLLER_REVISION_HASH: &str = "controller-revision-hash";
 /// Label of a Pod of a Deployment, by Kubernetes.
 pub const POD_TEMPLATE_HASH: &str = "pod-template-hash";
 
-/// The lease of the original's manager; while it is renewed, two would drive one workload.
+/// The Lease of the OpenKruise Rollouts manager. While it is renewed, that manager drives the
+/// workloads.
 pub const ORIGINAL_LEASE: &str = "71ddec2c.kruise.io";

@@ -1,4 +1,4 @@
-//! The steps of a release as numbers: what a front works with.
+//! The steps of a release, parsed into numbers for the engine.
 
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
@@ -20,22 +20,22 @@ pub struct Plan {
 /// One step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PlanStep {
-    /// Updated Pods at its end, those of the steps before included.
+    /// Total updated Pods at the end of the step.
     pub replicas: IntOrPercent,
-    /// What is waited for then. Batches of a BatchRelease have none: its partition holds them.
+    /// The pause after the step. Batches of a BatchRelease have none; `batchPartition` stops them.
     pub pause: StepPause,
 }
 
-/// What is waited for at the end of a step.
+/// The pause at the end of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepPause {
-    /// Somebody's approval.
+    /// Wait for manual approval.
     Approval,
-    /// So many seconds; 0 goes on at once.
+    /// Wait this many seconds; 0 continues at once.
     Seconds(u32),
 }
 
-/// A plan that cannot be followed; validation refuses it, but it may have been stored before.
+/// An invalid plan. Validation rejects it, but it may already be stored.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum PlanError {
     /// Nothing to do.
@@ -44,13 +44,13 @@ pub enum PlanError {
     /// A step without size.
     #[error("step {0} has no replicas")]
     NoReplicas(usize),
-    /// A step whose size says nothing.
+    /// A step with an invalid size.
     #[error("replicas of step {step}: {source}")]
     Replicas { step: usize, source: NotACount },
-    /// A step of no Pods.
+    /// A step of zero Pods.
     #[error("step {0} is of no Pods")]
     NoPods(usize),
-    /// A threshold that says nothing.
+    /// An invalid threshold.
     #[error("failureThreshold: {0}")]
     Threshold(NotACount),
 }
@@ -97,10 +97,10 @@ impl Plan {
         Ok(Self { steps: read, failure_threshold })
     }
 
-    /// Updated Pods at the end of each step, of a workload of `replicas`.
+    /// Total updated Pods at the end of each step, for a workload of `replicas`.
     ///
-    /// Never fewer than at the step before: percentages and numbers may be mixed, and which of two
-    /// is more depends on the replicas.
+    /// The totals never decrease. Steps can mix numbers and percentages, so their order depends on
+    /// `replicas`.
     pub fn targets(&self, replicas: u32) -> Vec<u32> {
         let sizes = self.steps.iter().map(|step| step.replicas.of(replicas));
         let running = |most: &mut u32, size: u32| {
@@ -123,7 +123,7 @@ impl Plan {
     }
 }
 
-/// A negative duration is over at once, as in the original.
+/// A negative duration counts as zero, as in OpenKruise Rollouts.
 fn pause(pause: Option<&Pause>) -> StepPause {
     match pause.and_then(|pause| pause.duration) {
         None => StepPause::Approval,
@@ -131,8 +131,8 @@ fn pause(pause: Option<&Pause>) -> StepPause {
     }
 }
 
-/// Tells one plan of a Rollout from another: what is left of the strategy without the threshold and
-/// the pauses, which may change in mid-release without changing the plan, and `paused`.
+/// Hashes a Rollout's strategy without `paused`, the threshold and the pauses. Editing those during
+/// a release does not count as a new plan.
 pub fn plan_hash(strategy: &Strategy) -> String {
     let mut strategy = serde_json::to_value(strategy).unwrap_or_default();
     if let Some(map) = strategy.as_object_mut() {
@@ -149,7 +149,7 @@ pub fn plan_hash(strategy: &Strategy) -> String {
     fingerprint(&strategy)
 }
 
-/// Tells one plan of a BatchRelease from another: all of it, how far it may go included.
+/// Hashes a BatchRelease's whole plan, including `batchPartition`.
 pub fn release_plan_hash(plan: &ReleasePlan) -> String {
     fingerprint(&serde_json::to_value(plan).unwrap_or_default())
 }

@@ -1,4 +1,4 @@
-//! Counts and percentages as they are written.
+//! Parses Pod counts and percentages.
 
 use engine::quantity::IntOrPercent;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -6,15 +6,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use thiserror::Error;
 
-/// What a manifest has where a number or a percentage goes, kept as it is written.
+/// An unparsed number or percentage from a manifest.
 ///
-/// Any JSON can be in it: one object with nonsense must not make the whole watch fail.
+/// It accepts any JSON, so that one invalid object cannot break the whole watch.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(transparent)]
 pub struct IntOrString(pub Value);
 
 impl IntOrString {
-    /// What it says.
+    /// Parses the value.
     pub fn read(&self) -> Result<IntOrPercent, NotACount> {
         count(&self.0)
     }
@@ -48,8 +48,8 @@ impl JsonSchema for IntOrString {
 #[error("{0} is neither a whole number of Pods nor a percentage such as \"20%\"")]
 pub struct NotACount(pub String);
 
-/// Reads `5` and `"20%"`, nothing below 0 and nothing of more than 31 bits. A string of digits alone is no
-/// number: the original refuses it too.
+/// Parses `5` or `"20%"`, from 0 to `i32::MAX`. Like OpenKruise, it rejects a string of only
+/// digits.
 pub fn count(value: &Value) -> Result<IntOrPercent, NotACount> {
     let small = |number: i64| u32::try_from(number).ok().filter(|n| i32::try_from(*n).is_ok());
     let read = match value {

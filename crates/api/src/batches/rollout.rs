@@ -1,4 +1,4 @@
-//! The spec of a `Rollout`, as v1beta1 has it: the stored version, and the one that is worked with.
+//! The spec of a `Rollout` in v1beta1, the storage version that the operator works with.
 
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -9,11 +9,11 @@ use super::replicas::IntOrString;
 use super::rollout_status::RolloutStatus;
 use super::schema;
 
-/// How the next change of a workload is released: in steps, each with its share of the Pods.
+/// Releases each change of a workload in steps, each with its share of the Pods.
 ///
-/// Fields that are absent stay absent, and those that are not known here are kept in `rest`, so that
-/// an object comes out of these types as it went in. Whatever the schema of either version lets
-/// through can be read: one odd object must not end the watch of all.
+/// Absent fields stay absent and unknown ones are kept in `rest`, so objects survive a round trip.
+/// These types accept everything that either schema allows, so that one odd object cannot break the
+/// watch.
 #[derive(CustomResource, JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[kube(
     group = "rollouts.kruise.io",
@@ -48,11 +48,12 @@ pub struct RolloutSpec {
     #[serde(default)]
     pub workload_ref: WorkloadRef,
 
-    /// In which steps.
+    /// The release strategy.
     #[serde(default)]
     pub strategy: Strategy,
 
-    /// True: changes of the workload are not held any more; in mid-release, what is left is updated.
+    /// If true, changes of the workload are no longer held. During a release, the remaining Pods
+    /// are updated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::disabled")]
     pub disabled: Option<bool>,
@@ -62,18 +63,18 @@ pub struct RolloutSpec {
     pub rest: Map<String, Value>,
 }
 
-/// Names a workload in the namespace of whoever names it.
+/// A reference to a workload in the same namespace.
 #[derive(
     Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, JsonSchema,
 )]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["apiVersion", "kind", "name"]))]
 pub struct WorkloadRef {
-    /// Its API group and version, such as apps/v1.
+    /// API group and version of the workload, such as apps/v1.
     pub api_version: String,
-    /// Its kind, such as Deployment.
+    /// Kind of the workload, such as Deployment.
     pub kind: String,
-    /// Its name.
+    /// Name of the workload.
     pub name: String,
 }
 
@@ -83,18 +84,18 @@ impl WorkloadRef {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
-    /// Whether both are one workload, in whichever version each names it.
+    /// Whether both refer to the same workload, ignoring the API version.
     pub fn is_same_workload(&self, other: &Self) -> bool {
         (self.group(), &self.kind, &self.name) == (other.group(), &other.kind, &other.name)
     }
 }
 
-/// How a release goes on.
+/// The release strategy.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = one_strategy)]
 pub struct Strategy {
-    /// True: the release stands still.
+    /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
@@ -102,7 +103,7 @@ pub struct Strategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
 
-    /// Release by a second set of Pods; kept, but not served.
+    /// Blue-green release settings. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]
     pub blue_green: Option<Value>,
@@ -112,21 +113,21 @@ pub struct Strategy {
     pub rest: Map<String, Value>,
 }
 
-/// The steps, and what holds for all of them.
+/// The steps and their common settings.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_steps)]
 pub struct Canary {
-    /// The batches, in order; each says how many Pods are updated at its end.
+    /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 50))]
     pub steps: Option<Vec<Step>>,
 
-    /// True asks for a canary Deployment, which is not served; no matter on other kinds.
+    /// Requests a canary Deployment, which is not supported. Ignored for other workload kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enable_extra_workload_for_canary: Option<bool>,
 
-    /// Name of a TrafficRouting; kept, but not served.
+    /// Name of a TrafficRouting. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic_routing_ref: Option<String>,
 
@@ -138,36 +139,36 @@ pub struct Canary {
     pub rest: Map<String, Value>,
 }
 
-/// What both versions say for all steps.
+/// The canary fields that both versions share.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CanaryFields {
-    /// Traffic routing; kept, but not served.
+    /// Traffic routing settings. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::traffic_routings")]
     pub traffic_routings: Option<Vec<Value>>,
 
-    /// How many updated Pods of a batch may be unready; absent, the workload's maxUnavailable.
+    /// How many updated Pods of a batch may be unready. Defaults to the workload's maxUnavailable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::count")]
     pub failure_threshold: Option<IntOrString>,
 
-    /// For the Pods of a canary Deployment; kept, without effect on batches.
+    /// Metadata for the Pods of a canary Deployment. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::pod_template_metadata")]
     pub patch_pod_template_metadata: Option<Value>,
 
-    /// For traffic routing; kept, without effect on batches.
+    /// A traffic routing option. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disable_generate_canary_service: Option<bool>,
 }
 
-/// One batch.
+/// One step.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_replicas)]
 pub struct Step {
-    /// Share of the traffic; kept, without effect on batches.
+    /// Share of the traffic. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
 
@@ -179,36 +180,36 @@ pub struct Step {
     pub rest: Map<String, Value>,
 }
 
-/// What both versions say of one batch.
+/// The step fields that both versions share.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct StepFields {
-    /// How many Pods are updated at the end of this step, those before included: a number or a percentage.
+    /// Total updated Pods at the end of this step, as a number or a percentage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::count")]
     pub replicas: Option<IntOrString>,
 
-    /// What is waited for at the end of this step.
+    /// The pause at the end of this step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pause: Option<Pause>,
 
-    /// Requests that are routed; kept, without effect on batches.
+    /// Requests to route to the new Pods. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::matches")]
     pub matches: Option<Vec<Value>>,
 
-    /// Headers of routed requests; kept, without effect on batches.
+    /// Header changes for routed requests. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]
     pub request_header_modifier: Option<Value>,
 }
 
-/// What is waited for between two steps.
+/// The pause between two steps.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain)]
 pub struct Pause {
-    /// Seconds, after which the release goes on by itself; absent, it waits for an approval.
+    /// Seconds to wait before the release continues. If unset, it waits for approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::seconds")]
     pub duration: Option<i64>,

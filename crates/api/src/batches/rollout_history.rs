@@ -1,4 +1,4 @@
-//! `RolloutHistory` (v1alpha1, behind the gate of that name): what one release was, for later.
+//! `RolloutHistory` (v1alpha1, behind the feature gate of that name): the record of one release.
 
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -32,12 +32,12 @@ pub struct RolloutHistorySpec {
     /// The Service, where traffic was routed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<NameAndData>,
-    /// What routed the traffic.
+    /// The objects that routed the traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic_routing: Option<TrafficRoutingInfo>,
 }
 
-/// A Rollout as it was.
+/// A snapshot of a Rollout.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["name", "rolloutID"]))]
@@ -47,45 +47,45 @@ pub struct RolloutInfo {
     pub rollout_id: String,
     /// Name of the Rollout.
     pub name: String,
-    /// Its spec.
+    /// The spec at the start of the release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::any_spec")]
     pub data: Option<Value>,
 }
 
-/// A workload as it was.
+/// A snapshot of a workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["name"]))]
 pub struct WorkloadInfo {
-    /// Its API group and version.
+    /// API group and version of the workload, such as apps/v1.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub api_version: String,
-    /// Its kind.
+    /// Kind of the workload, such as Deployment.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub kind: String,
-    /// Its name.
+    /// Name of the workload.
     pub name: String,
-    /// Its spec.
+    /// The spec at the start of the release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::any_spec")]
     pub data: Option<Value>,
 }
 
-/// Another object as it was.
+/// A snapshot of an object.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["name"]))]
 pub struct NameAndData {
-    /// Its name.
+    /// Name of the object.
     pub name: String,
-    /// Its spec.
+    /// The spec at the start of the release.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::any_spec")]
     pub data: Option<Value>,
 }
 
-/// What routed the traffic.
+/// The objects that routed the traffic.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status)]
@@ -116,10 +116,10 @@ pub struct RolloutHistoryStatus {
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status)]
 pub struct CanaryStepInfo {
-    /// Which, from 1.
+    /// Index of the step, starting at 1.
     #[schemars(schema_with = "schema::small_integer")]
     pub canary_step_index: i64,
-    /// The Pods that it updated.
+    /// The Pods that the step updated.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodInfo>,
 }
@@ -129,13 +129,13 @@ pub struct CanaryStepInfo {
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status)]
 pub struct PodInfo {
-    /// Its name.
+    /// Name of the Pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// Its address.
+    /// IP address of the Pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ip: String,
-    /// The node that it ran on.
+    /// The Node that the Pod ran on.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub node_name: String,
 }

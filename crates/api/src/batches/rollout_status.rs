@@ -1,5 +1,5 @@
-//! The status of a `Rollout`. Users write into it as well: an approval is `currentStepState`, a jump
-//! is `nextStepIndex`.
+//! The status of a `Rollout`. Users write to it too: they set `currentStepState` to approve a step,
+//! and `nextStepIndex` to jump.
 
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -9,16 +9,16 @@ use serde_json::{Map, Value};
 use super::schema;
 use crate::history::HistoryStatus;
 
-/// Where a release stands.
+/// The observed state of the release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["currentStepIndex", "currentStepState"]))]
 pub struct RolloutStatus {
-    /// The generation that this status speaks of.
+    /// The generation that this status describes.
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_generation: i64,
 
-    /// The release itself; absent before the first.
+    /// The current or last release. Unset before the first one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub canary_status: Option<CanaryStatus>,
 
@@ -26,12 +26,12 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
-    /// Of a blue-green release; kept, but not served.
+    /// Status of a blue-green release. Stored, but not supported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]
     pub blue_green_status: Option<Value>,
 
-    /// Progressing, Succeeded, Terminating.
+    /// Conditions such as Progressing, Succeeded and Terminating.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
 
@@ -39,7 +39,7 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub phase: String,
 
-    /// Why the Rollout is in this phase, for people.
+    /// A human-readable explanation of the phase.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
 
@@ -71,11 +71,11 @@ pub struct CanaryStatus {
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_workload_generation: i64,
 
-    /// Id of this release, as its Pods are labelled.
+    /// The release id that its Pods are labelled with.
     #[serde(rename = "observedRolloutID", skip_serializing_if = "String::is_empty")]
     pub observed_rollout_id: String,
 
-    /// Hash of the plan that is followed.
+    /// Hash of the plan in effect.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rollout_hash: String,
 
@@ -86,7 +86,7 @@ pub struct CanaryStatus {
     /// The revision that is released.
     pub canary_revision: String,
 
-    /// Value of the label by which the Pods of the new revision are told.
+    /// The label value that identifies Pods of the new revision.
     pub pod_template_hash: String,
 
     /// Pods of the new revision.
@@ -97,21 +97,22 @@ pub struct CanaryStatus {
     #[schemars(schema_with = "schema::small_integer")]
     pub canary_ready_replicas: i64,
 
-    /// The step that is under way, from 1.
+    /// Index of the current step, starting at 1.
     #[schemars(schema_with = "schema::small_integer")]
     pub current_step_index: i64,
 
-    /// The step that comes next, -1 for none; another one written here is a jump to it.
+    /// Index of the next step, or -1 for none. Set another index to jump to that step.
     #[schemars(schema_with = "schema::small_integer")]
     pub next_step_index: i64,
 
-    /// Where the step is, BeforeStepUpgrade to Completed; StepReady written over StepPaused approves.
+    /// State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+    /// approve it.
     pub current_step_state: String,
 
-    /// What is being put back at the end; END when all is.
+    /// The current cleanup step at the end of a release; END when cleanup is done.
     pub finalising_step: String,
 
-    /// What the BatchRelease says, for people.
+    /// The BatchRelease's status message.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
 
@@ -125,17 +126,17 @@ pub struct CanaryStatus {
     pub rest: Map<String, Value>,
 }
 
-/// A condition, in the shape of this group.
+/// A status condition.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["message", "reason", "status", "type"]))]
 pub struct Condition {
-    /// What it is about.
+    /// Type of the condition.
     #[serde(rename = "type")]
     pub type_: String,
     /// True, False or Unknown.
     pub status: String,
-    /// When anything of it last changed.
+    /// When the condition was last updated.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub last_update_time: Option<Timestamp>,
@@ -143,9 +144,9 @@ pub struct Condition {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub last_transition_time: Option<Timestamp>,
-    /// One word for machines.
+    /// A machine-readable reason.
     pub reason: String,
-    /// A sentence for people.
+    /// A human-readable message.
     pub message: String,
 
     #[serde(flatten)]

@@ -1,12 +1,12 @@
-//! Schemas of single fields: limits, defaults and rules, as the API server enforces them.
+//! Field schemas with the limits, defaults and rules that the API server enforces.
 //!
-//! Messages of rules are the original's where it has one.
+//! Rule messages match those of OpenKruise Rollouts where it has one.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 
-/// A count or a percentage. What it may be is left to the webhook: a rule would have to ask for its
-/// type, and one with a regular expression costs more than the API server allows.
+/// A count or a percentage, validated by the webhook. A CEL rule would need a type check and a
+/// regular expression, which exceeds the API server's cost limit.
 pub(super) fn count(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "x-kubernetes-int-or-string": true })
 }
@@ -15,7 +15,7 @@ pub(super) fn disabled(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "boolean", "default": false })
 }
 
-/// Seconds; a negative number of them is none that anybody can mean.
+/// A non-negative number of seconds.
 pub(super) fn seconds(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "integer", "format": "int32", "minimum": 0 })
 }
@@ -29,7 +29,7 @@ pub(super) fn date_time(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "format": "date-time", "nullable": true })
 }
 
-/// Of another kind of release: kept as it is, and not looked into.
+/// An opaque object for an unsupported strategy, stored unchanged.
 pub(super) fn carried(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
 }
@@ -70,18 +70,18 @@ pub(super) fn pod_template_metadata(_: &mut SchemaGenerator) -> Schema {
     })
 }
 
-/// The spec of an object as it was, whatever it is an object of.
+/// The spec of an object of any kind.
 pub(super) fn any_spec(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
 }
 
-/// An optional field is one that may be absent: a null is dropped by the API server, and a default
-/// of serde is for reading.
+/// Makes optional fields non-nullable, so that the API server drops nulls, and removes the defaults
+/// that only serde needs.
 pub(super) fn plain(schema: &mut Schema) {
     let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
     for property in properties.into_iter().flat_map(|all| all.values_mut()) {
         let Some(property) = property.as_object_mut() else { continue };
-        // Those that are meant are `false`; serde's are empty objects.
+        // Our intended defaults are `false`; serde's are empty objects.
         if property.get("default").is_some_and(Value::is_object) {
             property.remove("default");
         }
@@ -114,7 +114,7 @@ fn only_choice(property: &mut Map<String, Value>) {
     }
 }
 
-/// [`plain`], and no default is written into it by the API server.
+/// Like [`plain`], but removes all defaults.
 pub(crate) fn status(schema: &mut Schema) {
     plain(schema);
     let properties = schema.get_mut("properties").and_then(Value::as_object_mut);

@@ -1,10 +1,9 @@
-//! The older version, served beside v1beta1: types that are there for its schema. Whoever works with
-//! an object works with v1beta1, see [`super::convert`].
+//! The v1alpha1 types, which exist for their schema. The operator works with v1beta1; see
+//! [`super::convert`].
 //!
-//! Plan and status of a BatchRelease are the same in both, and so are their types; where a map has
-//! fields that only one version knows, what both know is a type of its own ([`CanaryFields`],
-//! [`StepFields`]). Unlike those of v1beta1, types here keep no `rest`: nobody writes them, and a
-//! conversion works on the raw object.
+//! Both versions share the types for a BatchRelease's plan and status, and for the common parts of
+//! a Rollout ([`CanaryFields`], [`StepFields`]). These types have no `rest` field, because they are
+//! never written and conversion works on raw JSON.
 
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -40,23 +39,24 @@ use super::schema;
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, description = "What is released, and in which steps.")]
 pub struct RolloutSpec {
-    /// What is released.
+    /// A reference to the workload.
     pub object_ref: ObjectRef,
 
-    /// In which steps.
+    /// The release strategy.
     pub strategy: Strategy,
 
-    /// Deprecated and without effect; the label rollouts.kruise.io/rollout-id of the workload counts.
+    /// Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the workload instead.
     #[serde(default, rename = "rolloutID", skip_serializing_if = "Option::is_none")]
     pub rollout_id: Option<String>,
 
-    /// True: changes of the workload are not held any more; in mid-release, what is left is updated.
+    /// If true, changes of the workload are no longer held. During a release, the remaining Pods
+    /// are updated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::disabled")]
     pub disabled: Option<bool>,
 }
 
-/// Names what is released.
+/// A reference to the workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain)]
@@ -66,14 +66,13 @@ pub struct ObjectRef {
     pub workload_ref: Option<WorkloadRef>,
 }
 
-/// How a release goes on. Whether in batches is said by the annotation
-/// rollouts.kruise.io/rolling-style. Apart from that of v1beta1, since its canary is another, and
-/// blueGreen is none of its own fields: it is there for what is converted.
+/// The release strategy; the annotation rollouts.kruise.io/rolling-style selects batches. Its
+/// canary differs from v1beta1's, and blueGreen exists only for converted objects.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = one_strategy)]
 pub struct Strategy {
-    /// True: the release stands still.
+    /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
@@ -81,28 +80,28 @@ pub struct Strategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
 
-    /// Of v1beta1: release by a second set of Pods; kept, but not served.
+    /// Blue-green release settings. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]
     pub blue_green: Option<Value>,
 }
 
-/// The steps, and what holds for all of them; as many as there are, where v1beta1 has a bound.
+/// The steps and their common settings. Unlike in v1beta1, their number is not limited.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_steps)]
 pub struct Canary {
-    /// The batches, in order; each says how many Pods are updated at its end.
+    /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub steps: Option<Vec<Step>>,
 
-    /// What v1beta1 says as well.
+    /// The fields shared with v1beta1.
     #[serde(flatten)]
     pub common: CanaryFields,
 }
 
-// Apart from that of v1beta1: `weight` sizes a batch where there are no replicas, `traffic` sizes none.
-/// One batch.
+// Differs from v1beta1: `weight` sizes a step that has no replicas, while `traffic` never does.
+/// One step.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_size)]
@@ -112,7 +111,7 @@ pub struct Step {
     #[schemars(schema_with = "schema::small_integer")]
     pub weight: Option<i64>,
 
-    /// What v1beta1 says as well.
+    /// The fields shared with v1beta1.
     #[serde(flatten)]
     pub common: StepFields,
 }
@@ -122,7 +121,7 @@ fn some_size(schema: &mut schemars::Schema) {
     rules(schema, &[(rule, "weight and replicas cannot be empty at the same time")]);
 }
 
-/// Where a release stands: as in v1beta1, without the two fields for `kubectl get`.
+/// The v1beta1 status without the two fields for `kubectl get`.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(transparent)]
 pub struct OldRolloutStatus(pub Map<String, Value>);
@@ -172,7 +171,7 @@ impl JsonSchema for OldRolloutStatus {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, description = "What is released, and how far it may go.")]
 pub struct BatchReleaseSpec {
-    /// What is updated.
+    /// A reference to the workload.
     pub target_reference: ObjectRef,
     /// The batches.
     pub release_plan: super::batch_release::ReleasePlan,

@@ -1,7 +1,6 @@
-//! Between the resource and the engine: what is asked for goes in, the status goes both ways.
+//! Converts the spec to engine types, and the status in both directions.
 //!
-//! A status that goes out and is read again is the same value, or every look would find something
-//! new to write.
+//! A status must survive the round trip unchanged, or every reconcile would write it again.
 
 use engine::account::{PodRow, PodState};
 use engine::front::statefulset_rollout as inner;
@@ -20,11 +19,11 @@ use super::status::{
 };
 use super::version::pod_version;
 
-/// From this many Pods on, rows at rest leave out what follows from the rest of the status, so that
-/// the object stays far below the 256 KiB that a thousand full rows would fill.
+/// From this many Pods on, rows of settled Pods omit values that the rest of the status implies. A
+/// thousand full rows would take 256 KiB.
 const SHORT_ROWS_FROM: usize = 100;
 
-/// What a stored resource asks for, as the engine sees it, and the document that is applied for it.
+/// Converts the spec for the engine, and builds the desired StatefulSet.
 pub fn engine_rollout(resource: &StatefulsetRollout) -> Result<(Rollout, Desired), DesiredError> {
     let desired = desired(resource)?;
     let spec = &resource.spec;
@@ -69,7 +68,7 @@ fn build(resource: &StatefulsetRollout) -> Build {
     Build { version, branch, commit, origin }
 }
 
-/// The status as it was last written. What is absent or unknown reads as its default.
+/// Converts the stored status for the engine. Absent or unknown values become defaults.
 pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
     let conditions: Vec<inner::Condition> =
         status.conditions.iter().filter_map(condition_in).collect();
@@ -129,8 +128,8 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
     }
 }
 
-/// The status to write for a resource. What the engine does not hold (the Slack message) is taken
-/// from the status that the resource has.
+/// The status to write. Fields that the engine doesn't know (notices, the Slack message) are copied
+/// from the current status.
 pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> StatefulsetRolloutStatus {
     let before = resource.status.as_ref();
     let (updated, target, replicas) =
@@ -192,7 +191,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
     }
 }
 
-/// The revision and version that a row at rest has unless it says otherwise.
+/// The revision and version that a short row implies.
 fn at_rest<'a>(
     state: PodState,
     update: &'a str,
@@ -315,7 +314,7 @@ pub fn selector(selector: Option<&Value>) -> String {
     parts.join(",")
 }
 
-/// Numbers of Pods are never negative and far below the limit; what is not is held to the range.
+/// Clamps a Pod count to the range of `u32`.
 fn narrow(number: i64) -> u32 {
     u32::try_from(number.max(0)).unwrap_or(u32::MAX)
 }

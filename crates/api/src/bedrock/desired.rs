@@ -1,4 +1,4 @@
-//! The StatefulSet that a rollout asks for, as the document that is applied to the API server.
+//! Builds the StatefulSet that a rollout asks for, as a document for server-side apply.
 
 use engine::world::Strategy;
 use kube::ResourceExt;
@@ -13,7 +13,7 @@ use crate::canonical::fingerprint;
 /// In place of an owner reference, so that deleting the resource leaves the StatefulSet alone.
 pub const OWNER_ANNOTATION: &str = "sluice.dev/owned-by";
 
-/// Why no StatefulSet can be made of a resource.
+/// Why a rollout does not yield a StatefulSet.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum DesiredError {
     #[error(
@@ -29,7 +29,7 @@ pub enum DesiredError {
     NoSpec { name: String },
 }
 
-/// The StatefulSet that is wanted, all but its strategy.
+/// The desired StatefulSet, without its update strategy.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Desired {
     namespace: String,
@@ -47,19 +47,19 @@ impl Desired {
         &self.name
     }
 
-    /// Fingerprint of everything that is asked for but the strategy; 16 hexadecimal digits.
+    /// A hash of the document, as 16 hexadecimal digits.
     pub fn hash(&self) -> &str {
         &self.hash
     }
 
-    /// The document without a strategy: what [`matches`](super::matches::matches) is asked with.
+    /// The document without a strategy, as passed to [`matches`](super::matches::matches).
     pub fn document(&self) -> &Value {
         &self.document
     }
 
     /// The whole document for a server-side apply.
     ///
-    /// It cannot take away a partition that is not ours: over a live set that has one, OnDelete is
+    /// An apply cannot remove a partition that another manager owns. On such a set OnDelete is
     /// invalid until [`update_strategy`] has been patched in.
     pub fn apply(&self, strategy: Strategy) -> Value {
         let mut document = self.document.clone();
@@ -72,8 +72,8 @@ impl Desired {
 
 /// `spec.updateStrategy` for a merge patch.
 ///
-/// The explicit null takes away a partition that somebody else set or the API server defaulted:
-/// beside OnDelete it would make the object invalid. In an apply a null takes away nothing.
+/// The explicit null removes a partition set by someone else or by defaulting, which would be
+/// invalid with OnDelete. In an apply, a null would remove nothing.
 pub fn update_strategy(strategy: Strategy) -> Value {
     match strategy {
         Strategy::OnDelete => json!({"type": "OnDelete", "rollingUpdate": null}),
@@ -83,11 +83,10 @@ pub fn update_strategy(strategy: Strategy) -> Value {
     }
 }
 
-/// What a stored resource asks for.
+/// Builds the desired StatefulSet of a stored rollout.
 ///
-/// Of the embedded metadata, name, namespace, labels and annotations count; nulls, `status` and
-/// `creationTimestamp`, which Go clients write, do not. `replicas` is absent if the resource leaves
-/// it out.
+/// It keeps the embedded name, namespace, labels and annotations, and drops the nulls, `status` and
+/// `creationTimestamp` that Go clients write. `replicas` is absent if the rollout omits it.
 pub fn desired(rollout: &StatefulsetRollout) -> Result<Desired, DesiredError> {
     let rollout_name = rollout.name_any();
     let statefulset = &rollout.spec.statefulset;

@@ -1,7 +1,7 @@
-//! Whether every field that is asked for stands in the live object with the same value.
+//! Checks that every desired field has the same value in the live object.
 //!
-//! The live object has more: defaults of the API server, sidecars of webhooks, fields of others. So
-//! maps are compared as subsets and lists of named things by name.
+//! The live object also has defaults, injected sidecars and other managers' fields, so maps are
+//! compared as subsets and named list items by name.
 
 use std::collections::BTreeSet;
 
@@ -14,13 +14,14 @@ pub fn matches(live: &Value, desired: &Value) -> bool {
     drift(live, desired).is_empty()
 }
 
-/// Paths of the fields that are asked for and are absent or different in the live object.
+/// Paths of the desired fields that are missing or different in the live object.
 ///
-/// Equal are: null, absent and empty (and zero where it is absent); quantities of the same amount (under `limits`, `requests`,
-/// `sizeLimit`, `divisor`); a protocol of TCP and none. A number and a string of digits are not.
+/// These count as equal: null, absent and empty; zero and absent; quantities of the same amount
+/// (under `limits`, `requests`, `sizeLimit`, `divisor`); protocol TCP and none. A number and a
+/// string of digits differ.
 pub fn drift(live: &Value, desired: &Value) -> Vec<String> {
     let mut paths = Vec::new();
-    // The API server's own answer, in which both are always as asked for.
+    // `apiVersion` and `kind` always match, so skip them.
     for field in ["metadata", "spec"] {
         let wanted = desired.get(field).unwrap_or(&Value::Null);
         compare(live.get(field), wanted, field, false, &mut paths);
@@ -84,7 +85,7 @@ fn lists(live: &[Value], desired: &[Value], path: &str, out: &mut Vec<String>) {
     }
 }
 
-/// By what things in a list are told apart, first that fits; as the API server merges them.
+/// The merge keys of list items, as the API server uses them. The first that fits is used.
 const LIST_KEYS: [&[&str]; 4] =
     [&["name"], &["mountPath"], &["devicePath"], &["containerPort", "protocol"]];
 
@@ -111,7 +112,7 @@ fn by_key<'a>(items: &'a [Value], keys: &[&str]) -> Option<Vec<(String, &'a Valu
     Some(found)
 }
 
-/// What Go's `omitempty` leaves out, whether or not the field is a pointer.
+/// Whether Go's `omitempty` drops this value, for pointer and plain fields alike.
 fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
@@ -122,8 +123,8 @@ fn is_empty(value: &Value) -> bool {
     }
 }
 
-/// What Go's `omitempty` leaves out where the field is no pointer: `hostNetwork: false` is stored as
-/// nothing. Where it is a pointer it is stored, and so is never compared with nothing.
+/// Whether Go's `omitempty` drops this value from a non-pointer field, like `hostNetwork: false`.
+/// Pointer fields store their zero, so they are never compared with an absent value.
 fn is_zero(value: &Value) -> bool {
     *value == Value::Bool(false) || value.as_f64() == Some(0.0)
 }

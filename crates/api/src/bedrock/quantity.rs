@@ -1,4 +1,4 @@
-//! Kubernetes resource quantities, far enough to say whether two of them are the same amount.
+//! Parses Kubernetes resource quantities in order to compare them.
 
 use serde_json::Value;
 
@@ -9,7 +9,7 @@ pub(super) fn same_amount(left: &Value, right: &Value) -> Option<bool> {
     Some(nanos(left)? == nanos(right)?)
 }
 
-/// One spelling for every quantity of one amount; `None` for what is no quantity.
+/// A canonical spelling of the quantity; `None` if the value is not a quantity.
 pub fn amount(value: &Value) -> Option<String> {
     nanos(value).map(|nanos| nanos.to_string())
 }

@@ -1,9 +1,8 @@
-//! Giving `replicas` up without scaling the set.
+//! Gives up ownership of `replicas` without scaling the StatefulSet.
 //!
-//! A field that an apply owned and no longer names is removed, if nobody else owns it, and the API
-//! server then fills in its default: a resource that stops naming `replicas`, so that an autoscaler
-//! may have it, would scale its StatefulSet to one Pod. So another field manager takes the field at
-//! its live value first.
+//! When an apply omits a field that only its manager owns, the API server resets the field to its
+//! default. Removing `replicas` from a rollout, say for an autoscaler, would thus scale the set to
+//! one Pod. To prevent that, a second field manager first takes over the field at its live value.
 
 use serde_json::{Value, json};
 
@@ -22,11 +21,11 @@ pub fn owns_replicas(managed_fields: &Value, manager: &str) -> bool {
     })
 }
 
-/// What [`REPLICAS_MANAGER`] has to apply (forced) before the desired document, which names no
-/// `replicas`, is applied by a manager that owns it. `None` when the document names it.
+/// The document that [`REPLICAS_MANAGER`] must force-apply before the owner of `replicas` applies
+/// without that field. `None` if `desired` sets `replicas`.
 ///
-/// Carries the resourceVersion of the live object: an autoscaler that was faster is not undone, the
-/// apply ends in a conflict and is tried again.
+/// It carries the live resourceVersion, so a concurrent autoscaler causes a conflict and a retry
+/// instead of being overwritten.
 pub fn hand_over_replicas(desired: &Desired, live: &Value) -> Option<Value> {
     if desired.document().pointer("/spec/replicas").is_some() {
         return None;

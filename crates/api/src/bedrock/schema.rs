@@ -1,6 +1,6 @@
-//! Schemas of the plain spec fields: limits, defaults and rules, as the API server enforces them.
+//! Field schemas with the limits, defaults and rules that the API server enforces.
 //!
-//! By hand and not derived, because a derived `Option` is `nullable` and loses its default.
+//! They are written by hand because a derived `Option` is `nullable` and loses its default.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 
@@ -94,7 +94,7 @@ pub(super) fn date_time(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "format": "date-time", "nullable": true })
 }
 
-/// Serde's defaults are for reading; the API server is not to write them into a status.
+/// Removes serde's defaults, which the API server should not write into a status.
 pub(super) fn without_defaults(schema: &mut Schema) {
     let properties = schema.get_mut("properties").and_then(|all| all.as_object_mut());
     for property in properties.into_iter().flat_map(|all| all.values_mut()) {

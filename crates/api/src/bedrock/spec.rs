@@ -1,4 +1,4 @@
-//! The spec of a `StatefulsetRollout`, field for field as published, and ours beside it.
+//! The spec of a `StatefulsetRollout`: the published fields, plus Sluice's own.
 
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -8,10 +8,10 @@ use super::schema;
 use super::statefulset::{RawStatefulSet, statefulset_schema};
 use super::status::StatefulsetRolloutStatus;
 
-/// What the engineer wants: a StatefulSet, and how far and how fast it is rolled out.
+/// The desired StatefulSet, and how far and how fast to roll it out.
 ///
-/// Optional fields stay absent when absent, so that a manifest comes out of these types as it went
-/// in; the getters give the defaults.
+/// Absent fields stay absent, so that a manifest survives a round trip; the getters supply the
+/// defaults.
 #[derive(CustomResource, JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[kube(
     group = "bedrock.operator.slack.com",
@@ -56,12 +56,12 @@ pub struct StatefulsetRolloutSpec {
     #[schemars(schema_with = "schema::short_text")]
     pub channel: Option<String>,
 
-    /// Least seconds between two Pod rotations.
+    /// Minimum number of seconds between two Pod evictions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::eviction_interval")]
     pub min_pod_eviction_interval_seconds: Option<i64>,
 
-    /// How much the operator tells the channel.
+    /// Verbosity of the Slack notifications.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::notify_level")]
     pub notify_level: Option<NotifyLevel>,
@@ -71,7 +71,7 @@ pub struct StatefulsetRolloutSpec {
     #[schemars(schema_with = "schema::pause_requested")]
     pub pause_requested: Option<bool>,
 
-    /// How much of the set is to run the new revision, 0 to 100.
+    /// Percentage of Pods that should run the new revision, 0 to 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::percent")]
     pub percent: Option<i64>,
@@ -86,12 +86,12 @@ pub struct StatefulsetRolloutSpec {
     #[schemars(schema_with = "schema::text")]
     pub rollout_identity: Option<String>,
 
-    /// Consul services that must see a Pod healthy before it counts.
+    /// Consul services in which a Pod must be healthy to count as ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::service_discovery")]
     pub service_discovery: Option<ServiceDiscovery>,
 
-    /// The StatefulSet that is wanted.
+    /// The desired StatefulSet.
     #[schemars(schema_with = "statefulset_schema")]
     pub statefulset: RawStatefulSet,
 
@@ -106,7 +106,7 @@ pub struct StatefulsetRolloutSpec {
     pub version_leak: Option<VersionLeak>,
 }
 
-/// Callback of the Bedrock API; without both parts there is none.
+/// The Bedrock API callback. It needs both fields.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Bapi {
@@ -130,7 +130,7 @@ pub struct ServiceDiscovery {
     pub service_names: Option<Vec<String>>,
 }
 
-/// How much a channel is told.
+/// Verbosity of the Slack notifications.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum NotifyLevel {
@@ -140,7 +140,7 @@ pub enum NotifyLevel {
     None,
 }
 
-/// What becomes of an unready Pod whose eviction the budget refuses.
+/// How to handle an unready Pod whose eviction the budget refuses.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
 pub enum UnhealthyPods {
     /// Name the budget and its `unhealthyPodEvictionPolicy`.

@@ -1,14 +1,14 @@
-//! The embedded StatefulSet: raw JSON from end to end, under a structural schema written by hand.
+//! The embedded StatefulSet, kept as raw JSON under a hand-written structural schema.
 //!
-//! Raw, because a typed Pod template would drop every field newer than our types. The schema knows
-//! each field of an `apps/v1` StatefulSet and what Go clients write beside it (`status`, null
-//! `creationTimestamp`); unknown fields live on in the Pod template's `spec` alone.
+//! A typed Pod template would drop every field that is newer than our types. The schema lists all
+//! fields of an `apps/v1` StatefulSet, plus the `status` and null `creationTimestamp` that Go
+//! clients write. Unknown fields are preserved only in the Pod template's `spec`.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-/// An `apps/v1` StatefulSet as it was written, never interpreted on its way through.
+/// An `apps/v1` StatefulSet exactly as the user wrote it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RawStatefulSet(pub Value);
@@ -358,8 +358,8 @@ fn text(description: &str, longest: u32) -> Value {
     json!({"type": "string", "maxLength": longest, "description": description})
 }
 
-/// Every Pod has a place in the account of a rollout: a digit too many must not fill the memory of
-/// the operator that serves all others.
+/// The engine allocates a slot per replica. The maximum keeps a typo from exhausting the shared
+/// operator's memory.
 fn replicas() -> Value {
     let mut replicas = count("Number of Pods; absent leaves it to an autoscaler.");
     replicas["maximum"] = json!(100_000);

@@ -1,5 +1,5 @@
-//! The status of a `StatefulsetRollout`: the published struct with its names, odd ones included, and
-//! ours below it. Nothing that a restart needs is kept anywhere else.
+//! The status of a `StatefulsetRollout`: the published fields under their exact names, then
+//! Sluice's own. It holds all the state that a restarted operator needs.
 
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -8,20 +8,20 @@ use serde::{Deserialize, Serialize};
 use super::schema;
 use crate::history::HistoryStatus;
 
-/// What the operator knows about a rollout.
+/// The observed state of the rollout.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::without_defaults)]
 pub struct StatefulsetRolloutStatus {
-    /// Where the rollout is in its life.
+    /// The phase of the rollout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<Phase>,
 
-    /// The percent that this status speaks of; spec.percent at the end of a rollout.
+    /// The percentage that this status describes; equals spec.percent at the end of a rollout.
     #[serde(rename = "percentDeployed", skip_serializing_if = "Option::is_none")]
     pub percent_requested: Option<i64>,
 
-    /// Why the rollout is in this phase, for people.
+    /// A human-readable explanation of the phase.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
 
@@ -40,7 +40,7 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "is_false")]
     pub deleted: bool,
 
-    /// The Pods of the StatefulSet; short rows for those at rest in a large set.
+    /// The Pods of the StatefulSet. In a large set, entries of settled Pods are abbreviated.
     #[serde(rename = "Pods", skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<Pod>,
 
@@ -53,11 +53,11 @@ pub struct StatefulsetRolloutStatus {
     #[schemars(schema_with = "schema::date_time")]
     pub last_updated: Option<Timestamp>,
 
-    /// Stage of the last callback that was taken.
+    /// Stage of the last accepted callback.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub last_callback_stage_id: String,
 
-    /// Branch, commit and the like of what is rolled out.
+    /// Branch, commit, origin and version of the build being rolled out.
     #[serde(skip_serializing_if = "BuildMetadata::is_empty")]
     pub build_metadata: BuildMetadata,
 
@@ -77,11 +77,11 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "is_false")]
     pub statefulset_spec_current: bool,
 
-    /// The rollout identity that this status speaks of.
+    /// The rollout identity that this status describes.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rollout_identity: String,
 
-    /// The generation that this status speaks of.
+    /// The generation that this status describes.
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_generation: i64,
 
@@ -102,7 +102,7 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
-    /// Pods that are wanted.
+    /// Desired number of Pods.
     pub replicas: i64,
 
     /// Pods that may run the update revision now.
@@ -126,38 +126,38 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub selector: String,
 
-    /// UIDs of Pods about to be evicted, or evicted and not seen gone.
+    /// UIDs of Pods that are about to be evicted, or were evicted and still exist.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub evicting: Vec<String>,
 
-    /// When the last eviction was asked for.
+    /// When the last eviction was requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub last_eviction_time: Option<Timestamp>,
 
-    /// When the rollout last came nearer to its target.
+    /// When the rollout last made progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub last_progress_time: Option<Timestamp>,
 
-    /// The progress that lastProgressTime speaks of.
+    /// The progress, in Pods, at lastProgressTime.
     #[serde(skip_serializing_if = "is_zero")]
     pub progressed_replicas: i64,
 
-    /// Seconds since the last progress for which the deadline stood still.
+    /// Seconds since the last progress that do not count towards the deadline.
     #[serde(skip_serializing_if = "is_zero")]
     pub paused_seconds: i64,
 
-    /// Since when the deadline stands still now.
+    /// When the deadline's timer was stopped, if it is stopped now.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub stopped_since: Option<Timestamp>,
 
-    /// Fingerprint of the StatefulSet that this status speaks of, applied or not.
+    /// Hash of the desired StatefulSet that this status describes, whether applied or not.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub statefulset_hash: String,
 
-    /// What was last applied to the StatefulSet.
+    /// The operator's last write to the StatefulSet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statefulset_applied: Option<StatefulsetApplied>,
 
@@ -166,7 +166,7 @@ pub struct StatefulsetRolloutStatus {
     pub notices: Vec<crate::StoredNotice>,
 }
 
-/// Where a rollout is in its life. The last two are final.
+/// The phase of a rollout. RolloutDone and RolloutFailed are final.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
 pub enum Phase {
     RolloutPending,
@@ -186,10 +186,10 @@ pub struct Pod {
     /// UID of the Pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub uid: String,
-    /// Node that it runs on.
+    /// The Node that the Pod runs on.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub node: String,
-    /// Its revision.
+    /// Revision of the Pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub revision: String,
     /// Label app.kubernetes.io/version, else image tag.
@@ -198,13 +198,13 @@ pub struct Pod {
     /// Ready in Kubernetes.
     #[serde(skip_serializing_if = "is_false")]
     pub ready: bool,
-    /// Passing in service discovery; absent where nobody asks it.
+    /// Whether the Pod is healthy in service discovery. Unset if that is not checked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service_discovery_ready: Option<bool>,
-    /// What it is doing.
+    /// State of the Pod in the rollout.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub state: String,
-    /// Since when.
+    /// When the Pod entered this state.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub since: Option<Timestamp>,
@@ -213,7 +213,7 @@ pub struct Pod {
     pub leaked: bool,
 }
 
-/// A condition as Kubernetes has them.
+/// A status condition.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::without_defaults)]
@@ -223,17 +223,17 @@ pub struct Condition {
     pub type_: String,
     /// True, False or Unknown.
     pub status: String,
-    /// One word for machines.
+    /// A machine-readable reason.
     #[serde(default)]
     pub reason: String,
-    /// A sentence for people.
+    /// A human-readable message.
     #[serde(default)]
     pub message: String,
     /// When the status last changed.
     #[serde(default)]
     #[schemars(schema_with = "schema::date_time")]
     pub last_transition_time: Option<Timestamp>,
-    /// The generation that it speaks of.
+    /// The generation that this condition describes.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub observed_generation: i64,
 }
@@ -282,12 +282,12 @@ impl BuildMetadata {
     }
 }
 
-/// Where the Slack message of a rollout is.
+/// Identifies the rollout's Slack message.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::without_defaults)]
 pub struct SlackMessage {
-    /// Channel that it is in.
+    /// Channel of the message.
     pub channel: String,
     /// Slack's id of the message.
     pub ts: String,
@@ -296,7 +296,7 @@ pub struct SlackMessage {
     pub pages: Vec<String>,
 }
 
-/// What was last applied to the StatefulSet, to tell a foreign change from our own.
+/// The operator's last write to the StatefulSet, used to detect changes by others.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::without_defaults)]
@@ -305,7 +305,7 @@ pub struct StatefulsetApplied {
     pub uid: String,
     /// Fingerprint of the document, without the update strategy.
     pub hash: String,
-    /// Generation of the StatefulSet that came of it.
+    /// Generation of the StatefulSet after the write.
     pub generation: i64,
 }
 

@@ -1,5 +1,5 @@
-//! What is wrong with a `StatefulsetRollout`, or will block later, beyond what the API server says
-//! by itself; and, for `lint`, that as well.
+//! Validates a `StatefulsetRollout` and warns about settings that will block it later. It repeats
+//! the API server's checks, so that `lint` works offline.
 
 use std::collections::BTreeSet;
 
@@ -10,14 +10,15 @@ use super::statefulset::RawStatefulSet;
 use crate::finding::{Finding, Severity};
 use crate::structural;
 
-/// What the operator that is asked can serve. The default says nothing about it.
+/// The integrations that the operator has configured. The default assumes all, so it causes no
+/// warnings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Capabilities {
-    /// It has a token for Slack.
+    /// A Slack token is configured.
     pub channel: bool,
-    /// It may call the Bedrock API.
+    /// Bedrock API callbacks are enabled.
     pub callback: bool,
-    /// It has the address of a Consul.
+    /// A Consul address is configured.
     pub discovery: bool,
 }
 
@@ -29,9 +30,9 @@ impl Default for Capabilities {
 
 const TEMPLATE: &str = "spec.statefulset.spec.template";
 
-/// Everything there is to say about a manifest, errors first, each with its path.
+/// Validates a manifest and returns the findings, errors first.
 ///
-/// Takes raw JSON, so that a manifest of the wrong shape gets an answer too.
+/// Takes raw JSON, so that a malformed manifest gets findings too.
 pub fn validate(rollout: &Value, capabilities: &Capabilities) -> Vec<Finding> {
     let mut findings = structural::check(rollout, super::crd_schema());
     kind(rollout, &mut findings);
@@ -46,9 +47,9 @@ pub fn validate(rollout: &Value, capabilities: &Capabilities) -> Vec<Finding> {
     findings
 }
 
-/// Fields of a StatefulSet that may not change and would.
+/// Reports the immutable StatefulSet fields that `desired` would change.
 ///
-/// `live` and `desired` are whole StatefulSets; a field that `desired` leaves out stays as it is.
+/// Both arguments are whole StatefulSets; a field that `desired` omits stays unchanged.
 pub fn immutable_changes(live: &Value, desired: &Value) -> Vec<Finding> {
     let name = live.pointer("/metadata/name").and_then(Value::as_str).unwrap_or_default();
     ["selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"]
@@ -61,7 +62,8 @@ pub fn immutable_changes(live: &Value, desired: &Value) -> Vec<Finding> {
             let covers = |left: &Value, right: &Value| {
                 matches(&serde_json::json!({"spec": left}), &serde_json::json!({"spec": right}))
             };
-            // A selector that lost a label changes too; claims have defaults that are not ours.
+            // Compare selectors both ways, to catch a removed label. Claims have server defaults,
+            // so compare them one way.
             !covers(&found, &wanted) || (*field == "selector" && !covers(&wanted, &found))
         })
         .map(|field| {
@@ -211,7 +213,7 @@ fn pods(rollout: &Value, out: &mut Vec<Finding>) {
                 }
             }
         }
-        // Of the wrong shape: said already.
+        // The schema check has reported the wrong type.
         Some(_) => {}
     }
     if let Some(policy) = text(rollout, &format!("{spec}.restartPolicy"))
@@ -230,8 +232,8 @@ fn pods(rollout: &Value, out: &mut Vec<Finding>) {
     }
 }
 
-/// Entries of one name in a list that server-side apply merges by it. A plain update takes them with a
-/// warning, an apply does not take them at all.
+/// Rejects duplicate merge keys in lists. A plain update only warns about them, but server-side
+/// apply fails.
 fn twins(rollout: &Value, out: &mut Vec<Finding>) {
     let path = format!("{TEMPLATE}.spec");
     let Some(spec) = at(rollout, &path) else { return };

@@ -1,4 +1,4 @@
-//! What a Pod template runs, in the words that people use for it: image and version.
+//! Reads the image and version of a Pod template.
 
 use serde_json::Value;
 

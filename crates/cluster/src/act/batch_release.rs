@@ -1,10 +1,10 @@
-//! Carries out one action of a `BatchRelease`, one request after another, and reports how far it got.
+//! Carries out one action of a `BatchRelease` and reports how far it got.
 //!
-//! RBAC: `patch` on `batchreleases` (its finalizer), on workloads of each kind and on `pods`
-//! (labels); `list`, `create` and `patch` on `replicasets`; and what evictions need.
+//! RBAC: `patch` on `batchreleases` (the finalizer), on workloads and their status, and on `pods`
+//! (labels); `list`, `create` and `patch` on `replicasets`; and the permissions for evictions.
 //!
-//! Each write is a merge patch that names the UID and the resourceVersion of what was looked at: whoever was
-//! faster is looked at first. A label needs the UID alone.
+//! Patches carry the observed UID and resourceVersion, so a concurrent change causes a conflict and
+//! a new reconcile. Pod labels only need the UID.
 
 use api::batches::names::{
     BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
@@ -36,8 +36,8 @@ use crate::workload::{Take, extra_status_patch};
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 8;
 
-/// Carries out `action` on what was seen. `go_on` is asked before each request; anything but
-/// [`GoOn::Yes`] ends the action there.
+/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// the action.
 pub async fn act(
     api_client: &ApiClient,
     seen: &Observed,
@@ -149,10 +149,10 @@ impl Writer<'_> {
         self.patch(&object, patch(&live.object)).await;
     }
 
-    /// Makes the new ReplicaSet, under the first of its names that is free.
+    /// Creates the new ReplicaSet under the first free name.
     ///
-    /// Read first, once for each release: one that the Deployment's own controller made a moment before the
-    /// Deployment was held may not be in the caches, and two of one template are one too many.
+    /// It lists the ReplicaSets first, once per release. The Deployment controller may have created
+    /// one just before the hold that the caches don't show yet, and we must not create a duplicate.
     async fn create(&mut self, size: u32) {
         let Some(live) = &self.seen.workload else { return };
         if !self.work.may() {
@@ -195,7 +195,7 @@ impl Writer<'_> {
         source.collection(served, Some(&self.seen.key.namespace))
     }
 
-    /// Some at once; stops after those in which one fails.
+    /// Labels Pods in concurrent chunks, and stops after a chunk with a failure.
     async fn label(&mut self, pods: &[Label]) {
         let namespace = &self.seen.key.namespace;
         for some in pods.chunks(AT_ONCE) {
@@ -213,7 +213,7 @@ impl Writer<'_> {
             });
             for written in join_all(writes).await {
                 match written {
-                    // Another Pod by now, or gone.
+                    // The Pod was replaced or deleted.
                     Err(Error::Conflict { .. } | Error::Gone { .. }) => {}
                     written => self.note(PodSeen::SOURCE.title, written),
                 }
@@ -230,7 +230,7 @@ impl Writer<'_> {
         }
     }
 
-    /// What came of a write.
+    /// Records the result of a write.
     fn note(&mut self, title: &'static str, written: Result<Value, Error>) {
         match written {
             Ok(object) => self.work.note(title, &object),
@@ -280,11 +280,11 @@ fn labels(mark: &Mark) -> Value {
     json!({"metadata": {"labels": labels}})
 }
 
-/// A ReplicaSet of the Deployment that has its template already, as the server has it now.
+/// Asks the API server for a ReplicaSet of the Deployment that already has its template.
 async fn twin(client: &Client, path: String, live: &Live) -> Result<Option<String>, Error> {
     let object = format!("ReplicaSets of {}", live.workload);
     let (verb, method, content) = ("list", Method::GET, Content::Json);
-    // Keys and values of labels need no escaping; expressions would, and narrow the list only more.
+    // Use only `matchLabels`, which needs no escaping. Expressions would merely narrow the list.
     let labels = live.object["spec"]["selector"]["matchLabels"].as_object();
     let labels = labels.into_iter().flatten();
     let labels = labels.map(|(key, value)| format!("{key}={}", value.as_str().unwrap_or_default()));

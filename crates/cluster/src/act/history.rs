@@ -1,4 +1,4 @@
-//! What is left behind of a release: one `RolloutHistory` for each rollout id of a Rollout.
+//! Writes one `RolloutHistory` for each rollout id of a Rollout.
 //!
 //! RBAC: `create` and `get` on `rollouthistories`, `patch` on their status; `list` on `pods`.
 
@@ -19,11 +19,10 @@ use crate::wire::{self, ApiRequest, Content};
 const VERSION: &str = "rollouts.kruise.io/v1alpha1";
 const LETTERS: usize = 6;
 
-/// Writes down how Rollout and workload were when the release of this id began. Once for each id: doing it
-/// again changes nothing.
+/// Records the Rollout and workload at the start of release `id`. Idempotent.
 ///
 /// # Errors
-/// What the server said, or that it said nothing.
+/// The request failed or timed out.
 pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
     let named = &seen.rollout.spec.workload_ref;
     let name = name(seen, id);
@@ -53,15 +52,15 @@ pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<
     }
 }
 
-/// Adds which Pods each step has updated, once the release of this id is over.
+/// Records the Pods that each step updated, once release `id` is over.
 ///
 /// # Errors
-/// What the server said, or that it said nothing.
+/// A request failed or timed out.
 pub async fn complete(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
     let path = format!("{}/{}", collection(seen), name(seen, id));
     let history = match ask(api_client, seen, "get", Method::GET, path.clone(), None).await {
         Ok(history) => history,
-        // The gate came later.
+        // The gate was turned on after the release began.
         Err(Error::Gone { .. }) => return Ok(()),
         Err(error) => return Err(error),
     };
@@ -95,7 +94,7 @@ fn steps(pods: &Value) -> Vec<Value> {
     steps.into_iter().map(step).collect()
 }
 
-/// The Rollout's name and six letters, as the original has it; the same for the same release.
+/// The Rollout's name plus six letters, as in OpenKruise Rollouts, but deterministic for a release.
 fn name(seen: &Observed, id: &str) -> String {
     let hash = fingerprint(&json!([seen.uid.0, id]));
     let letter =

@@ -1,4 +1,4 @@
-//! Carries out decisions, one file per front, one request after another.
+//! Carries out the engine's actions as API requests. One file per front.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,26 +15,26 @@ pub mod rollout;
 pub mod statefulset_rollout;
 mod work;
 
-/// How long a busy server is left alone when it does not say.
+/// How long to back off from an overloaded server that sends no `Retry-After`.
 pub(crate) const BUSY: SignedDuration = SignedDuration::from_secs(5);
 
-/// What it takes to act.
+/// The client and clock that actions use.
 #[derive(Clone)]
 pub struct ApiClient {
-    /// The API server. Built without a retry of its own, which would hold an eviction for minutes.
+    /// Must not retry by itself, or an eviction could block for minutes.
     pub client: Client,
     /// The clock of the process.
     pub clock: Clock,
 }
 
-/// Whether an action may go on; asked before each request.
+/// Whether an action may continue; checked before each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GoOn {
-    /// It may.
+    /// Continue.
     Yes,
-    /// The rollout asks for something else by now: a pause, another template, its end.
+    /// The rollout was paused, edited or deleted since it was observed.
     Changed,
-    /// Somebody else leads, or may by now.
+    /// This process may have lost the lease.
     NotLeading,
     /// The process is about to stop.
     Stopping,
@@ -51,28 +51,27 @@ pub struct ActReport {
     pub apply_refused: Option<ApplyRefused>,
     /// A write to the StatefulSet that the server could not do, or did not answer.
     pub apply_failed: Option<ApplyRefused>,
-    /// Pods that are on their way out.
+    /// Pods whose eviction or deletion was accepted.
     pub accepted: BTreeSet<Uid>,
-    /// Pods that are not, and why.
+    /// Pods that were not removed, with the reason.
     pub refused: BTreeMap<Uid, Refusal>,
-    /// Until when the API server wants to be left alone.
+    /// Until when to back off from the API server.
     pub hold_until: Option<Timestamp>,
-    /// What `go_on` said when it stopped the action.
+    /// The result of `go_on` that stopped the action.
     pub stopped: Option<GoOn>,
-    /// The request of which nobody knows what came: no answer, a conflict, a failing server.
+    /// The message of a request that timed out, conflicted or hit a server error.
     pub failed: Option<String>,
-    /// What kind of failure that was, a word for metrics; `None` where it was a Pod that would not go.
+    /// The metric label for that failure; `None` for a failed eviction or deletion.
     pub error: Option<&'static str>,
-    /// What was written and is not in the caches yet.
+    /// Writes that the caches do not show yet.
     pub unseen: Unseen,
     /// How many requests were made.
     pub requests: u32,
 }
 
 impl ActReport {
-    /// Adds what came of this action to what is known of earlier ones.
-    ///
-    /// One that was stopped before its first request says nothing.
+    /// Merges this report into the outcome of earlier actions. A report without requests changes
+    /// nothing.
     pub fn add_to(self, outcome: &mut Outcome) {
         if self.requests == 0 {
             return;

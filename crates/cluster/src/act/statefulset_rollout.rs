@@ -1,6 +1,6 @@
-//! Carries out one action, one request after another, and reports how far it got.
+//! Carries out one action of a `StatefulsetRollout` and reports how far it got.
 //!
-//! Doing part of an action is normal: whatever stops it, the next look sees what is.
+//! Stopping partway is normal: the next reconcile starts from the actual state.
 
 use engine::action::Action;
 use engine::world::{Applied, ApplyRefused, Strategy};
@@ -13,8 +13,8 @@ use crate::disrupt::Removal;
 use crate::observe::statefulset_rollout::Observed;
 use crate::subject::{Front, Subject};
 
-/// Carries out `action` on what was seen. `go_on` is asked before each request; anything but
-/// [`GoOn::Yes`] ends the action there.
+/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// the action.
 pub async fn act(
     api_client: &ApiClient,
     seen: &Observed,
@@ -90,8 +90,8 @@ impl Writer<'_> {
         }
     }
 
-    /// What was applied last, if it still stands: a strategy alone leaves it so, under a new
-    /// generation. A foreign change since is not ours to cover up.
+    /// The last applied hash, if the set still matches it. A strategy patch carries it over to the
+    /// new generation, but must not hide someone else's edit.
     fn standing_hash(&self) -> Option<String> {
         let world = &self.seen.world;
         let workload = world.workload.as_ref()?;

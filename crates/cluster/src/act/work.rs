@@ -1,5 +1,5 @@
-//! One action under way, whichever front decided it: whether the next request may be made, patches of what was
-//! looked at, Pods that are asked to go one after another, and what came of it all.
+//! The parts of an action that all fronts share: the check before each request, conditional
+//! patches, evictions and the report.
 
 use engine::action::Victim;
 use engine::world::Refusal;
@@ -15,11 +15,11 @@ use crate::error::Error;
 use crate::subject::{Subject, Workload};
 use crate::wire::{self, ApiRequest, Content, FIELD_MANAGER};
 
-/// An object to be written, as it was looked at.
+/// The object to patch, with its preconditions.
 pub(super) struct Object<'a> {
-    /// As its watch is called.
+    /// The title of its watch.
     pub(super) title: &'static str,
-    /// As errors call it.
+    /// Its name in error messages.
     pub(super) words: String,
     pub(super) path: String,
     pub(super) uid: &'a str,
@@ -46,7 +46,7 @@ impl<'a> Object<'a> {
     }
 }
 
-/// One merge patch of the object that was looked at.
+/// Sends a merge patch with the observed UID and resourceVersion as preconditions.
 pub(super) async fn patch(
     client: &Client,
     object: &Object<'_>,
@@ -67,12 +67,12 @@ pub(super) async fn patch(
     wire::ask(client, &ask).await
 }
 
-/// The path of a write of ours.
+/// Adds our field manager to a request path.
 pub(super) fn managed(path: &str) -> String {
     format!("{path}?fieldManager={FIELD_MANAGER}")
 }
 
-/// An action that is under way.
+/// An action in progress.
 pub(super) struct Work<'a> {
     pub(super) api_client: &'a ApiClient,
     /// Whose action it is.
@@ -90,7 +90,7 @@ impl<'a> Work<'a> {
         Self { api_client, subject, go_on, report: ActReport::default() }
     }
 
-    /// Asks whether the next request may be made, and notes that it is.
+    /// Checks whether the next request may be made, and counts it if so.
     pub(super) fn may(&mut self) -> bool {
         match (self.go_on)() {
             GoOn::Yes => {
@@ -106,7 +106,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// One merge patch of what was looked at, if it may still be made.
+    /// Sends a conditional merge patch, unless the action has to stop.
     pub(super) async fn patch(&mut self, object: &Object<'_>, body: Value) -> Result<(), Error> {
         if !self.may() {
             return Ok(());
@@ -116,8 +116,8 @@ impl<'a> Work<'a> {
         Ok(())
     }
 
-    /// What was written is not in the caches yet. A deletion that is done at once answers with no version: the
-    /// next look at an old cache asks for it once more, and hears that it is gone.
+    /// Tracks a write until the caches show it. An immediate deletion returns no version; a
+    /// reconcile on a stale cache repeats it and gets a harmless 404.
     pub(super) fn note(&mut self, title: &'static str, written: &Value) {
         let version = written["metadata"]["resourceVersion"].as_str().unwrap_or_default();
         debug!(subject = %self.subject, title, version, "written");
@@ -126,8 +126,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// One Pod after another; stops at the first that is refused for a reason that would hold for
-    /// the next as well.
+    /// Removes Pods one by one, and stops at a refusal that would apply to the next Pod too.
     pub(super) async fn disrupt(&mut self, pods: &[Victim], way: Removal) {
         for (done, pod) in pods.iter().enumerate() {
             if !self.may() {
@@ -166,7 +165,7 @@ impl<'a> Work<'a> {
         self.report.refused.extend(left);
     }
 
-    /// The server wants to be left alone.
+    /// Backs off from an overloaded server.
     pub(super) fn hold(&mut self, seconds: Option<u32>) {
         let pause = seconds.map_or(BUSY, |seconds| SignedDuration::from_secs(seconds.into()));
         self.report.hold_until = self.api_client.clock.now().checked_add(pause).ok();

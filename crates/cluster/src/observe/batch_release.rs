@@ -1,4 +1,4 @@
-//! Puts the world of a `BatchRelease` together from the caches.
+//! Builds the `World` of a `BatchRelease` from the caches.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,43 +19,43 @@ use crate::subject::Workload;
 use crate::unseen::Unseen;
 use crate::workload::{Ownership, Snapshot, annotation, hand_back, replica_sets};
 
-/// How long a batch may take without progress where its workload does not say.
+/// The progress deadline in seconds, for workloads that don't set one.
 const DEADLINE: u32 = 600;
-/// What stands for no deadline at all, by Kubernetes.
+/// The value that Kubernetes uses for "no deadline".
 const NO_DEADLINE: u32 = i32::MAX as u32;
 
-/// A release with everything that a decision looks at, and what it takes to carry one out.
+/// An observed BatchRelease: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
 pub struct Observed {
     /// The release.
     pub key: Key,
     /// Its UID.
     pub uid: Uid,
-    /// The version that the status is written under: the last that the watch showed, or that of our own
-    /// last write if that is newer.
+    /// The precondition for the next write: the cached version, or that of our last write if it is
+    /// newer.
     pub resource_version: String,
     /// The release, with the status that goes with `resource_version`.
     pub release: Arc<BatchRelease>,
-    /// Its metadata as the watch showed it: whether it still asks for the same is told by it.
+    /// The cached metadata, used to detect a change while an action runs.
     pub meta: Meta,
     /// Whether the Rollout that wrote it is paused.
     pub paused_by_rollout: bool,
-    /// What it names, if that is there.
+    /// The workload, if it exists.
     pub workload: Option<Live>,
-    /// What a decision looks at.
+    /// The engine's input.
     pub world: World,
 }
 
-/// A workload as it was looked at.
+/// The workload as observed.
 #[derive(Clone, Debug)]
 pub struct Live {
-    /// Which one.
+    /// Kind and key.
     pub workload: Workload,
-    /// Where it is written.
+    /// Its API path.
     pub path: String,
     /// Its resourceVersion.
     pub resource_version: String,
-    /// Metadata and spec as far as they are held.
+    /// The cached metadata and spec.
     pub object: Value,
     /// The ReplicaSets of a Deployment, by name.
     pub sets: BTreeMap<String, ReplicaSetSeen>,
@@ -63,20 +63,19 @@ pub struct Live {
     pub revisions: Vec<String>,
 }
 
-/// How the operator is set, as far as a release is concerned.
+/// The operator settings that affect a release.
 #[derive(Clone, Copy, Debug)]
 pub struct Terms<'a> {
-    /// How the operator is set.
+    /// The engine's settings.
     pub settings: &'a Settings,
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`.
     pub keep_paused: bool,
 }
 
-/// Looks at a release. `None` when there is none, when it cannot be read, and as long as the caches are not
-/// ready.
+/// Observes a BatchRelease. `None` if it is missing or unreadable, or the caches have not synced.
 ///
-/// `outcome` and `unseen` are what this process knows of its own actions; what the caches have shown since
-/// is taken out of both.
+/// `outcome` and `unseen` track our own recent actions; entries that the caches now show are
+/// removed.
 pub fn observe(
     caches: &Caches,
     key: &Key,
@@ -114,7 +113,7 @@ pub fn observe(
     if let Some(workload) = &seen.workload {
         workload.kind.word().clone_into(&mut asked.kind);
     }
-    // It will be told so; until then nothing may move either.
+    // Honour the Rollout's pause even before it is copied to the BatchRelease.
     let paused_by_rollout = stores.is_paused_by_rollout(seen);
     asked.paused |= paused_by_rollout;
     if let Some(probation) = stores.owner_of(seen).and_then(batches::engine::rollout::probation) {
@@ -193,7 +192,7 @@ fn stable_of_rollout(
     snapshot.ran().find(same).map(str::to_owned)
 }
 
-/// Whose release the workload is; that of a release that is no more counts for nothing.
+/// Which resource controls the workload. A claim by a deleted one is ignored.
 fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Control {
     let namespace = &seen.meta.namespace;
     let info = annotation(object, CONTROL_INFO).unwrap_or_default();
@@ -203,7 +202,7 @@ fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Co
         return Control::Ours;
     }
     let others = stores.releases.in_namespace(namespace).filter(|_| !uid.is_empty());
-    // One of our own name is the one before us, whose end the watch has not told yet.
+    // One with our name is our predecessor, whose deletion the watch has not shown yet.
     let mut others = others.filter(|other| other.meta.name != seen.meta.name);
     if let Some(other) = others.find(|other| other.meta.uid == uid) {
         return Control::Other { owner: format!("BatchRelease/{}", other.meta.name) };
@@ -219,7 +218,7 @@ fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Co
     }
 }
 
-/// A Deployment's `progressDeadlineSeconds`, where it means something.
+/// A Deployment's `progressDeadlineSeconds` if it sets a real deadline, else the default.
 fn deadline(spec: Option<&Value>) -> SignedDuration {
     let own = spec.and_then(|spec| spec["progressDeadlineSeconds"].as_u64());
     let own = own.and_then(|seconds| u32::try_from(seconds).ok());
@@ -228,7 +227,7 @@ fn deadline(spec: Option<&Value>) -> SignedDuration {
 }
 
 impl Live {
-    /// The new ReplicaSet at this size; the `nth` of the names that may be free.
+    /// Builds the new ReplicaSet with this size and its `nth` candidate name.
     pub(crate) fn new_set(&self, size: u32, nth: u32) -> Value {
         let sets: Vec<&ReplicaSetSeen> = self.sets.values().collect();
         replica_sets::build(&self.object, &sets, size, nth)

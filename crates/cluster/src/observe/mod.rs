@@ -1,4 +1,4 @@
-//! Puts worlds together from the caches, one file per front: nothing is fetched, nothing is decided.
+//! Builds the engine's `World` from the caches, without making requests. One file per front.
 
 pub mod batch_release;
 pub mod orphans;

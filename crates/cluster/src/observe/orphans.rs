@@ -1,5 +1,5 @@
-//! Workloads that a release has marked, and whose Rollout and BatchRelease are gone: somebody took a finalizer
-//! off, or the definitions away. They stay as they are held; nobody else would say so.
+//! Finds workloads that are marked for a release whose Rollout and BatchRelease are gone, because a
+//! finalizer or the CRDs were removed. They stay held, and no status is left to report that.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{BatchRelease, Rollout};
@@ -10,17 +10,17 @@ use crate::kind::Kind;
 use crate::seen::meta::Meta;
 use crate::subject::Workload;
 
-/// A workload that nobody releases any more.
+/// A held workload that no resource manages any more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Orphan {
-    /// Which one.
+    /// Kind and key.
     pub workload: Workload,
     /// Its UID.
     pub uid: Uid,
 }
 
 impl Orphan {
-    /// What is so, and what may be done about it.
+    /// The warning for users, with the remedy.
     pub fn text(&self) -> String {
         let (kind, name) = (self.workload.kind.word(), &self.workload.key.name);
         format!(
@@ -30,7 +30,7 @@ impl Orphan {
     }
 }
 
-/// All of them, in order. None as long as the caches are not ready.
+/// All orphans, in order. Empty until the caches have synced.
 pub fn orphans(caches: &Caches) -> Vec<Orphan> {
     let stores = caches.lock();
     if !stores.waiting_for().is_empty() {

@@ -1,4 +1,4 @@
-//! Puts a world together from the caches: nothing is fetched, nothing is decided.
+//! Builds the `World` of a `StatefulsetRollout` from the caches.
 
 use std::sync::Arc;
 
@@ -19,35 +19,35 @@ use crate::seen::{Resource, WorkloadSeen};
 use crate::subject::Workload;
 use crate::workload::{Snapshot, rolled_out};
 
-/// A rollout with everything that a decision looks at, and what it takes to carry one out.
+/// An observed rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
 pub struct Observed {
     /// The rollout.
     pub key: Key,
     /// Its UID.
     pub uid: Uid,
-    /// The version that the status is written under: the last that the watch showed, or that of our
-    /// own last write if that is newer.
+    /// The precondition for the next write: the cached version, or that of our last write if it is
+    /// newer.
     pub resource_version: String,
     /// The rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<StatefulsetRollout>,
     /// Whether receipts were added to that status, so that it has to be written even if nothing else changes.
     pub new_receipts: bool,
-    /// What it asks for, or why that cannot be said.
+    /// The desired StatefulSet, or why it cannot be built.
     pub desired: Result<Desired, String>,
     /// resourceVersion of the StatefulSet; empty when there is none.
     pub workload_version: String,
     /// Paths of the fields in which the StatefulSet differs from `desired`.
     pub drift: Vec<String>,
-    /// What a decision looks at.
+    /// The engine's input.
     pub world: World,
 }
 
-/// Looks at a rollout. `None` when there is none, when it cannot be read, when it is being deleted
-/// (which changes nothing about its StatefulSet), and as long as the caches are not ready.
+/// Observes a rollout. `None` if it is missing, unreadable or being deleted (which leaves its
+/// StatefulSet alone), or the caches have not synced.
 ///
-/// `outcome` is what this process knows of its own actions; what the caches have shown since is
-/// taken out of it, so that the one in the world is the one to be kept.
+/// `outcome` tracks our own recent actions. Entries that the caches now show are removed, so the
+/// caller should keep `world.outcome`.
 pub fn observe(
     caches: &Caches,
     key: &Key,
@@ -104,22 +104,22 @@ pub fn manager(caches: &Caches, set: Key) -> Option<(Rollout, Desired)> {
     bedrock::engine_rollout(seen.object.as_ref().ok()?).ok()
 }
 
-/// A rollout as it would be written, with what the caches hold around it: for admission.
+/// A rollout under admission review, with its related objects from the caches.
 #[derive(Clone, Debug)]
 pub struct Candidate {
-    /// What a verdict looks at. Its rival is any other living rollout that names the same set,
-    /// older or not: who asks to be let in comes last.
+    /// The input for the verdict. Any other rollout for the same set counts as a rival, even a
+    /// younger one.
     pub world: World,
-    /// The StatefulSet as it stands.
+    /// The cached StatefulSet.
     pub live: Option<Value>,
-    /// The document to be applied, or why there can be none.
+    /// The desired StatefulSet, or why it cannot be built.
     pub desired: Result<Desired, String>,
 }
 
-/// Looks at `object`, a whole rollout that is not in the caches, or not like this.
+/// Observes `object`, a new or updated rollout that is not stored yet.
 ///
 /// # Errors
-/// Why it cannot be read, or that the caches are not ready.
+/// The object is unreadable, or the caches have not synced.
 pub fn candidate(
     caches: &Caches,
     object: &Value,
@@ -140,7 +140,7 @@ pub fn candidate(
     Ok(Candidate { live, desired, world: scene.world(rival, settings, Outcome::default()) })
 }
 
-/// A rollout and what stands around it.
+/// A rollout and its related objects.
 struct Scene<'a> {
     stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
@@ -176,7 +176,8 @@ impl Scene<'_> {
             .accepted
             .retain(|uid| pods.iter().any(|pod| pod.uid == *uid && pod.deletion.is_none()));
         if let Err(message) = &desired {
-            // The webhook refuses such a rollout; one that came in without it says so here.
+            // The webhook denies such a rollout. If it got in anyway, report the error in its
+            // status.
             outcome.apply_refused = Some(ApplyRefused {
                 hash: asked.desired_hash.clone(),
                 invalid: true,
@@ -209,13 +210,13 @@ impl Scene<'_> {
     }
 }
 
-/// What is asked for, and the document to be applied for it or why there can be none.
+/// The spec for the engine, and the desired StatefulSet or why it cannot be built.
 fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Desired, String>)> {
     let error = match bedrock::engine_rollout(rollout) {
         Ok((asked, desired)) => return Some((asked, Ok(desired))),
         Err(error) => error,
     };
-    // A set in another namespace: nothing is done about it, but the status has to say why.
+    // A set in another namespace is never applied, but the status must explain why.
     let mut without = rollout.clone();
     let metadata = without.spec.statefulset.0.get_mut("metadata");
     if let Some(metadata) = metadata.and_then(|metadata| metadata.as_object_mut()) {
@@ -223,7 +224,7 @@ fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Des
     }
     match bedrock::engine_rollout(&without) {
         Ok((mut asked, _)) => {
-            // Not the hash of what would be applied, or the refusal would outlive its correction.
+            // Use a different hash, or the error would remain after the user fixes the namespace.
             asked.desired_hash = format!("not-applied-{}", asked.desired_hash);
             Some((asked, Err(error.to_string())))
         }
@@ -234,37 +235,37 @@ fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Des
     }
 }
 
-/// Whose the set is by its annotation; that of a rollout that is no more counts for nothing.
+/// Which resource owns the set, by its annotation. A claim by a deleted rollout is ignored.
 fn claim(stores: &Stores, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -> Claim {
     let owner = set.meta.annotations.get(OWNER_ANNOTATION).map(String::as_str).unwrap_or_default();
     if owner.is_empty() {
-        // What holds it in mid-release takes back whatever would be written.
+        // A running batch release would revert our writes.
         let holder = held_by(stores, seen, set);
         return holder.map_or(Claim::Free, |owner| Claim::Other { owner });
     }
     if owner == seen.meta.uid {
         return Claim::Ours;
     }
-    // A rollout rolls out sets of its own namespace only. One of our own name is the one before us,
-    // whose end the watch has not told yet: a server keeps no two of one name.
+    // The owner must be in the same namespace. One with our name is our predecessor, whose deletion
+    // the watch has not shown yet.
     let living = stores.statefulset_rollouts.in_namespace(&seen.meta.namespace);
     let mut others = living.into_iter().filter(|other| other.meta.name != seen.meta.name);
     match others.find(|other| other.meta.uid == owner) {
-        // One that has turned to another set has given this one up.
+        // A rollout that now names another set has given this one up.
         Some(other) if other.workload == seen.workload => Claim::Other { owner: title(other) },
         _ => Claim::Free,
     }
 }
 
-/// The Advanced StatefulSet of the same name, whose Pods are called as those of the set would be.
+/// The Advanced StatefulSet of the same name, whose Pod names would collide.
 fn namesake(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<String> {
     let key = seen.workload.as_ref()?.key.clone();
     let other = Workload::new(Kind::AdvancedStatefulSet, key);
     stores.workload(&other).map(|_| format!("{} {}", other.kind.word(), other.key.name))
 }
 
-/// Who releases the set in batches at this moment: the BatchRelease, or the Rollout that has yet to make
-/// one. Between two releases it is free to be taken over.
+/// The Rollout or BatchRelease that is releasing the set right now. Between releases the set can be
+/// taken over.
 fn held_by(
     stores: &Stores,
     seen: &Resource<StatefulsetRollout>,
@@ -290,7 +291,7 @@ fn rival(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<String>
     older.min_by_key(|other| age(other)).map(title)
 }
 
-/// The other living rollouts that name the same set.
+/// The other rollouts for the same set, except those being deleted.
 fn others<'a>(
     stores: &'a Stores,
     seen: &Resource<StatefulsetRollout>,

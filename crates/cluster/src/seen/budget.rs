@@ -1,4 +1,4 @@
-//! PodDisruptionBudgets: whom they select and what they allow.
+//! Cached PodDisruptionBudgets: their selectors and allowed disruptions.
 
 use api::batches::IntOrString;
 use engine::world::{Budget, BudgetLimit};
@@ -16,12 +16,12 @@ pub struct BudgetSeen {
     pub meta: Meta,
     /// `spec.selector`; absent selects nothing, an empty one everything in the namespace.
     pub selector: Option<Selector>,
-    /// The budget as decisions see it.
+    /// The budget as the engine sees it.
     pub budget: Budget,
 }
 
 impl BudgetSeen {
-    /// Where they are watched.
+    /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("poddisruptionbudgets", &["/apis/policy/v1"]);
 }
 

@@ -34,9 +34,9 @@ pub struct Meta {
     pub annotations: BTreeMap<String, String>,
     /// When it was created.
     pub creation_timestamp: Option<Timestamp>,
-    /// Since when, or until when, it is being deleted.
+    /// Set while the object is being deleted.
     pub deletion_timestamp: Option<Timestamp>,
-    /// The owner that controls it, if one does.
+    /// The controller owner reference, if any.
     #[serde(rename = "ownerReferences", deserialize_with = "controller")]
     pub owner: Option<Owner>,
 }
@@ -60,17 +60,17 @@ pub struct Owner {
     pub name: String,
     /// UID.
     pub uid: String,
-    /// Whether it is the one that controls it.
+    /// Whether this owner is the controller.
     pub controller: bool,
 }
 
 impl Owner {
-    /// The kind of workload that it is of, if it is one; in whichever version it says.
+    /// The owner's workload kind, in any API version; `None` if it is not a workload.
     pub(crate) fn workload_kind(&self) -> Option<Kind> {
         Kind::of_version(&self.api_version, &self.kind)
     }
 
-    /// The workload that it is, if it is one; what it owns is in `namespace`.
+    /// The owner as a workload in `namespace`, if it is one.
     pub(crate) fn workload(&self, namespace: &str) -> Option<Workload> {
         Some(Workload::new(self.workload_kind()?, Key::new(namespace, self.name.as_str())))
     }

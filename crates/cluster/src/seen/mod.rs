@@ -1,7 +1,7 @@
-//! The kinds that are watched, each reduced to what decisions look at.
+//! The cached form of each watched kind, trimmed to the fields that the engine needs.
 //!
-//! One file per kind, same shape: the type with its decoding, then what is read from it. [`resource`]
-//! has those that are served, and [`workload`] what they release, of whichever kind: one type does for all.
+//! Each file has a type, its decoding and its accessors. [`resource`] covers our own resources, and
+//! [`workload`] covers all workload kinds with one type.
 
 pub mod meta;
 pub mod spec;

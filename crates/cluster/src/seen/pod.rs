@@ -1,4 +1,4 @@
-//! Pods, decoded straight into the engine's notion of one: a Pod is never held whole.
+//! Cached Pods, decoded straight into the engine's type so that a full Pod is never stored.
 
 use api::bedrock::version::image_version;
 use engine::front::batch_release::Marks;
@@ -10,27 +10,27 @@ use super::meta::{Owner, null_is_empty};
 use crate::key::Key;
 use crate::watch::{Source, Watched};
 
-/// A Pod and what controls it.
+/// A Pod and its controller.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(from = "Raw")]
 pub struct PodSeen {
     /// Its namespace and name.
     pub key: Key,
-    /// What controls it, if anything does.
+    /// The controller owner reference, if any.
     pub owner: Option<Owner>,
-    /// The Pod as decisions see it.
+    /// The Pod as the engine sees it.
     pub pod: Pod,
-    /// What it carries for a release in batches.
+    /// Its batch release labels.
     pub marks: Marks,
     /// Its annotation `controller.kubernetes.io/pod-deletion-cost`.
     pub cost: Option<i32>,
-    /// The label `controller-revision-hash`, where that is not its revision: the original gives it to
-    /// Pods of Deployments.
+    /// The `controller-revision-hash` label of a Deployment's Pod. OpenKruise sets it, but it is
+    /// not that Pod's revision.
     pub also_called: String,
 }
 
 impl PodSeen {
-    /// Where they are watched.
+    /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("pods", &["/api/v1"]);
 }
 
@@ -41,7 +41,7 @@ impl Watched for PodSeen {
 }
 
 impl PodSeen {
-    /// Whether `other` differs in nothing that a decision looks at.
+    /// Whether `other` is equal in every field that affects a decision.
     pub fn says_the_same_as(&self, other: &Self) -> bool {
         let same_version =
             Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
@@ -244,7 +244,7 @@ impl Raw {
         let is_true = |condition: &&RawCondition| condition.status == "True";
         let ready = self.condition("Ready").filter(is_true)?;
         let since = ready.last_transition_time.or(self.metadata.creation_timestamp);
-        // While Kruise updates a Pod in place the kubelet may still say Ready of what was there before.
+        // During Kruise's in-place update, Ready may still describe the old containers.
         let in_place = match self.condition("InPlaceUpdateReady") {
             Some(condition) => is_true(&condition).then_some(condition.last_transition_time)?,
             None => None,
@@ -292,7 +292,7 @@ impl Raw {
         self.status.conditions.iter().find(|condition| condition.kind == kind)
     }
 
-    /// What keeps it from coming up, the most telling first. Being on the way is no trouble.
+    /// The most informative reason why the Pod is not coming up. A normal startup has none.
     fn trouble(&self) -> Option<Trouble> {
         let containers =
             || self.status.init_container_statuses.iter().chain(&self.status.container_statuses);
@@ -416,7 +416,7 @@ mod tests {
         }
         check(None, Some("05"));
         check(Some(("True", "01")), Some("05"));
-        // The kubelet has not looked at it since.
+        // The kubelet has not updated Ready yet.
         check(Some(("False", "09")), None);
         check(Some(("True", "09")), Some("09"));
     }

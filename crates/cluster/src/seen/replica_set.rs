@@ -1,4 +1,4 @@
-//! ReplicaSets of Deployments; of their template the fingerprint.
+//! Cached ReplicaSets of Deployments, with a fingerprint in place of the template.
 
 use api::batches::names::POD_TEMPLATE_HASH;
 use serde::Deserialize;
@@ -15,7 +15,7 @@ pub struct ReplicaSetSeen {
     pub meta: Meta,
     /// `spec.replicas`.
     pub size: u32,
-    /// Tells its template from others, the label `pod-template-hash` apart: see [`fingerprint`].
+    /// The [`fingerprint`] of its Pod template.
     pub template: String,
     /// `status.observedGeneration`.
     pub observed_generation: i64,
@@ -27,10 +27,9 @@ pub struct ReplicaSetSeen {
     pub available: u32,
 }
 
-/// Tells one Pod template from another, the label `pod-template-hash` apart.
+/// Hashes a Pod template, ignoring the `pod-template-hash` label.
 ///
-/// Kubernetes compares templates by what they mean: a quantity is an amount however it is written, and a
-/// list without entries is none.
+/// Like Kubernetes, it compares semantically: quantities by amount, and an empty list as absent.
 pub fn fingerprint(template: &Value) -> String {
     let mut template = template.clone();
     if let Some(labels) = template.pointer_mut("/metadata/labels").and_then(Value::as_object_mut) {
@@ -40,7 +39,7 @@ pub fn fingerprint(template: &Value) -> String {
     api::canonical::fingerprint(&template)
 }
 
-/// Writes the same thing the same way; `amount` says that what stands here is a quantity, or a map of them.
+/// Normalises a value. `amount` says that it is a quantity or a map of quantities.
 fn mean(value: &mut Value, amount: bool) {
     match value {
         Value::Object(map) => {
@@ -65,7 +64,7 @@ fn mean(value: &mut Value, amount: bool) {
 }
 
 impl ReplicaSetSeen {
-    /// Where they are watched.
+    /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("replicasets", &["/apis/apps/v1"]);
 }
 

@@ -1,4 +1,4 @@
-//! The resources that are served, typed; what they carry of a workload is raw JSON.
+//! Cached objects of our own resources. They are typed, except for an embedded workload.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -21,15 +21,15 @@ use crate::written::{Statuses, Written};
 pub trait Served: DeserializeOwned + Clone + Debug + Send + Sync + 'static {
     /// Its front.
     const FRONT: Front;
-    /// Where it is watched.
+    /// The API endpoint to list and watch.
     const SOURCE: Source;
-    /// What stands under `status`.
+    /// The type of its `status`.
     type Status: Clone + Debug + Send + Sync;
 
-    /// The workload that it names, of those kinds that are served.
+    /// The workload that it refers to, if that kind is supported.
     fn workload(&self, meta: &Meta) -> Option<Workload>;
 
-    /// Puts another status into it.
+    /// Replaces the status.
     fn set_status(&mut self, status: Self::Status);
 
     /// The statuses of this front that we wrote ourselves.
@@ -41,8 +41,8 @@ pub trait Served: DeserializeOwned + Clone + Debug + Send + Sync + 'static {
 pub struct Resource<T> {
     /// Metadata.
     pub meta: Meta,
-    /// The whole object, or why it cannot be read: the schema in the cluster lets through more than
-    /// this release knows.
+    /// The object, or the parse error if the installed CRD allows values that this version does not
+    /// know.
     pub object: Result<Arc<T>, String>,
     /// The workload that it names.
     pub workload: Option<Workload>,
@@ -74,7 +74,8 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
         let meta = Meta::deserialize(&object["metadata"]).map_err(serde::de::Error::custom)?;
         let subject = Subject::new(T::FRONT, meta.key());
         let read = T::deserialize(&object).or_else(|error| {
-            // A status of another release must not stop it: it is made anew.
+            // A status from another operator version must not block the rollout; the engine
+            // rebuilds it.
             warn!(%subject, %error, "cannot read the whole object; leaving out its status");
             if let Some(object) = object.as_object_mut() {
                 object.remove("status");
@@ -87,13 +88,13 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
 }
 
 impl<T: Served> Resource<T> {
-    /// Who it is to the loop.
+    /// Its key in the work queue.
     pub fn subject(&self) -> Subject {
         Subject::new(T::FRONT, self.meta.key())
     }
 
-    /// Whether `other` asks for something else: another object, another spec, or its end. What stands in
-    /// the annotations of the batches' resources is a wish as well.
+    /// Whether the desired state differs: the UID, generation or deletion and, for Rollouts and
+    /// BatchReleases, the annotations.
     pub fn asks_otherwise(&self, other: &Self) -> bool {
         let wishes = T::FRONT != Front::StatefulsetRollout
             && self.meta.annotations != other.meta.annotations;

@@ -14,9 +14,9 @@ use crate::watch::{Source, Watched};
 pub struct RevisionSeen {
     /// Metadata.
     pub meta: Meta,
-    /// The larger, the later its template was the newest.
+    /// The revision number; higher means more recently current.
     pub revision: i64,
-    /// Tells the Pod template in it from others: see [`fingerprint`].
+    /// The [`fingerprint`] of its Pod template.
     pub template: String,
 }
 
@@ -32,7 +32,7 @@ impl From<Raw> for RevisionSeen {
     fn from(raw: Raw) -> Self {
         let Raw { metadata, revision, mut data } = raw;
         let mut template = data["spec"]["template"].take();
-        // It is a patch, which says so.
+        // The data is a strategic merge patch, so drop its directive.
         if let Some(template) = template.as_object_mut() {
             template.remove("$patch");
         }
@@ -41,7 +41,7 @@ impl From<Raw> for RevisionSeen {
 }
 
 impl RevisionSeen {
-    /// Where they are watched.
+    /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("controllerrevisions", &["/apis/apps/v1"]);
 }
 

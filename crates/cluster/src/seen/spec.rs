@@ -1,5 +1,5 @@
-//! The spec of a workload, kept as text: as a tree it would take ten times as much, and is looked at
-//! seldom.
+//! A workload's spec, cached as JSON text. A parsed tree would take ten times the memory, and is
+//! rarely needed.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -22,17 +22,17 @@ impl From<Value> for Spec {
 }
 
 impl Spec {
-    /// The labels of the Pod template: what budgets select by.
+    /// The Pod template's labels, which budgets select on.
     pub fn template_labels(&self) -> &Value {
         &self.template_labels
     }
 
-    /// As a tree.
+    /// Parses the spec.
     pub fn tree(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or_default()
     }
 
-    /// The object as far as it is held, for comparing with what is asked for.
+    /// The cached fields as a JSON object, for comparison with the desired state.
     pub fn live(&self, meta: &Meta) -> Value {
         json!({
             "metadata": {

@@ -1,4 +1,4 @@
-//! Workloads, of whichever kind: metadata, the spec as text, and of the status what any kind says.
+//! Cached workloads of every kind: metadata, the spec as text, and the status counts.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -19,27 +19,27 @@ pub struct WorkloadSeen {
     pub meta: Meta,
     /// `spec`.
     pub spec: Spec,
-    /// What is trusted of `status`.
+    /// The fields of `status` that we rely on.
     pub status: Numbers,
 }
 
-/// `status` of a workload, as far as it is used: each kind has some of these, and others are zero or empty.
+/// The status fields that we use. Those that a kind lacks are zero or empty.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Numbers {
-    /// The generation that it speaks of.
+    /// The generation that the status describes.
     pub observed_generation: i64,
     /// Pods, of all revisions.
     pub replicas: u32,
-    /// Pods of the template.
+    /// Pods of the current template.
     pub updated_replicas: u32,
     /// Ready Pods, of all revisions.
     pub ready_replicas: u32,
-    /// The same, of DaemonSets.
+    /// Ready Pods of a DaemonSet.
     pub number_ready: u32,
     /// The revision of the template.
     pub update_revision: String,
-    /// The revision before it, until every Pod has moved.
+    /// The previous revision, until all Pods are updated.
     pub current_revision: String,
     /// What `v1alpha1` of an Advanced DaemonSet calls `updateRevision`.
     pub daemon_set_hash: String,
@@ -58,11 +58,11 @@ impl Watched for WorkloadSeen {
 }
 
 impl WorkloadSeen {
-    /// The object as far as it is held, for comparing with what is asked for.
+    /// The cached fields as a JSON object, for comparison with the desired state.
     pub fn live(&self) -> Value {
         let mut live = self.spec.live(&self.meta);
         live["apiVersion"] = json!(self.api_version);
-        // Of kinds whose spec doesn't say how many Pods there ought to be.
+        // DaemonSets have no replica count in their spec.
         let scheduled = self.status.desired_number_scheduled;
         live["status"] = json!({"desiredNumberScheduled": scheduled});
         live

@@ -1,4 +1,4 @@
-//! The rules for a BatchRelease.
+//! Conversion rules for a BatchRelease.
 
 use serde_json::json;
 
@@ -7,7 +7,7 @@ use super::rollout::{lift, lower};
 use super::shape::{Fields, annotate, annotation};
 use crate::batches::names::ROLLING_STYLE;
 
-/// As `spec.releasePlan.rollingStyle` spells them; the annotation has them in small letters.
+/// The values of `spec.releasePlan.rollingStyle`; the annotation has them in lower case.
 const STYLES: [&str; 3] = ["Partition", "Canary", "BlueGreen"];
 
 /// v1alpha1 to v1beta1: an annotation that names a style outranks the field.

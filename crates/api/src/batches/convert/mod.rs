@@ -1,9 +1,9 @@
-//! Between v1alpha1 and v1beta1, exactly: what comes back is what went in.
+//! Lossless conversion between v1alpha1 and v1beta1.
 //!
-//! The rules are the original's ([`rollout`], [`batch_release`]), and they lose things: a v1alpha1
-//! step that has only a weight, a style that was written in capitals or not at all. So whatever the
-//! way back would not restore goes along in an annotation ([`record`]), and is taken out again on
-//! the way back. Fields that are not known stay where they are.
+//! The rules in [`rollout`] and [`batch_release`] follow OpenKruise Rollouts, and are lossy: they
+//! forget that a step had only a weight, or that the style was capitalised or unset. Anything that
+//! converting back would not restore is saved in an annotation ([`record`]), which the reverse
+//! conversion consumes. Unknown fields are left in place.
 
 mod batch_release;
 pub mod record;
@@ -28,7 +28,7 @@ pub enum Version {
 }
 
 impl Version {
-    /// As it is written.
+    /// The version's name, such as `v1beta1`.
     pub fn name(self) -> &'static str {
         match self {
             Self::V1alpha1 => "v1alpha1",
@@ -36,12 +36,12 @@ impl Version {
         }
     }
 
-    /// With the group, as objects have it.
+    /// The `apiVersion`, including the group.
     pub fn api_version(self) -> String {
         format!("{GROUP}/{}", self.name())
     }
 
-    /// Of an `apiVersion`; `None` for another group or an unknown version.
+    /// Parses an `apiVersion`; `None` for another group or an unknown version.
     pub fn of(api_version: &str) -> Option<Self> {
         let (group, version) = api_version.split_once('/')?;
         [Self::V1alpha1, Self::V1beta1]
@@ -63,18 +63,18 @@ pub enum ConvertError {
     /// Not an object at all.
     #[error("{0} is no object")]
     NotAnObject(String),
-    /// Of a group or version that is not ours.
+    /// The group or version is unknown.
     #[error("{object}: apiVersion is {found}, but must be {GROUP}/v1alpha1 or {GROUP}/v1beta1")]
     Version { object: String, found: String },
-    /// Of a kind that has no two versions.
+    /// The kind has no conversion.
     #[error("{object}: kind is {found}, but must be Rollout or BatchRelease")]
     Kind { object: String, found: String },
-    /// A field of a shape that says nothing.
+    /// A field has the wrong type.
     #[error("{object}: {field} must be {wanted}, but is {found}")]
     Shape { object: String, field: String, wanted: &'static str, found: String },
 }
 
-/// The object in the version that is asked for.
+/// Converts the object to version `to`.
 pub fn convert(object: &Value, to: Version) -> Result<Value, ConvertError> {
     let kind = Kind::of(object)?;
     if kind.version == to {
@@ -83,22 +83,21 @@ pub fn convert(object: &Value, to: Version) -> Result<Value, ConvertError> {
     let (bare, changes) = record::take(object);
     let by_rules = plain(kind, to, &bare)?;
     let made = record::apply(&changes, &by_rules);
-    // Anybody can write an annotation. One object that cannot be read would end the list, and the
-    // watch, of all.
+    // Anyone can edit the annotation, and one unreadable object would break every list and watch.
     let made = if is_readable(kind, to, &made) { made } else { by_rules };
-    // What the way back needs beside the rules. Whether the object needs a record again after that
-    // is found then: none is kept for its own sake.
+    // Record only what the rules would lose when converting back. Old records are not carried
+    // along.
     let back = plain(kind, to.other(), &made)?;
     let lost = record::difference(&back, &bare);
     Ok(if lost.is_empty() { made } else { record::put(&lost, made) })
 }
 
-/// Whatever version an object is in, what is worked with.
+/// Converts the object to the storage version, which the operator works with.
 pub fn to_stored(object: &Value) -> Result<Value, ConvertError> {
     convert(object, Version::V1beta1)
 }
 
-/// Whether an object has the shapes that its version promises.
+/// Whether the object parses as its version and can be converted back.
 fn is_readable(kind: Kind, version: Version, object: &Value) -> bool {
     let known = match (kind.is_rollout, version) {
         (true, Version::V1alpha1) => v1alpha1::Rollout::deserialize(object).is_ok(),
@@ -109,7 +108,7 @@ fn is_readable(kind: Kind, version: Version, object: &Value) -> bool {
     known && plain(kind, version.other(), object).is_ok()
 }
 
-/// By the rules alone.
+/// Converts by the rules alone, ignoring any record.
 fn plain(kind: Kind, to: Version, object: &Value) -> Result<Value, ConvertError> {
     let mut object = object.clone();
     let name = describe(&object);

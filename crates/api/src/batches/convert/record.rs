@@ -1,8 +1,8 @@
-//! What a conversion could not express, as an annotation of the converted object.
+//! The annotation that records what a conversion could not express.
 //!
-//! It is a list of changes to what the rules make on the way back. A change is made where its `was`
-//! still stands, so that an edit between the two conversions wins over the record, and only over the
-//! part of it that the edit is about.
+//! It lists corrections to the result of the reverse conversion. A correction applies only if the
+//! field still equals its `was`, so an edit between the two conversions overrides the record for
+//! that field alone.
 
 use std::collections::BTreeSet;
 
@@ -13,28 +13,28 @@ use crate::batches::names::CONVERSION;
 
 const ANNOTATIONS: &str = "/metadata/annotations";
 
-/// One field that comes out different.
+/// A correction of one field.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq)]
 pub struct Change {
     /// JSON pointer.
     at: String,
-    /// What the rules make there; absent for nothing.
+    /// The value that the rules produce; `None` if they omit the field.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     was: Option<Value>,
-    /// What is to be there; absent for nothing.
+    /// The value to restore; `None` removes the field.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     is: Option<Value>,
 }
 
-/// A null that is written is a null, and not an absent field.
+/// Distinguishes an explicit null from an absent field.
 fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }
 
-/// The object without its record, and the record; one that cannot be read is as none.
+/// Splits the record from the object. An unreadable record is ignored.
 ///
-/// The object comes with a map of metadata, and without an empty one of annotations, as the API
-/// server has it too: a record that was the only annotation takes the map with it when it goes.
+/// The object is normalised like the API server's: `metadata` always exists, and an empty
+/// `annotations` map is removed.
 pub(super) fn take(object: &Value) -> (Value, Vec<Change>) {
     let mut bare = object.clone();
     let Some(root) = bare.as_object_mut() else { return (bare, Vec::new()) };
@@ -66,8 +66,7 @@ pub(super) fn put(changes: &[Change], mut object: Value) -> Value {
     object
 }
 
-/// The object with those changes whose place is still as it was; none to what an object is, or to
-/// a record.
+/// Applies the allowed changes whose fields have not been edited since.
 pub(super) fn apply(changes: &[Change], object: &Value) -> Value {
     let mut object = object.clone();
     for change in changes.iter().filter(|change| change.is_allowed()) {
@@ -96,8 +95,8 @@ pub(super) fn apply(changes: &[Change], object: &Value) -> Value {
 }
 
 impl Change {
-    /// What a conversion may change at all: the API server refuses other metadata, and with it the
-    /// whole list.
+    /// Only the spec, status and other annotations may change. Otherwise the API server would
+    /// reject the whole list.
     fn is_allowed(&self) -> bool {
         let within = |place: &str| {
             self.at.strip_prefix(place).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
@@ -115,7 +114,7 @@ impl Change {
     }
 }
 
-/// The changes that make `from` into `to`, in order of their places.
+/// The changes that turn `from` into `to`, ordered by path.
 pub(super) fn difference(from: &Value, to: &Value) -> Vec<Change> {
     let mut changes = Vec::new();
     compare(Some(from), Some(to), "", &mut changes);
@@ -125,7 +124,8 @@ pub(super) fn difference(from: &Value, to: &Value) -> Vec<Change> {
 fn compare(from: Option<&Value>, to: Option<&Value>, at: &str, out: &mut Vec<Change>) {
     match (from, to) {
         (from, to) if from == to => {}
-        // One by one: others write annotations as well, and must not be in the way.
+        // Record annotations one by one, so that annotations added by others don't invalidate the
+        // record.
         (Some(Value::Object(_)), None) if at == ANNOTATIONS => {
             let none = Value::Object(Map::new());
             compare(from, Some(&none), at, out);

@@ -1,14 +1,13 @@
-//! A `ConversionReview`, as the API server asks and wants it answered.
+//! Answers a `ConversionReview`.
 
 use serde_json::{Value, json};
 
 use super::{Version, convert};
 
-/// The answer to a `ConversionReview`: all objects in the version that is asked for, or none of them
-/// and why, with the name of each object and the field.
+/// Converts all objects of a review, or fails with the names of the bad objects and fields.
 ///
-/// Always an answer, whatever was asked: the API server puts its message into the error that the
-/// client sees.
+/// Even a malformed request gets a response, because the API server passes its message on to the
+/// client.
 pub fn convert_review(review: &Value) -> Value {
     let request = review.get("request").unwrap_or(&Value::Null);
     let uid = request.get("uid").and_then(Value::as_str).unwrap_or_default();
@@ -28,7 +27,7 @@ pub fn convert_review(review: &Value) -> Value {
     })
 }
 
-/// At most this many errors are told; one review can have thousands of objects.
+/// The maximum number of errors to report; one review can have thousands of objects.
 const TOLD: usize = 3;
 
 fn converted(request: &Value) -> Result<Vec<Value>, String> {

@@ -1,5 +1,5 @@
-//! The rules for a Rollout. A field that only the other version has is none here, and goes; the
-//! record keeps it.
+//! Conversion rules for a Rollout. A field that belongs to the other version is dropped here and
+//! preserved by the record.
 
 use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ pub(super) fn up(mut root: Fields<'_>) -> Result<(), ConvertError> {
             && let Some(mut canary) = strategy.child("canary")?
         {
             canary.each("steps", step_up)?;
-            // No style means canary here, for whichever kind: it matters for a Deployment alone.
+            // In v1alpha1 no style means canary. That only matters for a Deployment.
             let is_partition = style.is_some_and(|style| style.eq_ignore_ascii_case("partition"));
             canary.map.insert("enableExtraWorkloadForCanary".into(), json!(!is_partition));
             canary.map.remove("trafficRoutingRef");
@@ -29,7 +29,7 @@ pub(super) fn up(mut root: Fields<'_>) -> Result<(), ConvertError> {
             }
         }
     }
-    // What `kubectl get` shows; the original leaves it empty until its controller comes by.
+    // Fill in the columns of `kubectl get`. OpenKruise leaves them empty until its next reconcile.
     if let Some(mut status) = root.child("status")? {
         let mut shown = (json!(0), json!(""));
         if let Some(canary) = status.child("canaryStatus")? {
@@ -86,7 +86,7 @@ pub(super) fn down(mut root: Fields<'_>) -> Result<(), ConvertError> {
 
 fn step_down(step: &mut Fields<'_>) -> Result<(), ConvertError> {
     step.map.remove("weight");
-    // What is no percentage is no weight either; the record keeps it.
+    // Only a percentage becomes a weight; the record preserves any other value.
     let Some(traffic) = step.text("traffic")? else { return Ok(()) };
     step.map.remove("traffic");
     if let Ok(IntOrPercent::Percent(weight)) = count(&json!(traffic)) {
@@ -107,7 +107,7 @@ pub(super) fn lift(spec: &mut Fields<'_>, key: &str) -> Result<(), ConvertError>
     Ok(())
 }
 
-/// The way back of [`lift`].
+/// The inverse of [`lift`].
 pub(super) fn lower(spec: &mut Fields<'_>, key: &str) {
     spec.map.remove(key);
     if let Some(workload) = spec.map.remove("workloadRef") {

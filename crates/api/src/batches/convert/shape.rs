@@ -1,10 +1,10 @@
-//! Fields of a raw object, with a word for the one that has the wrong shape.
+//! Typed access to the fields of a raw object, with errors that name the field.
 
 use serde_json::{Map, Value};
 
 use super::ConvertError;
 
-/// One map of an object, and where it is.
+/// A map inside an object, with its path.
 pub(super) struct Fields<'a> {
     pub(super) map: &'a mut Map<String, Value>,
     /// `Rollout shop/web`.
@@ -41,7 +41,7 @@ impl<'a> Fields<'a> {
         self.child(key)?.ok_or(error)
     }
 
-    /// Does something with each map of the list at `key`.
+    /// Calls `change` for each map in the list at `key`.
     pub(super) fn each(
         &mut self,
         key: &str,
@@ -115,7 +115,7 @@ pub(super) fn annotation(root: &mut Fields<'_>, key: &str) -> Result<Option<Stri
     }
 }
 
-/// Writes an annotation, unless it says the same in other letters.
+/// Sets an annotation, unless `same` accepts its current value.
 pub(super) fn annotate(
     root: &mut Fields<'_>,
     key: &str,

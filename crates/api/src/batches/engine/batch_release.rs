@@ -1,4 +1,4 @@
-//! `BatchRelease`.
+//! Converts a `BatchRelease` to and from the engine's types.
 
 use engine::front::batch_release as inner;
 use engine::health::Probation;
@@ -13,10 +13,9 @@ use crate::batches::names::{BATCH_RELEASE_FINALIZER, PAUSED, ROLLBACK_IN_BATCH};
 use crate::batches::plan::{Plan, PlanError, release_plan_hash};
 use crate::batches::rollout_status::Condition;
 
-/// What a stored resource asks for, as the engine sees it. A plan that cannot be followed says why, and has
-/// no batches.
+/// Converts the spec for the engine. An invalid plan yields a `plan_error` and no batches.
 ///
-/// `progress_deadline` is how long a batch may take without progress.
+/// `progress_deadline` is how long a batch may go without progress.
 pub fn engine_release(
     resource: &BatchRelease,
     progress_deadline: SignedDuration,
@@ -26,7 +25,7 @@ pub fn engine_release(
     let workload = spec.workload_ref.clone().unwrap_or_default();
     let (batches, failure_threshold, plan_error) = match Plan::of_release(plan) {
         Ok(Plan { steps, failure_threshold }) => (steps, failure_threshold, None),
-        // Without batches there is nothing to do, which the engine says by itself.
+        // The engine reports an empty plan itself.
         Err(PlanError::Empty) => (Vec::new(), None, None),
         Err(error) => (Vec::new(), None, Some(error.to_string())),
     };
@@ -55,7 +54,8 @@ pub fn engine_release(
     }
 }
 
-/// A style that is not by partition. Without one, a Deployment may ask for a canary by a flag.
+/// The requested style, unless it is Partition. With no style set, a flag can request a canary
+/// Deployment.
 fn other_style(resource: &BatchRelease) -> Option<String> {
     let plan = &resource.spec.release_plan;
     let kind = resource.spec.workload_ref.as_ref().map(|workload| workload.kind.as_str());
@@ -69,7 +69,7 @@ fn other_style(resource: &BatchRelease) -> Option<String> {
     }
 }
 
-/// The status as it was last written. What is absent or unknown reads as its default.
+/// Converts the stored status for the engine. Absent or unknown values become defaults.
 pub fn engine_release_status(status: &BatchReleaseStatus) -> inner::Status {
     let batch = &status.canary_status;
     inner::Status {
@@ -105,8 +105,7 @@ pub fn engine_release_status(status: &BatchReleaseStatus) -> inner::Status {
     }
 }
 
-/// The status to write for a resource. What the engine does not hold is taken from the status that the
-/// resource has.
+/// The status to write. Fields that the engine doesn't know are copied from the current status.
 pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchReleaseStatus {
     let before = resource.status.clone().unwrap_or_default();
     BatchReleaseStatus {

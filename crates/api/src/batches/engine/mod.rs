@@ -1,8 +1,7 @@
-//! Between the resources of this group and the engine: what is asked for goes in, the status goes both
-//! ways. One file per front.
+//! Converts this group's specs to engine types, and statuses in both directions. One file per
+//! front.
 //!
-//! A status that goes out and is read again is the same value, or every look would find something new to
-//! write.
+//! A status must survive the round trip unchanged, or every reconcile would write it again.
 
 pub mod batch_release;
 pub mod rollout;
@@ -13,7 +12,7 @@ use jiff::Timestamp;
 
 use super::rollout_status::Condition;
 
-/// Numbers of Pods are never negative and far below the limit; what is not is held to the range.
+/// Clamps a Pod count to the range of `u32`.
 fn narrow(number: i64) -> u32 {
     u32::try_from(number.max(0)).unwrap_or(u32::MAX)
 }
@@ -23,8 +22,7 @@ fn says_true(annotations: Option<&BTreeMap<String, String>>, name: &str) -> bool
     annotations.and_then(|all| all.get(name)).is_some_and(|value| value == "true")
 }
 
-/// When a condition last changed in anything, and when its status did. One that says neither is as old as
-/// can be.
+/// A condition's update and transition times. Each falls back to the other, then to the epoch.
 fn times(condition: &Condition) -> (Timestamp, Timestamp) {
     let Condition { last_update_time: updated, last_transition_time: since, .. } = condition;
     (updated.or(*since).unwrap_or_default(), since.or(*updated).unwrap_or_default())

@@ -1,4 +1,4 @@
-//! `Rollout`, and the `BatchRelease` that it writes.
+//! Converts a `Rollout` to and from the engine's types, and builds its `BatchRelease`.
 
 use engine::front::rollout as inner;
 use engine::health::Probation;
@@ -16,8 +16,8 @@ use super::{narrow, says_true, times};
 
 const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
 
-/// What a stored Rollout asks for, as the engine sees it; who else leads its workload is told by whoever
-/// knows the others.
+/// Converts the spec for the engine. `rival` names another Rollout that already manages the
+/// workload.
 pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::Rollout {
     let spec = &resource.spec;
     let annotations = resource.metadata.annotations.as_ref();
@@ -63,7 +63,7 @@ fn steps(plan: Plan) -> Vec<inner::Step> {
     plan.steps.into_iter().map(step).collect()
 }
 
-/// What another kind of release would be needed for. The webhook refuses it in the same words.
+/// The message for an unsupported strategy, worded like the webhook's.
 fn not_served(workload: &WorkloadRef, strategy: &Strategy) -> Option<String> {
     if strategy.blue_green.is_some() {
         return Some(format!("blue-green releases are not served: {REMEDY}; use canary.steps"));
@@ -74,7 +74,7 @@ fn not_served(workload: &WorkloadRef, strategy: &Strategy) -> Option<String> {
     if routed {
         return Some(format!("traffic routing is not served: {REMEDY}; leave it out"));
     }
-    // Of any other kind it asks for nothing.
+    // The flag only matters for a Deployment.
     let extra = canary.enable_extra_workload_for_canary == Some(true);
     (extra && workload.kind == "Deployment").then(|| {
         format!(
@@ -85,7 +85,7 @@ fn not_served(workload: &WorkloadRef, strategy: &Strategy) -> Option<String> {
     })
 }
 
-/// The status as it was last written, whoever wrote it.
+/// Converts the stored status for the engine, including any edits by users.
 pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
     inner::Status {
         observed_generation: status.observed_generation,
@@ -116,7 +116,7 @@ fn canary_in(canary: &CanaryStatus) -> inner::Canary {
     }
 }
 
-/// `None` for a condition that is somebody else's.
+/// `None` for a condition type that we don't own.
 fn condition_in(condition: &Condition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
     Some(inner::Condition {
@@ -129,7 +129,8 @@ fn condition_in(condition: &Condition) -> Option<inner::Condition> {
     })
 }
 
-/// The status to be written over `before`: what is not the engine's stays as it is there.
+/// The status to write. Fields and conditions that the engine doesn't know are copied from
+/// `before`.
 pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) -> RolloutStatus {
     let kept = before.cloned().unwrap_or_default();
     let theirs = |it: &Condition| inner::ConditionKind::of(&it.type_).is_none();
@@ -224,7 +225,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Batc
     }
 }
 
-/// What a BatchRelease that does not go on by itself waits for, where that is not its Rollout.
+/// Why the BatchRelease is blocked, unless it is just waiting for its Rollout.
 fn held(conditions: &[Condition]) -> Option<(inner::Reason, String)> {
     let goes_on = condition(conditions, "Progressing", "False")?;
     Some((
@@ -239,7 +240,7 @@ fn condition<'a>(all: &'a [Condition], kind: &str, status: &str) -> Option<&'a C
 
 const STYLE: &str = "Partition";
 
-/// `None` where a count in it says nothing.
+/// `None` if the plan contains an invalid count.
 fn read_plan(release: &BatchRelease, plan: &ReleasePlan) -> Option<inner::ReleasePlan> {
     let annotations = release.metadata.annotations.as_ref();
     let batches = plan.batches.iter().flatten();
@@ -264,7 +265,7 @@ fn read_plan(release: &BatchRelease, plan: &ReleasePlan) -> Option<inner::Releas
     })
 }
 
-/// A plan that no step asks for, and that holds the workload.
+/// A placeholder for an unreadable plan. It matches no step and keeps the workload held.
 fn unreadable() -> inner::ReleasePlan {
     inner::ReleasePlan {
         batches: Vec::new(),
@@ -302,7 +303,7 @@ pub fn new_release(rollout: &Rollout, plan: &inner::ReleasePlan) -> Value {
     })
 }
 
-/// The merge patch that has a BatchRelease be as this plan asks.
+/// The merge patch that sets a BatchRelease to this plan.
 pub fn release_patch(rollout: &Rollout, plan: &inner::ReleasePlan) -> Value {
     json!({
         "metadata": { "annotations": annotations(plan) },
@@ -313,7 +314,7 @@ pub fn release_patch(rollout: &Rollout, plan: &inner::ReleasePlan) -> Value {
     })
 }
 
-/// The merge patch by which a BatchRelease lets its workload go.
+/// The merge patch that makes a BatchRelease hand its workload back.
 pub fn promotion(policy: inner::Policy) -> Value {
     json!({
         "metadata": { "annotations": { PAUSED: null } },
@@ -331,13 +332,13 @@ fn policy_name(policy: inner::Policy) -> &'static str {
     }
 }
 
-/// With null for what is not to be there.
+/// Unset values are null, so that a merge patch removes them.
 fn annotations(plan: &inner::ReleasePlan) -> Value {
     let said = |said: bool| if said { json!("true") } else { Value::Null };
     json!({ ROLLBACK_IN_BATCH: said(plan.rollback_in_batch), PAUSED: said(plan.paused) })
 }
 
-/// With null for what is not to be there.
+/// Unset values are null, so that a merge patch removes them.
 fn release_plan(plan: &inner::ReleasePlan) -> Value {
     let batches: Vec<Value> = plan
         .batches

@@ -1,8 +1,8 @@
-//! What is wrong with an object of this group, or will surprise: the original's rules with its
-//! words, and ours where it lets through what nobody can mean.
+//! Validates this group's objects. It applies the rules of OpenKruise Rollouts with their messages,
+//! plus our own for mistakes that OpenKruise accepts.
 //!
-//! Raw JSON goes in, so that an object of the wrong shape gets an answer too. Rules for the shape
-//! come from the schema of the CRD.
+//! The input is raw JSON, so malformed objects get findings too. Structural rules come from the
+//! CRD's schema.
 
 mod release;
 mod rollout;
@@ -20,21 +20,21 @@ use super::rollout::WorkloadRef;
 use crate::finding::{Finding, Severity};
 use crate::structural;
 
-/// What else has to be known to judge an object.
+/// The inputs to validation besides the object.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Context<'a> {
-    /// The object as it is stored, if this is an update of it: as new as can be, its phase counts.
+    /// For an update, the stored object. Pass the latest version, because its phase matters.
     pub before: Option<&'a Value>,
-    /// The other Rollouts of the cluster, or of the namespace at least.
+    /// The other Rollouts, at least those of the same namespace.
     pub others: &'a [Claim],
-    /// The flags of the original.
+    /// Validation options.
     pub rules: Rules,
 }
 
-/// What can be changed by the flags of the original.
+/// Validation options, set by flags that OpenKruise Rollouts also has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rules {
-    /// `--partition-percent-limit`: percent that a step with traffic rules may have at most.
+    /// `--partition-percent-limit`: the largest percentage for a step with traffic rules.
     pub partition_percent_limit: u32,
     /// `--filter-workload-type`: whether kinds that are not known are refused.
     pub filter_workload_type: bool,
@@ -46,7 +46,7 @@ impl Default for Rules {
     }
 }
 
-/// A Rollout's hold on a workload of its namespace. A disabled one has it as well.
+/// A Rollout's claim on a workload in its namespace. Disabled Rollouts keep their claim.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Claim {
     pub namespace: String,
@@ -55,7 +55,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Of a Rollout in either version; `None` if it names no workload.
+    /// The claim of a Rollout in either version; `None` if it names no workload.
     pub fn of(rollout: &Value) -> Option<Self> {
         let view = View { root: rollout, version: version(rollout)? };
         let (namespace, name) = view.place();
@@ -67,11 +67,10 @@ impl Claim {
     }
 }
 
-/// Everything there is to say about a Rollout or BatchRelease, errors first.
+/// Validates a Rollout or BatchRelease and returns the findings, errors first.
 ///
-/// An update is not refused for what was wrong before, with the same words at the same place: a
-/// finalizer can always go, and a stored object that today's rules refuse can be mended field by
-/// field. Then it is a warning.
+/// On an update, errors that the stored object already had become warnings. That way a finalizer
+/// can always be removed, and an invalid object can be fixed field by field.
 pub fn validate(object: &Value, context: &Context<'_>) -> Vec<Finding> {
     let mut findings = alone(object, context);
     if let Some(before) = context.before {
@@ -85,7 +84,7 @@ pub fn validate(object: &Value, context: &Context<'_>) -> Vec<Finding> {
     findings
 }
 
-/// What is wrong with an object as it is.
+/// Validates an object without comparing it to its stored version.
 fn alone(object: &Value, context: &Context<'_>) -> Vec<Finding> {
     let Some(schema) = schema_of(object) else {
         let found = |key: &str| object.get(key).unwrap_or(&Value::Null).to_string();
@@ -107,14 +106,14 @@ fn alone(object: &Value, context: &Context<'_>) -> Vec<Finding> {
         (Some("BatchRelease"), Some(version)) => {
             release::check(object, version, context.rules, &mut findings);
         }
-        // A RolloutHistory is written by us alone.
+        // Only the operator writes RolloutHistories.
         _ => {}
     }
     stored(object, context, &mut findings);
     findings
 }
 
-/// An older object may have a record of what its version cannot say: what comes of it counts.
+/// A v1alpha1 object may carry a conversion record, so validate the converted object too.
 fn stored(object: &Value, context: &Context<'_>, out: &mut Vec<Finding>) {
     let has_record = object
         .get("metadata")
@@ -146,13 +145,13 @@ fn is_served(workload: &WorkloadRef) -> bool {
     kinds.contains(&workload.kind.as_str())
 }
 
-/// What is said of a workload, in both kinds.
+/// Validates the workload reference of a Rollout or BatchRelease.
 fn workload(found: Option<&Value>, path: &str, rules: Rules, out: &mut Vec<Finding>) {
     let Some(found) = found else {
         out.push(Finding::error(path, "WorkloadRef is required"));
         return;
     };
-    // What is missing in it is said by the schema.
+    // The schema check reports missing fields.
     if ["apiVersion", "kind", "name"].iter().any(|key| found.get(key).is_none()) {
         return;
     }

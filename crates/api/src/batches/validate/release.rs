@@ -1,4 +1,5 @@
-//! The rules for a BatchRelease. The original has none: what is refused here makes it panic or stop.
+//! Validates a BatchRelease. OpenKruise has no such checks, and panics or stalls on what we reject
+//! here.
 
 use serde_json::Value;
 
@@ -61,7 +62,7 @@ pub(super) fn check(release: &Value, version: Version, rules: Rules, out: &mut V
 fn style<'a>(at: impl Fn(&str) -> Option<&'a Value>, place: &str, out: &mut Vec<Finding>) {
     let text = |path: &str| at(path).and_then(Value::as_str).unwrap_or_default();
     let path = format!("{PLAN}.rollingStyle");
-    // Other kinds than a Deployment go in batches whatever is asked.
+    // Kinds other than Deployment are released in batches even if a canary is requested.
     let is_deployment = text(&format!("{place}.kind")) == "Deployment"
         && text(&format!("{place}.apiVersion")).starts_with("apps/");
     let extra = format!("{PLAN}.enableExtraWorkloadForCanary");

@@ -1,4 +1,4 @@
-//! The rules for a Rollout as it stands.
+//! Validates the spec of a Rollout.
 
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
@@ -33,7 +33,7 @@ fn style(view: &View<'_>, out: &mut Vec<Finding>) {
     }
 }
 
-/// Whether there are steps to look at.
+/// Checks that exactly one strategy is set. Returns whether there is a canary to validate.
 fn strategy(view: &View<'_>, out: &mut Vec<Finding>) -> bool {
     let canary = view.at(CANARY).is_some();
     let blue_green = view.at("spec.strategy.blueGreen").is_some();
@@ -53,7 +53,7 @@ fn strategy(view: &View<'_>, out: &mut Vec<Finding>) -> bool {
     canary
 }
 
-/// What other releases ask for: it would be half a release to leave it out.
+/// Rejects unsupported features. Ignoring them would run only half of the intended release.
 fn not_served(view: &View<'_>, out: &mut Vec<Finding>) {
     let remedy = "Sluice releases in batches and leaves traffic alone";
     match (view.style(), view.version) {
@@ -91,7 +91,7 @@ fn not_served(view: &View<'_>, out: &mut Vec<Finding>) {
     }
 }
 
-/// What may be left over from another kind of release.
+/// Warns about fields that are left over from another strategy.
 fn without_effect(view: &View<'_>, out: &mut Vec<Finding>) {
     if !view.is_in_batches() {
         return;
@@ -99,7 +99,7 @@ fn without_effect(view: &View<'_>, out: &mut Vec<Finding>) {
     for (index, step) in view.list(STEPS).iter().enumerate() {
         for key in ["traffic", "weight", "matches", "requestHeaderModifier"] {
             let is_there = step.get(key).is_some_and(|value| !value.is_null());
-            // A weight without replicas says how many Pods.
+            // A weight without replicas sizes the step.
             let counts = key == "weight" && step.get("replicas").is_none_or(Value::is_null);
             if is_there && !counts {
                 out.push(Finding::warning(
@@ -115,7 +115,7 @@ fn without_effect(view: &View<'_>, out: &mut Vec<Finding>) {
     }
 }
 
-/// Of a Rollout and of a BatchRelease; `path` is where it stands.
+/// Validates the `failureThreshold` under `path`, for a Rollout or a BatchRelease.
 pub(super) fn threshold(found: Option<&Value>, path: &str, out: &mut Vec<Finding>) {
     let is_good = |value| match count(value) {
         Ok(IntOrPercent::Percent(percent)) => percent <= 100,

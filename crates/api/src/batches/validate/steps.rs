@@ -1,4 +1,4 @@
-//! The rules for the steps of a Rollout, and for the batches of a BatchRelease where they are alike.
+//! Validates a Rollout's steps. Some checks also apply to the batches of a BatchRelease.
 
 use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
@@ -127,7 +127,8 @@ pub(super) fn size(value: &Value, path: &str, out: &mut Vec<Finding>) -> Option<
 
 fn pause(step: &Value, path: &str, out: &mut Vec<Finding>) {
     let duration = field(step, "pause").and_then(|pause| field(pause, "duration"));
-    // Above 32 bits, or no number at all: the schema says so, and that it is negative as well.
+    // The schema check covers type and range. Replace its message for a negative value with a more
+    // helpful one.
     if duration.and_then(Value::as_f64).is_some_and(|seconds| seconds < 0.0) {
         out.retain(|finding| finding.path != format!("{path}.pause.duration"));
         out.push(Finding::error(
@@ -137,7 +138,8 @@ fn pause(step: &Value, path: &str, out: &mut Vec<Finding>) {
     }
 }
 
-/// Neighbours of one type alone can be compared without the replicas.
+/// Checks that sizes don't decrease. Without the replica count, only neighbours of the same type
+/// can be compared.
 pub(super) fn order(sizes: &[Option<IntOrPercent>], key: &str, list: &str, out: &mut Vec<Finding>) {
     for (index, pair) in sizes.windows(2).enumerate() {
         let goes_back = match pair {
@@ -166,7 +168,7 @@ fn weights(steps: &[Value], out: &mut Vec<Finding>) {
     }
 }
 
-/// A release does not stay at its last step.
+/// Warns if the last step is not 100%, because the release does not stop there.
 fn end(last: IntOrPercent, path: &str, out: &mut Vec<Finding>) {
     if last != IntOrPercent::ALL {
         out.push(Finding::warning(

@@ -1,4 +1,4 @@
-//! What may not change in the midst of a release.
+//! Rejects changes to fields that are immutable during a release.
 
 use engine::front::rollout::Phase;
 use serde_json::Value;
@@ -46,7 +46,7 @@ fn rollout(before: &View<'_>, after: &View<'_>, out: &mut Vec<Finding>) {
                 "Rollout 'Rolling-Style' annotation is immutable",
             ));
         }
-        // Steps may come and go here, as in the original.
+        // v1alpha1 allows adding and removing steps, as in OpenKruise Rollouts.
         return;
     }
     if before.style() != after.style() {
@@ -64,7 +64,7 @@ fn rollout(before: &View<'_>, after: &View<'_>, out: &mut Vec<Finding>) {
     }
 }
 
-/// A release that goes over to another workload would leave the first one held.
+/// Switching to another workload would leave the first one held.
 fn release(before: &Value, after: &Value, out: &mut Vec<Finding>) {
     let phase = before.pointer("/status/phase").and_then(Value::as_str).unwrap_or_default();
     if phase.is_empty() || phase == "Completed" {

@@ -1,4 +1,4 @@
-//! A Rollout as the rules look at it, whichever version it is in.
+//! A version-independent view of a raw Rollout, for validation.
 
 use serde_json::Value;
 
@@ -6,7 +6,7 @@ use crate::batches::convert::Version;
 use crate::batches::names::{ROLLING_STYLE, TRAFFIC_ROUTING};
 use crate::batches::rollout::WorkloadRef;
 
-/// How a Rollout asks to be released, as the original reads it.
+/// A Rollout's release style, as OpenKruise Rollouts interprets it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Style {
     Partition,
@@ -23,7 +23,7 @@ pub(super) const CANARY: &str = "spec.strategy.canary";
 pub(super) const STEPS: &str = "spec.strategy.canary.steps";
 
 impl<'a> View<'a> {
-    /// Whatever stands at `path`, nulls and maps in between that are none left out.
+    /// The value at a dotted path; `None` if it is missing or null.
     pub(super) fn at(&self, path: &str) -> Option<&'a Value> {
         path.split('.').try_fold(self.root, |value, key| value.get(key)).filter(|v| !v.is_null())
     }
@@ -39,7 +39,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// `None` if there is none, or not all of it.
+    /// `None` if the reference is missing or incomplete.
     pub(super) fn workload(&self) -> Option<WorkloadRef> {
         let found = self.at(self.workload_path())?.clone();
         let found: WorkloadRef = serde_json::from_value(found).ok()?;
@@ -52,7 +52,7 @@ impl<'a> View<'a> {
         all.and_then(|all| all.get(key)).and_then(Value::as_str).unwrap_or_default()
     }
 
-    /// As it is asked for, whatever the kind makes of it.
+    /// The requested style, regardless of the workload kind.
     pub(super) fn style(&self) -> Style {
         let is_canary = match self.version {
             Version::V1beta1 => {
@@ -68,7 +68,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Canary is for Deployments alone: other kinds are released in batches all the same.
+    /// Canary only applies to Deployments; other kinds are released in batches anyway.
     pub(super) fn is_in_batches(&self) -> bool {
         let is_deployment = self
             .workload()
@@ -80,7 +80,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Name of a TrafficRouting, and where it is asked for.
+    /// The path of the field that names a TrafficRouting, and that name.
     pub(super) fn traffic_routing(&self) -> Option<(String, &'a str)> {
         let field = format!("{CANARY}.trafficRoutingRef");
         let named = self.at(&field).and_then(Value::as_str).filter(|name| !name.is_empty());
@@ -91,7 +91,7 @@ impl<'a> View<'a> {
             .or(annotated.map(|name| (format!("metadata.annotations.{TRAFFIC_ROUTING}"), name)))
     }
 
-    /// `shop/web`.
+    /// The namespace and name.
     pub(super) fn place(&self) -> (&'a str, &'a str) {
         let text = |path| self.at(path).and_then(Value::as_str).unwrap_or_default();
         (text("metadata.namespace"), text("metadata.name"))

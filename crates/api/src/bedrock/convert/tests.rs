@@ -1,4 +1,4 @@
-//! Tests of the way into the engine and out of it.
+//! Tests of the conversion to and from engine types.
 
 use std::collections::BTreeMap;
 
@@ -108,7 +108,7 @@ fn full_status() -> inner::Status {
     }
 }
 
-/// Out, through JSON as the API server keeps it, and in again.
+/// A round trip through the stored JSON.
 fn through_json(status: &inner::Status) -> inner::Status {
     let json = serde_json::to_string(&super::status(status, &resource())).unwrap();
     engine_status(&serde_json::from_str(&json).unwrap())

@@ -1,7 +1,7 @@
-//! Carries out what was decided about a Rollout: one write, whose answer is noted until the watches show it.
+//! Carries out one action of a Rollout: a single write, tracked until the caches show it.
 //!
-//! RBAC: `patch` on `rollouts` and on the workloads, `create`, `patch` and `delete` on `batchreleases`; `get`
-//! on both before a Rollout is let go.
+//! RBAC: `patch` on `rollouts` and workloads; `create`, `patch` and `delete` on `batchreleases`;
+//! `get` on BatchRelease and workload before the Rollout's finalizer is removed.
 
 use api::batches::engine::rollout as convert;
 use api::batches::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
@@ -25,16 +25,16 @@ use crate::workload::{Hold, hand_back, held, marked};
 pub struct Report {
     /// Writes that the watches have not shown yet.
     pub unseen: Unseen,
-    /// What `go_on` said when it stopped the action.
+    /// The result of `go_on` that stopped the action.
     pub stopped: Option<GoOn>,
-    /// Why it was not done, or what is not known of it.
+    /// The error, if a request failed.
     pub failed: Option<Error>,
-    /// Not yet: what stands in the way, in words.
+    /// Why the action was postponed.
     pub waits: Option<String>,
 }
 
-/// Carries out `action` on what was seen. `go_on` is asked before each request; anything but [`GoOn::Yes`] ends
-/// the action there.
+/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// the action.
 pub async fn act(
     api_client: &ApiClient,
     seen: &Observed,
@@ -51,7 +51,7 @@ pub async fn act(
 struct Writer<'a> {
     work: Work<'a>,
     seen: &'a Observed,
-    /// What stands in the way.
+    /// Why the action was postponed.
     waits: Option<String>,
 }
 
@@ -107,7 +107,8 @@ impl Writer<'_> {
         }
     }
 
-    /// The Rollout's metadata, under the version that was read: its finalizers are a list.
+    /// Patches the Rollout's metadata at the observed version, because a patch replaces the whole
+    /// finalizer list.
     async fn patch_rollout(&mut self, metadata: Value) -> Result<(), Error> {
         let seen = self.seen;
         let object = Object::of(&self.work.subject, &seen.uid.0, &seen.resource_version);
@@ -140,13 +141,13 @@ impl Writer<'_> {
             "preconditions": { "uid": uid.0 },
         });
         match self.write("delete", Method::DELETE, self.release().path(), &body).await {
-            // It is what was asked for, or one that came after it.
+            // Already deleted, or replaced by a newer one.
             Err(Error::Gone { .. } | Error::Conflict { .. }) => Ok(()),
             other => other,
         }
     }
 
-    /// A BatchRelease comes or goes.
+    /// Creates or deletes the BatchRelease.
     async fn write(
         &mut self,
         verb: &'static str,
@@ -164,8 +165,8 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// The finalizer goes when the server itself says that nothing is left to be given back: the caches may
-    /// be late, and nobody looks afterwards.
+    /// Removes the finalizer once the API server confirms that nothing is left to hand back. The
+    /// caches may lag, and there is no later reconcile to catch a mistake.
     async fn forget(&mut self) -> Result<(), Error> {
         if let Some(why) = self.left_over().await? {
             self.waits = Some(why);
@@ -202,14 +203,14 @@ impl Writer<'_> {
             return Ok(None);
         };
         let freeze = world.settings.freeze_on_deletion;
-        // What a living release of somebody else left is that one's.
+        // A hold that belongs to another live release is not ours to lift.
         let is_held = world.workload.as_ref().is_some_and(|workload| workload.held)
             || (held(named.kind, &object) && !marks::controlled(&object));
         let left = marked(&object) || (is_held && !freeze);
         Ok(left.then(|| format!("{named} is still held")))
     }
 
-    /// `None` where there is none, or where it may not be asked any more.
+    /// `None` if the object does not exist or the action was stopped.
     async fn read(&mut self, path: &str, what: &str) -> Result<Option<Value>, Error> {
         if !self.work.may() {
             return Ok(None);

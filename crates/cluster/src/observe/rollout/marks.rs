@@ -1,4 +1,4 @@
-//! Whose a workload is by what a release has left on it.
+//! Reads which BatchRelease controls a workload from its annotations.
 
 use api::batches::Rollout;
 use api::batches::names::CONTROL_INFO;
@@ -8,7 +8,8 @@ use crate::caches::Stores;
 use crate::seen::Resource;
 use crate::workload::annotation;
 
-/// Whether that was left by a living BatchRelease of somebody else, who gives it back.
+/// Whether the workload is controlled by an existing BatchRelease that this Rollout does not own.
+/// That release will hand it back.
 pub(super) fn of_another(held: &Stores, rollout: &Resource<Rollout>, object: &Value) -> bool {
     let Some(uid) = controller(object) else { return false };
     let mut living = held.releases.in_namespace(&rollout.meta.namespace);
@@ -18,7 +19,7 @@ pub(super) fn of_another(held: &Stores, rollout: &Resource<Rollout>, object: &Va
     })
 }
 
-/// Whether a BatchRelease is named on it.
+/// Whether the workload names a controlling BatchRelease.
 pub(crate) fn controlled(object: &Value) -> bool {
     controller(object).is_some()
 }

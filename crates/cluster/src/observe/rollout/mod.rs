@@ -1,4 +1,4 @@
-//! Puts the world of a Rollout together from the caches: nothing is fetched, nothing is decided.
+//! Builds the `World` of a `Rollout` from the caches.
 
 pub(crate) mod marks;
 
@@ -24,47 +24,46 @@ use crate::workload::{
     marked,
 };
 
-/// A Rollout with everything that a decision looks at, and what it takes to carry one out.
+/// An observed Rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
 pub struct Observed {
     /// The Rollout.
     pub key: Key,
     /// Its UID.
     pub uid: Uid,
-    /// The version that it is written under: the last that the watch showed, or that of our own last
-    /// write if that is newer.
+    /// The precondition for the next write: the cached version, or that of our last write if it is
+    /// newer.
     pub resource_version: String,
     /// The Rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<Rollout>,
-    /// Its workload, if there is one of a kind that is served.
+    /// The workload, if it exists and its kind is supported.
     pub live: Option<Live>,
     /// resourceVersion of the BatchRelease of its name; empty when there is none.
     pub release_version: String,
-    /// What a decision looks at.
+    /// The engine's input.
     pub world: inner::World,
 }
 
-/// A workload as it stands.
+/// The workload as observed.
 #[derive(Clone, Debug)]
 pub struct Live {
     /// Kind and key.
     pub workload: Workload,
-    /// Where it is written.
+    /// Its API path.
     pub path: String,
     /// UID.
     pub uid: String,
-    /// The version that it is written under.
+    /// The precondition for the next write.
     pub resource_version: String,
-    /// Metadata and spec, as far as they are held.
+    /// The cached metadata and spec.
     pub object: Value,
-    /// StatefulSets: the partition above what has not moved, which holds it.
+    /// For StatefulSets, the partition that holds all Pods that are not updated yet.
     pub partition: u32,
-    /// The user's own fields, where something holds it still.
+    /// The user's original strategy, if the workload is still held.
     pub restore: Option<Original>,
 }
 
-/// Looks at a Rollout. `None` when there is none, when it cannot be read, and as long as the caches are not
-/// ready.
+/// Observes a Rollout. `None` if it is missing or unreadable, or the caches have not synced.
 pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option<Observed> {
     let held = caches.lock();
     if !held.waiting_for().is_empty() {
@@ -105,13 +104,13 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option
     })
 }
 
-/// The Rollout that leads the workload, where that is another.
+/// The Rollout that manages the workload, if it is not this one.
 fn rival(held: &Stores, seen: &Resource<Rollout>, mark: Option<&str>) -> Option<String> {
     let leader = leader(held, seen.workload.as_ref()?, mark)?;
     (leader.meta.uid != seen.meta.uid).then(|| leader.meta.key().to_string())
 }
 
-/// One that cannot be read is there all the same, and nobody's.
+/// An unreadable BatchRelease is treated as existing but unowned.
 fn read_release(
     held: &Stores,
     seen: &Resource<BatchRelease>,
@@ -196,8 +195,8 @@ fn made(
     let is_at = |revision: &str| {
         revision == counted.update || (!revision.is_empty() && revision == counted.hash)
     };
-    // Where nothing has moved, only the revision that was to be released tells a change that is taken back
-    // from one that is none.
+    // If no Pod was updated, only the release's recorded revision distinguishes a reverted change
+    // from no change.
     let released = status.canary.as_ref().map(|canary| canary.canary_revision.as_str());
     let back = old > 0 || released.is_some_and(|revision| !is_at(revision));
     let id = |all: &std::collections::BTreeMap<String, String>| {
@@ -229,7 +228,7 @@ fn made(
     }
 }
 
-/// One that is there, and of which nothing is known but why.
+/// A placeholder for an unsupported workload, carrying only the reason.
 fn nothing(unsupported: String) -> inner::Workload {
     inner::Workload {
         unsupported: Some(unsupported),
@@ -254,12 +253,12 @@ fn nothing(unsupported: String) -> inner::Workload {
     }
 }
 
-/// Whose release it is says nothing about how it is given back.
+/// Ownership does not affect how a workload is handed back.
 fn unclaimed(object: &Value) -> Ownership {
     Ownership { control: Control::Free, in_progressing: marked(object) }
 }
 
-/// The stable revision of the release that is under way: of some kinds nothing else remembers it.
+/// The stable revision of the current release. For some kinds only our status records it.
 fn remembered(status: &inner::Status) -> Option<&str> {
     let canary = status.canary.as_ref()?;
     let under_way = status.phase == Some(inner::Phase::Progressing)
@@ -268,7 +267,7 @@ fn remembered(status: &inner::Status) -> Option<&str> {
     Some(canary.stable_revision.as_str()).filter(|stable| under_way && !stable.is_empty())
 }
 
-/// Why this set is no Rollout's: a StatefulsetRollout has claimed it.
+/// The message for a StatefulSet that a StatefulsetRollout already manages.
 fn claimed(held: &Stores, seen: &Resource<Rollout>, meta: &Meta) -> Option<String> {
     let owner = meta.annotations.get(OWNER_ANNOTATION)?;
     let mut living = held.named_by::<StatefulsetRollout>(seen.workload.as_ref()?);

@@ -69,7 +69,7 @@ fn what_is_not_served_is_said_and_what_asks_for_nothing_is_not() {
     check("Deployment", json!({"canary": {"steps": [{"replicas": 1, "traffic": "5%"}]}}), None);
 }
 
-/// A status as users and the original leave it.
+/// A status as written by users and OpenKruise Rollouts.
 fn left() -> RolloutStatus {
     serde_json::from_value(json!({
         "observedGeneration": 2,
