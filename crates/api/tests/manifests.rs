@@ -244,7 +244,7 @@ fn what_a_rule_refuses_validation_refuses_too() {
     );
     refuse(
         &with(&format!("{SPEC}/updateStrategy/rollingUpdate"), json!({"partition": 1})),
-        "goes with type RollingUpdate only",
+        "is only allowed with type RollingUpdate",
         "spec.statefulset.spec.updateStrategy.rollingUpdate: goes with",
     );
 }
@@ -273,9 +273,12 @@ fn what_no_rule_can_say_validation_says() {
         &with("statefulset/metadata/namespace", json!("kube-system")),
         "spec.statefulset.metadata.namespace: is \"kube-system\", but the rollout is in",
     );
-    find(&with("statefulset/metadata/name", json!("Web_1")), "\"Web_1\" is no DNS label");
+    find(&with("statefulset/metadata/name", json!("Web_1")), "\"Web_1\" is not a DNS label");
     find(&with(&format!("{SPEC}/template/spec"), json!({})), "spec.containers: is missing");
-    find(&with(&format!("{SPEC}/template/spec/restartPolicy"), json!("Never")), "Always only");
+    find(
+        &with(&format!("{SPEC}/template/spec/restartPolicy"), json!("Never")),
+        "only allows Always",
+    );
     find(
         &with(
             &format!("{SPEC}/template/spec/containers"),
@@ -283,7 +286,7 @@ fn what_no_rule_can_say_validation_says() {
                 {"name": "a", "image": "a"}, {"name": "a", "image": "b"},
             ]),
         ),
-        "containers[1].name: \"a\" is the name of another",
+        "containers[1].name: \"a\" is already used by another",
     );
     find(
         &with(&format!("{SPEC}/template/spec/containers"), json!([{"name": "a"}])),

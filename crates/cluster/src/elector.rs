@@ -135,7 +135,7 @@ impl Elector {
             // The other candidate was faster; what it wrote is read at the next attempt.
             Ok(Err(error)) if error.is_conflict() => self.known = None,
             Ok(Err(error)) => warn!(me = self.me, %error, "cannot renew or read the lease"),
-            Err(_) => warn!(me = self.me, "no answer about the lease in time"),
+            Err(_) => warn!(me = self.me, "the lease request timed out"),
         }
         let spread = self.durations.retry.as_secs_f64() * (1.0 + 0.2 * self.rng.f64());
         let pause = Duration::from_secs_f64(spread);
@@ -219,15 +219,15 @@ impl Elector {
         for _ in 0..RELEASES {
             let Some(lease) = known.filter(|lease| lease.holder == self.me) else { return };
             match self.write(&lease.released(self.clock.now())).await {
-                Ok(_) => return info!(me = self.me, "gave the lease back"),
+                Ok(_) => return info!(me = self.me, "released the lease"),
                 // The cancelled attempt has gone through in the meantime.
                 Err(error) if error.is_conflict() => known = self.read().await.ok().flatten(),
                 Err(error) => {
-                    return warn!(me = self.me, %error, "could not give the lease back; it expires");
+                    return warn!(me = self.me, %error, "cannot release the lease; it will expire");
                 }
             }
         }
-        warn!(me = self.me, "could not give the lease back; it expires");
+        warn!(me = self.me, "cannot release the lease; it will expire");
     }
 
     fn announce(&self, next: Leadership) {

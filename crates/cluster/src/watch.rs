@@ -204,7 +204,7 @@ pub async fn watch<K: Watched>(
             }
         };
         let pause = backoff.pause().max(Duration::from_secs(asked.unwrap_or(0).into()));
-        warn!(kind, ?pause, why, "watch is broken");
+        warn!(kind, ?pause, why, "watch failed; retrying");
         broken = true;
         tell(WatchUpdate::Broken(why));
         tokio::time::sleep(pause).await;

@@ -34,35 +34,35 @@ pub const SERVED: &[Rule] = &[
         resource: "statefulsetrollouts",
         verbs: &["list", "watch"],
         name: None,
-        why: "what is wanted; nobody's spec is ever written",
+        why: "read the spec, which the operator never writes",
     },
     Rule {
         group: "bedrock.operator.slack.com",
         resource: "statefulsetrollouts/status",
         verbs: &["update"],
         name: None,
-        why: "where the rollout stands, written before each action",
+        why: "record progress before each action",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "rollouts",
         verbs: &["list", "watch", "patch"],
         name: None,
-        why: "in which steps a change of a workload is released; its finalizer and the hash of its plan are ours",
+        why: "read the steps; set the finalizer and the plan hash",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "rollouts/status",
         verbs: &["update"],
         name: None,
-        why: "where its release stands",
+        why: "record the release's progress",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "rollouts/finalizers",
         verbs: &["update"],
         name: None,
-        why: "a Rollout's BatchRelease blocks its deletion; asked for where \
+        why: "let a BatchRelease block its Rollout's deletion where \
               OwnerReferencesPermissionEnforcement is on, as on OpenShift",
     },
     Rule {
@@ -70,99 +70,103 @@ pub const SERVED: &[Rule] = &[
         resource: "batchreleases",
         verbs: &["get", "list", "watch", "create", "patch", "delete"],
         name: None,
-        why: "how far a workload is to be; a Rollout's is made for each release; its finalizer is ours; read before a Rollout is let go",
+        why: "manage one per release, with its finalizer; check that it is gone before removing a \
+              Rollout's finalizer",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "batchreleases/status",
         verbs: &["update"],
         name: None,
-        why: "where a release stands",
+        why: "record the batch's progress",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "rollouthistories",
         verbs: &["get", "create"],
         name: None,
-        why: "what a release was, with the gate `RolloutHistory`",
+        why: "record each release, with the `RolloutHistory` gate",
     },
     Rule {
         group: "rollouts.kruise.io",
         resource: "rollouthistories/status",
         verbs: &["patch"],
         name: None,
-        why: "the Pods of each of its steps",
+        why: "record the Pods of each step",
     },
     Rule {
         group: "apps",
         resource: "deployments",
         verbs: &["get", "list", "watch", "patch"],
         name: None,
-        why: "released in batches: held meanwhile, and given back; read before a Rollout is let go",
+        why: "hold them during a release and hand them back; check that before removing a \
+              Rollout's finalizer",
     },
     Rule {
         group: "apps",
         resource: "deployments/finalizers",
         verbs: &["update"],
         name: None,
-        why: "the same, of its ReplicaSets",
+        why: "let a ReplicaSet block its Deployment's deletion, as for Rollouts",
     },
     Rule {
         group: "apps",
         resource: "replicasets",
         verbs: &["list", "watch", "create", "patch"],
         name: None,
-        why: "how far a Deployment is; sized batch by batch",
+        why: "track a Deployment's progress and scale it batch by batch",
     },
     Rule {
         group: "apps",
         resource: "daemonsets",
         verbs: &["get", "list", "watch", "patch"],
         name: None,
-        why: "released in batches: held meanwhile, and given back; read before a Rollout is let go",
+        why: "as for Deployments",
     },
     Rule {
         group: "apps",
         resource: "controllerrevisions",
         verbs: &["list", "watch"],
         name: None,
-        why: "a DaemonSet's revisions, which its status does not name; whether a stable revision still exists",
+        why: "find a DaemonSet's revisions, which its status omits; check that a stable revision \
+              still exists",
     },
     Rule {
         group: "apps",
         resource: "statefulsets",
         verbs: &["get", "list", "watch", "create", "patch"],
         name: None,
-        why: "the StatefulSet of a rollout is applied from it; read to name a field that cannot \
-              change, and before `replicas` is handed over",
+        why: "as for Deployments; also apply a StatefulsetRollout's set, and read it to name an \
+              immutable field or hand over `replicas`",
     },
     Rule {
         group: "apps.kruise.io",
         resource: "clonesets",
         verbs: &["get", "list", "watch", "patch"],
         name: None,
-        why: "released in batches: held meanwhile, and given back; read before a Rollout is let go",
+        why: "as for Deployments",
     },
     Rule {
         group: "apps.kruise.io",
         resource: "statefulsets",
         verbs: &["get", "list", "watch", "patch"],
         name: None,
-        why: "the same, of Advanced StatefulSets",
+        why: "as for Deployments",
     },
     Rule {
         group: "apps.kruise.io",
         resource: "daemonsets",
         verbs: &["get", "list", "watch", "patch"],
         name: None,
-        why: "the same, of Advanced DaemonSets",
+        why: "as for Deployments",
     },
     Rule {
         group: "apps",
         resource: "statefulsets/status",
         verbs: &["patch"],
         name: None,
-        why: "restores `currentRevision` when a workload grows from no Pod or one during a release",
+        why: "restore `currentRevision` when a workload grows from zero Pods or one during a \
+              release",
     },
     Rule {
         group: "apps.kruise.io",
@@ -183,36 +187,36 @@ pub const SERVED: &[Rule] = &[
         resource: "pods",
         verbs: &["list", "watch", "patch", "delete"],
         name: None,
-        why: "what runs, and is ready; labelled with its batch; deleted under `unhealthyPods: Replace` alone, if unready \
-              and refused by the budget",
+        why: "track revisions and readiness; set labels; with `unhealthyPods: Replace`, delete \
+              unready Pods whose eviction the budget refuses",
     },
     Rule {
         group: "",
         resource: "pods/eviction",
         verbs: &["create"],
         name: None,
-        why: "moves a Pod to the new revision, as far as its budget allows",
+        why: "replace Pods within their disruption budget",
     },
     Rule {
         group: "policy",
         resource: "poddisruptionbudgets",
         verbs: &["list", "watch"],
         name: None,
-        why: "how many Pods may go at once",
+        why: "see how many Pods may be evicted at once",
     },
     Rule {
         group: "coordination.k8s.io",
         resource: "leases",
         verbs: &["list", "watch"],
         name: Some(ORIGINAL_LEASE),
-        why: "whether the manager of OpenKruise Rollouts still runs, which would drive the same workloads",
+        why: "detect a running OpenKruise Rollouts manager, which would drive the same workloads",
     },
     Rule {
         group: "events.k8s.io",
         resource: "events",
         verbs: &["create", "patch"],
         name: None,
-        why: "what `kubectl describe` shows; patched when the same is told again",
+        why: "write Events and count their repeats",
     },
 ];
 
@@ -223,14 +227,14 @@ pub const ELECTION: &[Rule] = &[
         resource: "leases",
         verbs: &["create"],
         name: None,
-        why: "the first replica makes the Lease",
+        why: "create the Lease on first start",
     },
     Rule {
         group: "coordination.k8s.io",
         resource: "leases",
         verbs: &["get", "update"],
         name: Some(elector::NAME),
-        why: "which replica acts",
+        why: "elect the leader",
     },
 ];
 
@@ -241,14 +245,14 @@ pub const AUTHORITY: &[Rule] = &[
         resource: "secrets",
         verbs: &["create"],
         name: None,
-        why: "the first replica makes the webhook's certificate authority",
+        why: "create the webhook's certificate authority on first start",
     },
     Rule {
         group: "",
         resource: "secrets",
         verbs: &["get", "update"],
         name: Some(certificates::SECRET),
-        why: "all replicas share it, and replace it when its time comes",
+        why: "share the authority between replicas and rotate it",
     },
 ];
 
@@ -259,23 +263,21 @@ pub const REGISTRATION: &[Rule] = &[
         resource: "validatingwebhookconfigurations",
         verbs: &["create", "list", "patch", "watch"],
         name: Some(registration::NAME),
-        why: "says where the webhook is and which authority it is trusted by; mended at once when somebody \
-              alters it or takes it away",
+        why: "register the webhook's address and CA bundle; restore them if changed or deleted",
     },
     Rule {
         group: "admissionregistration.k8s.io",
         resource: "mutatingwebhookconfigurations",
         verbs: &["create", "list", "patch", "watch"],
         name: Some(registration::NAME),
-        why: "the same, for the workloads that are released in batches",
+        why: "the same, for the webhook that holds workloads",
     },
     Rule {
         group: "apiextensions.k8s.io",
         resource: "customresourcedefinitions",
         verbs: &["list", "patch", "watch"],
         name: Some(registration::CONVERTED[0]),
-        why: "waits for it where it is not there yet; says where its versions are converted and which \
-              authority that is trusted by, and again when it is installed anew",
+        why: "wait for the CRD; set its conversion webhook and CA bundle, again after a reinstall",
     },
     Rule {
         group: "apiextensions.k8s.io",
@@ -289,7 +291,7 @@ pub const REGISTRATION: &[Rule] = &[
         resource: "customresourcedefinitions",
         verbs: &["list", "watch"],
         name: Some("clonesets.apps.kruise.io"),
-        why: "waits for Kruise where it is not there yet",
+        why: "notice when Kruise is installed",
     },
     Rule {
         group: "apiextensions.k8s.io",

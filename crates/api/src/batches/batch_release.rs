@@ -37,7 +37,7 @@ use super::schema;
 #[schemars(
     transform = schema::plain,
     extend("required" = ["releasePlan"]),
-    description = "What is released, and how far it may go."
+    description = "The workload to release, and how far the release may go."
 )]
 pub struct BatchReleaseSpec {
     /// The workload that is updated.

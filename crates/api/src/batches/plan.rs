@@ -48,7 +48,7 @@ pub enum PlanError {
     #[error("replicas of step {step}: {source}")]
     Replicas { step: usize, source: NotACount },
     /// A step of zero Pods.
-    #[error("step {0} is of no Pods")]
+    #[error("step {0} updates no Pods")]
     NoPods(usize),
     /// An invalid threshold.
     #[error("failureThreshold: {0}")]
@@ -198,7 +198,7 @@ mod tests {
         };
         check(json!([]), "the plan has no steps");
         check(json!([{"replicas": 1}, {}]), "step 2 has no replicas");
-        check(json!([{"replicas": "0%"}]), "step 1 is of no Pods");
+        check(json!([{"replicas": "0%"}]), "step 1 updates no Pods");
         check(
             json!([{"replicas": "x"}]),
             "replicas of step 1: \"x\" is neither a whole number of Pods nor a percentage such as \

@@ -41,7 +41,7 @@ use super::schema;
 #[schemars(
     transform = schema::plain,
     extend("required" = ["strategy", "workloadRef"]),
-    description = "What is released, and in which steps."
+    description = "The workload to release, and the steps."
 )]
 pub struct RolloutSpec {
     /// The workload that is released.

@@ -18,10 +18,10 @@ use super::schema;
     namespaced,
     status = "RolloutHistoryStatus",
     derive = "PartialEq",
-    doc = "What one release of a Rollout was"
+    doc = "The record of one release of a Rollout"
 )]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, description = "The objects of a release, as they were.")]
+#[schemars(transform = schema::status, description = "Snapshots from the start of the release.")]
 pub struct RolloutHistorySpec {
     /// The Rollout.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -37,7 +37,7 @@ use super::schema;
     ).message("Rollout 'ObjectRef' field is immutable").field_path(".spec.objectRef"),
 )]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, description = "What is released, and in which steps.")]
+#[schemars(transform = schema::plain, description = "The workload to release, and the steps.")]
 pub struct RolloutSpec {
     /// A reference to the workload.
     pub object_ref: ObjectRef,
@@ -169,7 +169,7 @@ impl JsonSchema for OldRolloutStatus {
     ).message("workloadRef is immutable until the BatchRelease is Completed").field_path(".spec.targetReference"),
 )]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, description = "What is released, and how far it may go.")]
+#[schemars(transform = schema::plain, description = "The workload to release, and how far the release may go.")]
 pub struct BatchReleaseSpec {
     /// A reference to the workload.
     pub target_reference: ObjectRef,

@@ -30,8 +30,8 @@ use super::status::StatefulsetRolloutStatus;
         status_replicas_path = ".status.readyReplicas",
         label_selector_path = ".status.selector"
     ),
-    printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase", description = "Where the rollout is"),
-    printcolumn(name = "Percent", type_ = "integer", json_path = ".spec.percent", description = "Percent that is asked for"),
+    printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase", description = "Phase of the rollout"),
+    printcolumn(name = "Percent", type_ = "integer", json_path = ".spec.percent", description = "Requested percentage"),
     printcolumn(name = "Updated", type_ = "string", json_path = ".status.progress", description = "Updated Pods/target/replicas"),
     printcolumn(name = "Ready", type_ = "integer", json_path = ".status.readyReplicas", description = "Pods that are ready"),
     printcolumn(name = "Paused", type_ = "boolean", json_path = ".status.paused", description = "Whether the rollout is paused"),
@@ -42,9 +42,7 @@ use super::status::StatefulsetRolloutStatus;
     ).message("the StatefulSet's name (spec.statefulset.metadata.name, else metadata.name) may have at most 52 characters: with a revision's hash it becomes a label value of at most 63"),
 )]
 #[serde(rename_all = "camelCase")]
-#[schemars(
-    description = "What is wanted: a StatefulSet, and how far and how fast it is rolled out."
-)]
+#[schemars(description = "The desired StatefulSet, and how far and how fast to roll it out.")]
 pub struct StatefulsetRolloutSpec {
     /// Where success or failure is reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]

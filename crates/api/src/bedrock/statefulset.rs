@@ -41,7 +41,7 @@ impl RawStatefulSet {
 
 pub(super) fn statefulset_schema(_: &mut SchemaGenerator) -> Schema {
     let value = object(
-        "The StatefulSet that is wanted.",
+        "The desired StatefulSet.",
         &["spec"],
         [
             (
@@ -85,7 +85,7 @@ fn spec() -> Value {
             (
                 "persistentVolumeClaimRetentionPolicy",
                 object(
-                    "What becomes of the claims.",
+                    "Whether the claims are kept or deleted.",
                     &[],
                     [
                         ("whenDeleted", choice("When the set is deleted.", &["Retain", "Delete"])),
@@ -110,7 +110,7 @@ fn spec() -> Value {
     spec["x-kubernetes-validations"] = json!([
         {
             "rule": "!has(self.selector.matchLabels) || (has(self.template.metadata) && has(self.template.metadata.labels) && self.selector.matchLabels.all(k, k in self.template.metadata.labels && self.template.metadata.labels[k] == self.selector.matchLabels[k]))",
-            "message": "selector.matchLabels must match template.metadata.labels: each label of the selector has to stand in the template with the same value",
+            "message": "selector.matchLabels must match template.metadata.labels: each label of the selector must be in the template with the same value",
         },
         {
             "rule": "(has(self.selector.matchLabels) && size(self.selector.matchLabels) > 0) || (has(self.selector.matchExpressions) && size(self.selector.matchExpressions) > 0)",
@@ -167,7 +167,7 @@ fn containers(description: &str) -> Value {
 
 fn update_strategy() -> Value {
     let mut strategy = object(
-        "Kept for the record: Sluice decides the strategy.",
+        "Ignored: Sluice sets the update strategy.",
         &[],
         [
             ("type", choice("OnDelete or RollingUpdate.", &["OnDelete", "RollingUpdate"])),
@@ -192,7 +192,7 @@ fn update_strategy() -> Value {
     );
     strategy["x-kubernetes-validations"] = json!([{
         "rule": "!has(self.rollingUpdate) || !has(self.type) || self.type == 'RollingUpdate'",
-        "message": "updateStrategy.rollingUpdate goes with type RollingUpdate only",
+        "message": "updateStrategy.rollingUpdate is only allowed with type RollingUpdate",
     }]);
     strategy
 }
@@ -242,8 +242,8 @@ fn claim() -> Value {
                                 "Size of the volume.",
                                 &[],
                                 [
-                                    ("limits", quantities("Most that is given.")),
-                                    ("requests", quantities("Least that is asked for.")),
+                                    ("limits", quantities("Maximum resources.")),
+                                    ("requests", quantities("Minimum resources.")),
                                 ],
                             ),
                         ),

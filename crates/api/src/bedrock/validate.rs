@@ -70,7 +70,7 @@ pub fn immutable_changes(live: &Value, desired: &Value) -> Vec<Finding> {
             Finding::error(
                 format!("spec.statefulset.spec.{field}"),
                 format!(
-                    "differs from StatefulSet {name}, where it may not change; put it back, or \
+                    "differs from StatefulSet {name}, where it is immutable; revert it, or \
                      delete the StatefulSet and leave its Pods running (`kubectl delete \
                      statefulset {name} --cascade=orphan`) and then apply this change, with a new \
                      rolloutIdentity if the rollout has it already"
@@ -141,7 +141,7 @@ fn names(rollout: &Value, out: &mut Vec<Finding>) {
     if !name.chars().all(inner) || name.starts_with('-') || name.ends_with('-') {
         out.push(Finding::error(
             path,
-            format!("{name:?} is no DNS label: use lower-case letters, digits and inner dashes"),
+            format!("{name:?} is not a DNS label: use lower-case letters, digits and inner dashes"),
         ));
     }
 }
@@ -154,7 +154,7 @@ fn strategy(rollout: &Value, out: &mut Vec<Finding>) {
     match kind {
         Some("OnDelete") if rolling.is_some() => out.push(Finding::error(
             format!("{path}.rollingUpdate"),
-            "goes with type RollingUpdate only; leave it out",
+            "is only allowed with type RollingUpdate; leave it out",
         )),
         Some("RollingUpdate") if !prevent => out.push(Finding::warning(
             format!("{path}.type"),
@@ -172,7 +172,7 @@ fn strategy(rollout: &Value, out: &mut Vec<Finding>) {
         if rolling.is_some_and(|rolling| !rolling[field].is_null()) {
             out.push(Finding::warning(
                 format!("{path}.rollingUpdate.{field}"),
-                "is not used: how far is up to spec.percent, how many at once to the \
+                "is not used: spec.percent sets the target, and the pace comes from the \
                  PodDisruptionBudget",
             ));
         }
@@ -201,7 +201,7 @@ fn pods(rollout: &Value, out: &mut Vec<Finding>) {
                 if !name.is_empty() && !names.insert(name) {
                     out.push(Finding::error(
                         format!("{spec}.containers[{index}].name"),
-                        format!("{name:?} is the name of another container already"),
+                        format!("{name:?} is already used by another container"),
                     ));
                 }
                 let image = container.get("image").and_then(Value::as_str).unwrap_or_default();
@@ -221,7 +221,7 @@ fn pods(rollout: &Value, out: &mut Vec<Finding>) {
     {
         out.push(Finding::error(
             format!("{spec}.restartPolicy"),
-            format!("is {policy:?}, but a StatefulSet takes Always only; leave it out"),
+            format!("is {policy:?}, but a StatefulSet only allows Always; leave it out"),
         ));
     }
     if number(rollout, &format!("{spec}.terminationGracePeriodSeconds")) == Some(0) {
@@ -272,7 +272,7 @@ fn twins_of(list: &Value, keys: &[&str], path: &str, out: &mut Vec<Finding>) {
                 format!("{path}[{index}]"),
                 format!(
                     "is the second entry for {name}, and server-side apply takes only one; keep the \
-                     one that is to count"
+                     one that you want"
                 ),
             ));
         }
@@ -311,7 +311,7 @@ fn selector(rollout: &Value, out: &mut Vec<Finding>) {
         if !holds {
             out.push(Finding::error(
                 format!("{path}.matchExpressions[{index}]"),
-                format!("does not hold for the labels of {TEMPLATE}.metadata"),
+                format!("does not match the labels of {TEMPLATE}.metadata"),
             ));
         }
     }
@@ -334,7 +334,7 @@ fn pace(rollout: &Value, out: &mut Vec<Finding>) {
     if replicas == Some(1) && (1..100).contains(&percent) {
         out.push(Finding::warning(
             "spec.percent",
-            format!("{percent} of one replica is that replica: the whole set moves"),
+            format!("{percent} percent of one replica rounds up, so the whole set is updated"),
         ));
     }
     let policy = text(rollout, &format!("{set}.podManagementPolicy"));
@@ -407,7 +407,7 @@ fn outside(rollout: &Value, capabilities: Capabilities, out: &mut Vec<Finding>) 
     if names.is_some_and(|names| !names.is_empty()) && !capabilities.discovery {
         out.push(Finding::warning(
             "spec.serviceDiscovery",
-            "this operator has no address of a Consul; Pods count as soon as Kubernetes has them \
+            "this operator has no Consul address; Pods count as soon as Kubernetes has them \
              ready",
         ));
     }

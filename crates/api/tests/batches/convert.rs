@@ -295,7 +295,7 @@ fn a_review_that_cannot_be_answered_names_object_and_field() {
         "Rollout shop/web: metadata.annotations.rollouts.kruise.io/rolling-style must be a string, \
          but is 5",
     );
-    check(json!([5]), beta, "5 is no object");
+    check(json!([5]), beta, "5 is not an object");
     check(
         json!([{"apiVersion": "apps/v1", "kind": "Rollout", "metadata": {"name": "a"}}]),
         beta,
@@ -316,7 +316,7 @@ fn a_review_that_cannot_be_answered_names_object_and_field() {
     check(
         json!([1, 2, 3, 4, 5]),
         beta,
-        "1 is no object; 2 is no object; 3 is no object; and 2 more",
+        "1 is not an object; 2 is not an object; 3 is not an object; and 2 more",
     );
     let answer = convert_review(&json!({}));
     assert_eq!(answer["response"]["result"]["status"], "Failure");

@@ -161,7 +161,7 @@ impl Writer<'_> {
         match twin(&self.work.api_client.client, self.replica_sets(), live).await {
             Ok(None) => {}
             Ok(Some(name)) => {
-                let message = format!("ReplicaSet {name} is there already");
+                let message = format!("ReplicaSet {name} already exists");
                 return self.failed(&Error::Conflict { object: name, message });
             }
             Err(error) => return self.failed(&error),
@@ -247,7 +247,7 @@ impl Writer<'_> {
         };
         match error {
             Error::Refused { message, code, .. } => {
-                warn!(release = %self.seen.key, message, "a write is refused");
+                warn!(release = %self.seen.key, message, "the API server rejected a write");
                 self.work.report.apply_refused = Some(words(message, matches!(code, 400 | 422)));
             }
             Error::Unknown { message, retry_after, .. } => {

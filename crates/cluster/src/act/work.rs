@@ -99,7 +99,7 @@ impl<'a> Work<'a> {
                 true
             }
             stop => {
-                info!(subject = %self.subject, ?stop, "the action stops here");
+                info!(subject = %self.subject, ?stop, "action interrupted");
                 self.report.stopped = Some(stop);
                 false
             }
@@ -135,7 +135,7 @@ impl<'a> Work<'a> {
             }
             let (client, namespace) = (&self.api_client.client, &self.subject.key.namespace);
             let disruption = disrupt(client, namespace, pod, way).await;
-            debug!(subject = %self.subject, pod = pod.name, ?disruption, "asked a Pod to go");
+            debug!(subject = %self.subject, pod = pod.name, ?disruption, "requested a Pod's removal");
             match disruption {
                 Disruption::Accepted => {
                     self.report.accepted.insert(pod.uid.clone());
@@ -172,7 +172,7 @@ impl<'a> Work<'a> {
     }
 
     pub(super) fn fail(&mut self, message: String) {
-        warn!(subject = %self.subject, message, "what came of the last request is not known");
+        warn!(subject = %self.subject, message, "the result of the last request is unknown");
         self.report.failed = Some(message);
     }
 }

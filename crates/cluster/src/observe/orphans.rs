@@ -24,7 +24,7 @@ impl Orphan {
     pub fn text(&self) -> String {
         let (kind, name) = (self.workload.kind.word(), &self.workload.key.name);
         format!(
-            "{kind} {name} is marked by a release, but its Rollout and BatchRelease are gone: it stays as it is \
+            "{kind} {name} is marked by a release, but its Rollout and BatchRelease are gone, so it stays \
              held; create a Rollout for it again, then continue with `sluice approve` or roll back with `sluice abort`"
         )
     }

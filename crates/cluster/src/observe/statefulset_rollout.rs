@@ -229,7 +229,7 @@ fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Des
             Some((asked, Err(error.to_string())))
         }
         Err(_) => {
-            warn!(rollout = %key, %error, "cannot roll this out");
+            warn!(rollout = %key, %error, "cannot build the StatefulSet");
             None
         }
     }

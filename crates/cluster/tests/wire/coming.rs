@@ -121,7 +121,7 @@ async fn a_kind_that_is_not_there_holds_nobody_up_and_is_found_when_it_comes_and
     assert!(stage.caches.ready(), "not waited for: {:?}", stage.caches.waiting_for());
     assert_eq!(stage.caches.broken(), std::collections::BTreeMap::new());
     assert_eq!(stage.path(), None);
-    let missing = "CloneSet of apps.kruise.io is not served by this cluster: the Rollout goes on when that is installed";
+    let missing = "CloneSet of apps.kruise.io is not served by this cluster: the Rollout continues once its CRD is installed";
     assert_eq!(stage.obstacle().as_deref(), Some(missing));
     stage.woken();
 

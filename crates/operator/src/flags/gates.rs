@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 /// Former OpenKruise Rollouts gates that have no effect here, each with the reason.
 const WITHOUT_EFFECT: [(&str, &str); 1] =
-    [("AppendPodSelector", "it is about the Services of canary releases")];
+    [("AppendPodSelector", "it only affects the Services of canary releases")];
 
 /// Sets every gate that is not set by name, since all of them are alpha.
 const ALL_ALPHA: &str = "AllAlpha";

@@ -174,7 +174,7 @@ pub(crate) async fn what_cannot_be_released_says_why_and_is_let_alone(env: Env) 
         ("missing", names("Deployment", "other"), "does not exist"),
         ("style", style("Canary"), "Canary is not served"),
         ("empty", plan(json!([])), "nothing to release"),
-        ("size", plan(json!([{"canaryReplicas": "0%"}])), "step 1 is of no Pods"),
+        ("size", plan(json!([{"canaryReplicas": "0%"}])), "step 1 updates no Pods"),
     ];
     for (name, spec, words) in table {
         match env.create(RELEASES, &odd(name, spec)).await {

@@ -61,7 +61,7 @@ impl Version {
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ConvertError {
     /// Not an object at all.
-    #[error("{0} is no object")]
+    #[error("{0} is not an object")]
     NotAnObject(String),
     /// The group or version is unknown.
     #[error("{object}: apiVersion is {found}, but must be {GROUP}/v1alpha1 or {GROUP}/v1beta1")]

@@ -38,7 +38,7 @@ fn converted(request: &Value) -> Result<Vec<Value>, String> {
     let objects = request
         .get("objects")
         .and_then(Value::as_array)
-        .ok_or_else(|| "request.objects is no list".to_owned())?;
+        .ok_or_else(|| "request.objects is not a list".to_owned())?;
     let (mut made, mut errors) = (Vec::with_capacity(objects.len()), Vec::new());
     for object in objects {
         match convert(object, to) {

@@ -216,7 +216,7 @@ mod tests {
     fn a_plan_that_cannot_be_followed_says_why() {
         let error = |plan: Value| release(plan).plan_error.unwrap_or_default();
         assert_eq!(error(json!({"batches": []})), "");
-        assert_eq!(error(json!({"batches": [{"canaryReplicas": "0%"}]})), "step 1 is of no Pods");
+        assert_eq!(error(json!({"batches": [{"canaryReplicas": "0%"}]})), "step 1 updates no Pods");
         let error = error(json!({"batches": [{"canaryReplicas": 1}], "failureThreshold": "x"}));
         assert!(error.starts_with("failureThreshold: \"x\""), "{error}");
     }

@@ -66,19 +66,19 @@ fn steps(plan: Plan) -> Vec<inner::Step> {
 /// The message for an unsupported strategy, worded like the webhook's.
 fn not_served(workload: &WorkloadRef, strategy: &Strategy) -> Option<String> {
     if strategy.blue_green.is_some() {
-        return Some(format!("blue-green releases are not served: {REMEDY}; use canary.steps"));
+        return Some(format!("blue-green releases are not supported: {REMEDY}; use canary.steps"));
     }
     let canary = strategy.canary.as_ref()?;
     let routed = canary.common.traffic_routings.as_ref().is_some_and(|all| !all.is_empty())
         || canary.traffic_routing_ref.as_ref().is_some_and(|name| !name.is_empty());
     if routed {
-        return Some(format!("traffic routing is not served: {REMEDY}; leave it out"));
+        return Some(format!("traffic routing is not supported: {REMEDY}; leave it out"));
     }
     // The flag only matters for a Deployment.
     let extra = canary.enable_extra_workload_for_canary == Some(true);
     (extra && workload.kind == "Deployment").then(|| {
         format!(
-            "releases by a canary Deployment are not served: {REMEDY}; set \
+            "canary Deployments are not supported: {REMEDY}; set \
              enableExtraWorkloadForCanary to false (of v1alpha1: the annotation \
              {GROUP}/rolling-style to \"partition\")"
         )

@@ -23,7 +23,7 @@ pub(super) fn check(release: &Value, version: Version, rules: Rules, out: &mut V
 
     let batches = at(BATCHES).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
     if batches.is_empty() {
-        out.push(Finding::error(BATCHES, "is empty; a release needs one batch at least"));
+        out.push(Finding::error(BATCHES, "is empty; a release needs at least one batch"));
     }
     let sizes: Vec<_> = batches
         .iter()
@@ -41,7 +41,7 @@ pub(super) fn check(release: &Value, version: Version, rules: Rules, out: &mut V
     let count = i64::try_from(batches.len()).unwrap_or(i64::MAX);
     match partition {
         Some(partition) if partition < 0 => {
-            let remedy = "is negative; 0 is the first batch, and none at all ends the release";
+            let remedy = "is negative; 0 is the first batch, and omitting it ends the release";
             out.push(Finding::error(path, remedy));
         }
         Some(partition) if partition >= count && count > 0 => out.push(Finding::warning(
@@ -71,16 +71,17 @@ fn style<'a>(at: impl Fn(&str) -> Option<&'a Value>, place: &str, out: &mut Vec<
         "Partition" => {}
         "BlueGreen" => out.push(Finding::error(
             path,
-            "blue-green releases are not served: Sluice releases in batches; use Partition",
+            "blue-green releases are not supported: Sluice releases in batches; use Partition",
         )),
-        "Canary" if is_deployment => out.push(Finding::error(
-            path,
-            "releases by a canary Deployment are not served; use Partition",
-        )),
-        "" if is_deployment && wants_extra => out.push(Finding::error(
-            extra,
-            "releases by a canary Deployment are not served; set it to false",
-        )),
+        "Canary" if is_deployment => {
+            out.push(Finding::error(path, "canary Deployments are not supported; use Partition"));
+        }
+        "" if is_deployment && wants_extra => {
+            out.push(Finding::error(
+                extra,
+                "canary Deployments are not supported; set it to false",
+            ));
+        }
         "" | "Canary" => {}
         other => out.push(Finding::error(
             path,

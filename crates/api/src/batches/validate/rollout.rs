@@ -59,20 +59,20 @@ fn not_served(view: &View<'_>, out: &mut Vec<Finding>) {
     match (view.style(), view.version) {
         (Style::BlueGreen, _) => out.push(Finding::error(
             "spec.strategy.blueGreen",
-            format!("blue-green releases are not served: {remedy}; use canary.steps"),
+            format!("blue-green releases are not supported: {remedy}; use canary.steps"),
         )),
         (Style::Canary, Version::V1alpha1) if !view.is_in_batches() => {
             out.push(Finding::error(
                 format!("metadata.annotations.{ROLLING_STYLE}"),
                 format!(
-                    "releases by a canary Deployment are not served, and a Deployment without this \
+                    "canary Deployments are not supported, and a Deployment without this \
                      annotation asks for one: {remedy}; set it to \"partition\""
                 ),
             ));
         }
         (Style::Canary, Version::V1beta1) if !view.is_in_batches() => out.push(Finding::error(
             format!("{CANARY}.enableExtraWorkloadForCanary"),
-            format!("releases by a canary Deployment are not served: {remedy}; set it to false"),
+            format!("canary Deployments are not supported: {remedy}; set it to false"),
         )),
         _ => {}
     }
@@ -82,7 +82,7 @@ fn not_served(view: &View<'_>, out: &mut Vec<Finding>) {
         let message = "Rollout currently only support single TrafficRouting.";
         out.push(Finding::error(CANARY, message));
     }
-    let refused = || format!("traffic routing is not served: {remedy}; leave it out");
+    let refused = || format!("traffic routing is not supported: {remedy}; leave it out");
     if !found.is_empty() {
         out.push(Finding::error(routings, refused()));
     }

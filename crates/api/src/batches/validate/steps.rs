@@ -133,7 +133,7 @@ fn pause(step: &Value, path: &str, out: &mut Vec<Finding>) {
         out.retain(|finding| finding.path != format!("{path}.pause.duration"));
         out.push(Finding::error(
             format!("{path}.pause.duration"),
-            "is negative; write 0 to go on at once, or leave it out to wait for an approval",
+            "is negative; use 0 to continue at once, or leave it out to wait for an approval",
         ));
     }
 }

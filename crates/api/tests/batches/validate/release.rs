@@ -52,7 +52,7 @@ fn a_batch_release_of_ones_own_is_checked() {
         refuse(&plan("rollingStyle", json!(style)), &at("rollingStyle"), "");
     }
     let extra = "enableExtraWorkloadForCanary";
-    refuse(&plan(extra, json!(true)), &at(extra), "releases by a canary Deployment");
+    refuse(&plan(extra, json!(true)), &at(extra), "canary Deployments are not supported");
     let set = with(plan(extra, json!(true)), "/spec/workloadRef/kind", json!("StatefulSet"));
     accept(&set);
     let kind = with(release(), "/spec/workloadRef/kind", json!("Job"));

@@ -74,11 +74,11 @@ fn a_style_is_one_of_two_in_any_letters() {
 
 #[test]
 fn what_is_not_released_in_batches_is_refused_and_told() {
-    let words = "blue-green releases are not served";
+    let words = "blue-green releases are not supported";
     let strategy = json!({"blueGreen": {"steps": [{"replicas": 1}]}});
     refuse(&with(beta(), "/spec/strategy", strategy), "spec.strategy.blueGreen", words);
 
-    let words = "releases by a canary Deployment are not served";
+    let words = "canary Deployments are not supported";
     let at = "/spec/strategy/canary/enableExtraWorkloadForCanary";
     let extra = "spec.strategy.canary.enableExtraWorkloadForCanary";
     refuse(&with(beta(), at, json!(true)), extra, words);
@@ -92,7 +92,7 @@ fn what_is_not_released_in_batches_is_refused_and_told() {
     let other = with(alpha(), "/spec/objectRef/workloadRef", cloneset);
     accept(&with(other, "/metadata/annotations", json!({})));
 
-    let words = "traffic routing is not served";
+    let words = "traffic routing is not supported";
     let routings = "spec.strategy.canary.trafficRoutings";
     let at = "/spec/strategy/canary/trafficRoutings";
     let routing = json!({"service": "web", "ingress": {"name": "web"}});
@@ -169,7 +169,7 @@ fn what_a_record_would_put_into_the_stored_version_counts() {
     let record = json!([{"at": "/spec/strategy/canary/trafficRoutingRef", "is": "routes"}]);
     let at = "/metadata/annotations/sluice.dev~1conversion";
     let forged = with(alpha(), at, json!(record.to_string()));
-    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "traffic routing is not served");
+    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "traffic routing is not supported");
     let there = convert(&beta(), Version::V1alpha1).unwrap();
     assert!(there.pointer(at).is_some());
     accept(&there);

@@ -15,7 +15,9 @@ fn change(before: &Value, phase: &str, pointer: &str, value: Value) -> Vec<Strin
     found
         .into_iter()
         .map(|(_, words)| words)
-        .filter(|words| !words.contains("not served") && !words.contains("is missing"))
+        .filter(|words| {
+            !words.contains("Sluice releases in batches") && !words.contains("is missing")
+        })
         .collect()
 }
 

@@ -345,7 +345,7 @@ spec:
         check(
             "apiVersion: rollouts.kruise.io/v1beta1\nkind: BatchRelease\nmetadata: {name: a}\nspec:\n  \
              releasePlan: {batches: []}\n",
-            &["a.yaml:5:17: error: spec.releasePlan.batches", "one batch at least"],
+            &["a.yaml:5:17: error: spec.releasePlan.batches", "at least one batch"],
         );
     }
 

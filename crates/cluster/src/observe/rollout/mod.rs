@@ -139,7 +139,7 @@ fn workload(
     let named = &rollout.spec.workload_ref;
     let Some(workload) = &seen.workload else {
         let text = format!(
-            "{} of {} is not released by this version: Deployments, StatefulSets and DaemonSets of apps, and \
+            "{} of {} is not supported by this version: Deployments, StatefulSets and DaemonSets of apps, and \
              CloneSets, StatefulSets and DaemonSets of apps.kruise.io are",
             named.kind, named.api_version
         );
@@ -149,7 +149,7 @@ fn workload(
         let facts = workload.kind.facts();
         let served = held.workloads.of(workload.kind).served().is_some();
         let text = format!(
-            "{} of {} is not served by this cluster: the Rollout goes on when that is installed",
+            "{} of {} is not served by this cluster: the Rollout continues once its CRD is installed",
             facts.name, facts.group
         );
         return ((!served && facts.source.definition.is_some()).then(|| nothing(text)), None);

@@ -90,7 +90,7 @@ async fn a_kind_that_is_not_released_is_said_and_a_missing_workload_is_none() {
     let mut other = rollout("Deployment");
     other["spec"]["workloadRef"]["apiVersion"] = json!("apps.kruise.io/v1alpha1");
     let unsupported = of(vec![("rollouts", other)]).await.unsupported;
-    assert!(unsupported.unwrap().contains("is not released by this version"));
+    assert!(unsupported.unwrap().contains("is not supported by this version"));
     let missing = seen(vec![("rollouts", rollout("Deployment"))]).await;
     assert_eq!(missing.world.workload, None);
 }

@@ -57,14 +57,14 @@ fn what_is_not_served_is_said_and_what_asks_for_nothing_is_not() {
         let said = read.not_served.as_deref();
         assert_eq!(said.map(|said| said.split(": ").next().unwrap()), expect, "{strategy}");
     };
-    let canary = "releases by a canary Deployment are not served";
+    let canary = "canary Deployments are not supported";
     let extra =
         json!({"canary": {"steps": [{"replicas": 1}], "enableExtraWorkloadForCanary": true}});
     check("Deployment", extra.clone(), Some(canary));
     check("StatefulSet", extra, None);
-    check("Deployment", json!({"blueGreen": {}}), Some("blue-green releases are not served"));
+    check("Deployment", json!({"blueGreen": {}}), Some("blue-green releases are not supported"));
     let routed = json!({"canary": {"steps": [], "trafficRoutings": [{"service": "web"}]}});
-    check("Deployment", routed, Some("traffic routing is not served"));
+    check("Deployment", routed, Some("traffic routing is not supported"));
     check("Deployment", json!({"canary": {"steps": [], "trafficRoutings": []}}), None);
     check("Deployment", json!({"canary": {"steps": [{"replicas": 1, "traffic": "5%"}]}}), None);
 }

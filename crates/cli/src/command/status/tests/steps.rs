@@ -48,7 +48,7 @@ async fn each_end_has_its_code() {
     check(&[], (disabled, deployment_done()), 3).await;
     let blocked = rollout_at(
         &json!({"conditions": [{"type": "Blocked", "status": "True",
-            "reason": "NotServed", "message": "traffic routing is not served"}]}),
+            "reason": "NotServed", "message": "traffic routing is not supported"}]}),
         &json!({}),
     );
     check(&[], (blocked, deployment("v2")), 3).await;
