@@ -47,24 +47,24 @@ spec:
         description: Updates a workload batch by batch
         properties:
           spec:
-            description: What is released, and how far it may go.
+            description: The workload to release, and how far the release may go.
             properties:
               releasePlan:
                 description: The batches.
                 properties:
                   batchPartition:
                     description: >-
-                      The last batch that may be begun, from 0; absent, the release is brought to its
-                      end.
+                      Zero-based index of the last batch that may start. If unset, the release is
+                      finalized.
                     format: int32
                     type: integer
                   batches:
-                    description: In order; each says how many Pods are updated at its end.
+                    description: The batches, in order. Each gives the total number of updated Pods at its end.
                     items:
                       description: One batch.
                       properties:
                         canaryReplicas:
-                          description: "How many Pods are updated at the end of this batch, those before included: a number or a percentage."
+                          description: Total updated Pods at the end of this batch, as a number or a percentage.
                           x-kubernetes-int-or-string: true
                       required:
                       - canaryReplicas
@@ -72,19 +72,21 @@ spec:
                     type: array
                   enableExtraWorkloadForCanary:
                     description: >-
-                      True asks for a canary Deployment, which is not served; no matter on other
-                      kinds.
+                      Requests a canary Deployment, which is not supported. Ignored for other
+                      workload kinds.
                     type: boolean
                   failureThreshold:
                     description: >-
-                      How many updated Pods of a batch may be unready; absent, the workload's
+                      How many updated Pods of a batch may be unready. Defaults to the workload's
                       maxUnavailable.
                     x-kubernetes-int-or-string: true
                   finalizingPolicy:
                     description: WaitResume after a success, else Immediate.
                     type: string
                   patchPodTemplateMetadata:
-                    description: For the Pods of a canary Deployment; kept, without effect on batches.
+                    description: >-
+                      Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                      batches.
                     properties:
                       annotations:
                         additionalProperties:
@@ -98,23 +100,23 @@ spec:
                         type: object
                     type: object
                   rollingStyle:
-                    description: Partition; Canary and BlueGreen are not served.
+                    description: Must be Partition; Canary and BlueGreen are not supported.
                     type: string
                   rolloutID:
-                    description: Id of this release, as its Pods are labelled.
+                    description: The release id that its Pods are labelled with.
                     type: string
                 type: object
               workloadRef:
                 description: The workload that is updated.
                 properties:
                   apiVersion:
-                    description: Its API group and version, such as apps/v1.
+                    description: API group and version of the workload, such as apps/v1.
                     type: string
                   kind:
-                    description: Its kind, such as Deployment.
+                    description: Kind of the workload, such as Deployment.
                     type: string
                   name:
-                    description: Its name.
+                    description: Name of the workload.
                     type: string
                 required:
                 - apiVersion
@@ -125,7 +127,7 @@ spec:
             - releasePlan
             type: object
           status:
-            description: Where a release stands.
+            description: The observed state of the release.
             nullable: true
             properties:
               approvedReplicas:
@@ -134,10 +136,10 @@ spec:
                   revision.
                 x-kubernetes-int-or-string: true
               canaryStatus:
-                description: The batch that is under way.
+                description: The current batch.
                 properties:
                   batchReadyTime:
-                    description: Since when it is ready.
+                    description: When the batch became ready.
                     format: date-time
                     nullable: true
                     type: string
@@ -145,11 +147,11 @@ spec:
                     description: Upgrading, Verifying or Ready.
                     type: string
                   currentBatch:
-                    description: Which batch, from 0.
+                    description: Zero-based index of the batch.
                     format: int32
                     type: integer
                   noNeedUpdateReplicas:
-                    description: Pods that ran the revision already, in a roll back in batches.
+                    description: In a rollback in batches, the Pods that already ran the target revision.
                     format: int32
                     type: integer
                   updatedReadyReplicas:
@@ -164,13 +166,13 @@ spec:
                 - currentBatch
                 type: object
               collisionCount:
-                description: For names of canary Deployments; kept.
+                description: Used to name canary Deployments. Stored, but has no effect.
                 format: int32
                 type: integer
               conditions:
-                description: What went wrong or is slow.
+                description: Conditions that report progress and problems.
                 items:
-                  description: A condition, in the shape of this group.
+                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -178,21 +180,21 @@ spec:
                       nullable: true
                       type: string
                     lastUpdateTime:
-                      description: When anything of it last changed.
+                      description: When the condition was last updated.
                       format: date-time
                       nullable: true
                       type: string
                     message:
-                      description: A sentence for people.
+                      description: A human-readable message.
                       type: string
                     reason:
-                      description: One word for machines.
+                      description: A machine-readable reason.
                       type: string
                     status:
                       description: True, False or Unknown.
                       type: string
                     type:
-                      description: What it is about.
+                      description: Type of the condition.
                       type: string
                   required:
                   - message
@@ -202,7 +204,7 @@ spec:
                   type: object
                 type: array
               evicting:
-                description: UIDs of the Pods that are about to be evicted, or were and have not gone.
+                description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
                 items:
                   type: string
                 type: array
@@ -216,12 +218,12 @@ spec:
                 nullable: true
                 type: string
               lastProgressTime:
-                description: When the batch last got on; absent while nothing is waited for.
+                description: When the batch last made progress. Unset while it is not waiting for Pods.
                 format: date-time
                 nullable: true
                 type: string
               message:
-                description: What it waits for, for people.
+                description: A human-readable description of what the release is waiting for.
                 type: string
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
@@ -256,24 +258,24 @@ spec:
                   type: object
                 type: array
               observedGeneration:
-                description: The generation that this status speaks of.
+                description: The generation that this status describes.
                 format: int64
                 type: integer
               observedReleasePlanHash:
-                description: Hash of the plan that is followed.
+                description: Hash of the plan in effect.
                 type: string
               observedRolloutID:
-                description: The rolloutID that this status speaks of.
+                description: The rolloutID that this status describes.
                 type: string
               observedWorkloadReplicas:
-                description: Replicas of the workload when the batch was last counted; -1 for never.
+                description: The workload's replicas when the batch size was last computed; -1 before that.
                 format: int32
                 type: integer
               phase:
                 description: Preparing, Progressing, Finalizing or Completed.
                 type: string
               progressedReplicas:
-                description: How far it had come at lastProgressTime.
+                description: The progress, in Pods, at lastProgressTime.
                 format: int32
                 type: integer
               revertsToStable:
@@ -325,24 +327,24 @@ spec:
         description: Updates a workload batch by batch
         properties:
           spec:
-            description: What is released, and how far it may go.
+            description: The workload to release, and how far the release may go.
             properties:
               releasePlan:
                 description: The batches.
                 properties:
                   batchPartition:
                     description: >-
-                      The last batch that may be begun, from 0; absent, the release is brought to its
-                      end.
+                      Zero-based index of the last batch that may start. If unset, the release is
+                      finalized.
                     format: int32
                     type: integer
                   batches:
-                    description: In order; each says how many Pods are updated at its end.
+                    description: The batches, in order. Each gives the total number of updated Pods at its end.
                     items:
                       description: One batch.
                       properties:
                         canaryReplicas:
-                          description: "How many Pods are updated at the end of this batch, those before included: a number or a percentage."
+                          description: Total updated Pods at the end of this batch, as a number or a percentage.
                           x-kubernetes-int-or-string: true
                       required:
                       - canaryReplicas
@@ -350,19 +352,21 @@ spec:
                     type: array
                   enableExtraWorkloadForCanary:
                     description: >-
-                      True asks for a canary Deployment, which is not served; no matter on other
-                      kinds.
+                      Requests a canary Deployment, which is not supported. Ignored for other
+                      workload kinds.
                     type: boolean
                   failureThreshold:
                     description: >-
-                      How many updated Pods of a batch may be unready; absent, the workload's
+                      How many updated Pods of a batch may be unready. Defaults to the workload's
                       maxUnavailable.
                     x-kubernetes-int-or-string: true
                   finalizingPolicy:
                     description: WaitResume after a success, else Immediate.
                     type: string
                   patchPodTemplateMetadata:
-                    description: For the Pods of a canary Deployment; kept, without effect on batches.
+                    description: >-
+                      Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                      batches.
                     properties:
                       annotations:
                         additionalProperties:
@@ -376,26 +380,26 @@ spec:
                         type: object
                     type: object
                   rollingStyle:
-                    description: Partition; Canary and BlueGreen are not served.
+                    description: Must be Partition; Canary and BlueGreen are not supported.
                     type: string
                   rolloutID:
-                    description: Id of this release, as its Pods are labelled.
+                    description: The release id that its Pods are labelled with.
                     type: string
                 type: object
               targetReference:
-                description: What is updated.
+                description: A reference to the workload.
                 properties:
                   workloadRef:
                     description: The workload that is released.
                     properties:
                       apiVersion:
-                        description: Its API group and version, such as apps/v1.
+                        description: API group and version of the workload, such as apps/v1.
                         type: string
                       kind:
-                        description: Its kind, such as Deployment.
+                        description: Kind of the workload, such as Deployment.
                         type: string
                       name:
-                        description: Its name.
+                        description: Name of the workload.
                         type: string
                     required:
                     - apiVersion
@@ -408,7 +412,7 @@ spec:
             - targetReference
             type: object
           status:
-            description: Where a release stands.
+            description: The observed state of the release.
             nullable: true
             properties:
               approvedReplicas:
@@ -417,10 +421,10 @@ spec:
                   revision.
                 x-kubernetes-int-or-string: true
               canaryStatus:
-                description: The batch that is under way.
+                description: The current batch.
                 properties:
                   batchReadyTime:
-                    description: Since when it is ready.
+                    description: When the batch became ready.
                     format: date-time
                     nullable: true
                     type: string
@@ -428,11 +432,11 @@ spec:
                     description: Upgrading, Verifying or Ready.
                     type: string
                   currentBatch:
-                    description: Which batch, from 0.
+                    description: Zero-based index of the batch.
                     format: int32
                     type: integer
                   noNeedUpdateReplicas:
-                    description: Pods that ran the revision already, in a roll back in batches.
+                    description: In a rollback in batches, the Pods that already ran the target revision.
                     format: int32
                     type: integer
                   updatedReadyReplicas:
@@ -447,13 +451,13 @@ spec:
                 - currentBatch
                 type: object
               collisionCount:
-                description: For names of canary Deployments; kept.
+                description: Used to name canary Deployments. Stored, but has no effect.
                 format: int32
                 type: integer
               conditions:
-                description: What went wrong or is slow.
+                description: Conditions that report progress and problems.
                 items:
-                  description: A condition, in the shape of this group.
+                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -461,21 +465,21 @@ spec:
                       nullable: true
                       type: string
                     lastUpdateTime:
-                      description: When anything of it last changed.
+                      description: When the condition was last updated.
                       format: date-time
                       nullable: true
                       type: string
                     message:
-                      description: A sentence for people.
+                      description: A human-readable message.
                       type: string
                     reason:
-                      description: One word for machines.
+                      description: A machine-readable reason.
                       type: string
                     status:
                       description: True, False or Unknown.
                       type: string
                     type:
-                      description: What it is about.
+                      description: Type of the condition.
                       type: string
                   required:
                   - message
@@ -485,7 +489,7 @@ spec:
                   type: object
                 type: array
               evicting:
-                description: UIDs of the Pods that are about to be evicted, or were and have not gone.
+                description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
                 items:
                   type: string
                 type: array
@@ -499,12 +503,12 @@ spec:
                 nullable: true
                 type: string
               lastProgressTime:
-                description: When the batch last got on; absent while nothing is waited for.
+                description: When the batch last made progress. Unset while it is not waiting for Pods.
                 format: date-time
                 nullable: true
                 type: string
               message:
-                description: What it waits for, for people.
+                description: A human-readable description of what the release is waiting for.
                 type: string
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
@@ -539,24 +543,24 @@ spec:
                   type: object
                 type: array
               observedGeneration:
-                description: The generation that this status speaks of.
+                description: The generation that this status describes.
                 format: int64
                 type: integer
               observedReleasePlanHash:
-                description: Hash of the plan that is followed.
+                description: Hash of the plan in effect.
                 type: string
               observedRolloutID:
-                description: The rolloutID that this status speaks of.
+                description: The rolloutID that this status describes.
                 type: string
               observedWorkloadReplicas:
-                description: Replicas of the workload when the batch was last counted; -1 for never.
+                description: The workload's replicas when the batch size was last computed; -1 before that.
                 format: int32
                 type: integer
               phase:
                 description: Preparing, Progressing, Finalizing or Completed.
                 type: string
               progressedReplicas:
-                description: How far it had come at lastProgressTime.
+                description: The progress, in Pods, at lastProgressTime.
                 format: int32
                 type: integer
               revertsToStable:

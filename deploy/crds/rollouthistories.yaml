@@ -14,16 +14,16 @@ spec:
   - name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: What one release of a Rollout was
+        description: The record of one release of a Rollout
         properties:
           spec:
-            description: The objects of a release, as they were.
+            description: Snapshots from the start of the release.
             properties:
               rollout:
                 description: The Rollout.
                 properties:
                   data:
-                    description: Its spec.
+                    description: The spec at the start of the release.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   name:
@@ -40,27 +40,27 @@ spec:
                 description: The Service, where traffic was routed.
                 properties:
                   data:
-                    description: Its spec.
+                    description: The spec at the start of the release.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   name:
-                    description: Its name.
+                    description: Name of the object.
                     type: string
                 required:
                 - name
                 type: object
               trafficRouting:
-                description: What routed the traffic.
+                description: The objects that routed the traffic.
                 properties:
                   httpRoute:
                     description: An HTTPRoute.
                     properties:
                       data:
-                        description: Its spec.
+                        description: The spec at the start of the release.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: Its name.
+                        description: Name of the object.
                         type: string
                     required:
                     - name
@@ -69,11 +69,11 @@ spec:
                     description: An Ingress.
                     properties:
                       data:
-                        description: Its spec.
+                        description: The spec at the start of the release.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: Its name.
+                        description: Name of the object.
                         type: string
                     required:
                     - name
@@ -83,17 +83,17 @@ spec:
                 description: The workload.
                 properties:
                   apiVersion:
-                    description: Its API group and version.
+                    description: API group and version of the workload, such as apps/v1.
                     type: string
                   data:
-                    description: Its spec.
+                    description: The spec at the start of the release.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   kind:
-                    description: Its kind.
+                    description: Kind of the workload, such as Deployment.
                     type: string
                   name:
-                    description: Its name.
+                    description: Name of the workload.
                     type: string
                 required:
                 - name
@@ -109,22 +109,22 @@ spec:
                   description: One step of the release.
                   properties:
                     canaryStepIndex:
-                      description: Which, from 1.
+                      description: Index of the step, starting at 1.
                       format: int32
                       type: integer
                     pods:
-                      description: The Pods that it updated.
+                      description: The Pods that the step updated.
                       items:
                         description: One Pod.
                         properties:
                           ip:
-                            description: Its address.
+                            description: IP address of the Pod.
                             type: string
                           name:
-                            description: Its name.
+                            description: Name of the Pod.
                             type: string
                           nodeName:
-                            description: The node that it ran on.
+                            description: The Node that the Pod ran on.
                             type: string
                         type: object
                       type: array

@@ -48,37 +48,41 @@ spec:
         description: Releases each change of a workload in steps
         properties:
           spec:
-            description: What is released, and in which steps.
+            description: The workload to release, and the steps.
             properties:
               disabled:
                 default: false
-                description: "True: changes of the workload are not held any more; in mid-release, what is left is updated."
+                description: |-
+                  If true, changes of the workload are no longer held. During a release, the remaining Pods
+                  are updated.
                 type: boolean
               strategy:
-                description: In which steps.
+                description: The release strategy.
                 properties:
                   blueGreen:
-                    description: Release by a second set of Pods; kept, but not served.
+                    description: Blue-green release settings. Stored, but not supported.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   canary:
                     description: Release in batches.
                     properties:
                       disableGenerateCanaryService:
-                        description: For traffic routing; kept, without effect on batches.
+                        description: A traffic routing option. Stored, but has no effect on batches.
                         type: boolean
                       enableExtraWorkloadForCanary:
                         description: >-
-                          True asks for a canary Deployment, which is not served; no matter on other
-                          kinds.
+                          Requests a canary Deployment, which is not supported. Ignored for other
+                          workload kinds.
                         type: boolean
                       failureThreshold:
                         description: >-
-                          How many updated Pods of a batch may be unready; absent, the workload's
+                          How many updated Pods of a batch may be unready. Defaults to the workload's
                           maxUnavailable.
                         x-kubernetes-int-or-string: true
                       patchPodTemplateMetadata:
-                        description: For the Pods of a canary Deployment; kept, without effect on batches.
+                        description: >-
+                          Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                          batches.
                         properties:
                           annotations:
                             additionalProperties:
@@ -92,37 +96,35 @@ spec:
                             type: object
                         type: object
                       steps:
-                        description: The batches, in order; each says how many Pods are updated at its end.
+                        description: The steps, in order. Each gives the total number of updated Pods at its end.
                         items:
-                          description: One batch.
+                          description: One step.
                           properties:
                             matches:
-                              description: Requests that are routed; kept, without effect on batches.
+                              description: Requests to route to the new Pods. Stored, but has no effect on batches.
                               items:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               maxItems: 16
                               type: array
                             pause:
-                              description: What is waited for at the end of this step.
+                              description: The pause at the end of this step.
                               properties:
                                 duration:
-                                  description: >-
-                                    Seconds, after which the release goes on by itself; absent, it waits for an
-                                    approval.
+                                  description: Seconds to wait before the release continues. If unset, it waits for approval.
                                   format: int32
                                   minimum: 0
                                   type: integer
                               type: object
                             replicas:
-                              description: "How many Pods are updated at the end of this step, those before included: a number or a percentage."
+                              description: Total updated Pods at the end of this step, as a number or a percentage.
                               x-kubernetes-int-or-string: true
                             requestHeaderModifier:
-                              description: Headers of routed requests; kept, without effect on batches.
+                              description: Header changes for routed requests. Stored, but has no effect on batches.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             traffic:
-                              description: Share of the traffic; kept, without effect on batches.
+                              description: Share of the traffic. Stored, but has no effect on batches.
                               type: string
                           type: object
                           x-kubernetes-validations:
@@ -131,10 +133,10 @@ spec:
                         maxItems: 50
                         type: array
                       trafficRoutingRef:
-                        description: Name of a TrafficRouting; kept, but not served.
+                        description: Name of a TrafficRouting. Stored, but not supported.
                         type: string
                       trafficRoutings:
-                        description: Traffic routing; kept, but not served.
+                        description: Traffic routing settings. Stored, but not supported.
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -155,7 +157,7 @@ spec:
                     - message: The number of Canary.Steps cannot be empty
                       rule: has(self.steps) && size(self.steps) > 0
                   paused:
-                    description: "True: the release stands still."
+                    description: Pauses the release.
                     type: boolean
                 type: object
                 x-kubernetes-validations:
@@ -167,13 +169,13 @@ spec:
                 description: The workload that is released.
                 properties:
                   apiVersion:
-                    description: Its API group and version, such as apps/v1.
+                    description: API group and version of the workload, such as apps/v1.
                     type: string
                   kind:
-                    description: Its kind, such as Deployment.
+                    description: Kind of the workload, such as Deployment.
                     type: string
                   name:
-                    description: Its name.
+                    description: Name of the workload.
                     type: string
                 required:
                 - apiVersion
@@ -185,15 +187,15 @@ spec:
             - workloadRef
             type: object
           status:
-            description: Where a release stands.
+            description: The observed state of the release.
             nullable: true
             properties:
               blueGreenStatus:
-                description: Of a blue-green release; kept, but not served.
+                description: Status of a blue-green release. Stored, but not supported.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               canaryStatus:
-                description: The release itself; absent before the first.
+                description: The current or last release. Unset before the first one.
                 properties:
                   canaryReadyReplicas:
                     description: Pods of the new revision that are ready.
@@ -207,16 +209,16 @@ spec:
                     description: The revision that is released.
                     type: string
                   currentStepIndex:
-                    description: The step that is under way, from 1.
+                    description: Index of the current step, starting at 1.
                     format: int32
                     type: integer
                   currentStepState:
-                    description: >-
-                      Where the step is, BeforeStepUpgrade to Completed; StepReady written over
-                      StepPaused approves.
+                    description: |-
+                      State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                      approve it.
                     type: string
                   finalisingStep:
-                    description: What is being put back at the end; END when all is.
+                    description: The current cleanup step at the end of a release; END when cleanup is done.
                     type: string
                   lastUpdateTime:
                     description: "When the step state last changed: pauses count from it."
@@ -224,24 +226,24 @@ spec:
                     nullable: true
                     type: string
                   message:
-                    description: What the BatchRelease says, for people.
+                    description: The BatchRelease's status message.
                     type: string
                   nextStepIndex:
-                    description: The step that comes next, -1 for none; another one written here is a jump to it.
+                    description: Index of the next step, or -1 for none. Set another index to jump to that step.
                     format: int32
                     type: integer
                   observedRolloutID:
-                    description: Id of this release, as its Pods are labelled.
+                    description: The release id that its Pods are labelled with.
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is canaryRevision.
                     format: int64
                     type: integer
                   podTemplateHash:
-                    description: Value of the label by which the Pods of the new revision are told.
+                    description: The label value that identifies Pods of the new revision.
                     type: string
                   rolloutHash:
-                    description: Hash of the plan that is followed.
+                    description: Hash of the plan in effect.
                     type: string
                   stableRevision:
                     description: The revision before this release.
@@ -256,9 +258,9 @@ spec:
                 - podTemplateHash
                 type: object
               conditions:
-                description: Progressing, Succeeded, Terminating.
+                description: Conditions such as Progressing, Succeeded and Terminating.
                 items:
-                  description: A condition, in the shape of this group.
+                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -266,21 +268,21 @@ spec:
                       nullable: true
                       type: string
                     lastUpdateTime:
-                      description: When anything of it last changed.
+                      description: When the condition was last updated.
                       format: date-time
                       nullable: true
                       type: string
                     message:
-                      description: A sentence for people.
+                      description: A human-readable message.
                       type: string
                     reason:
-                      description: One word for machines.
+                      description: A machine-readable reason.
                       type: string
                     status:
                       description: True, False or Unknown.
                       type: string
                     type:
-                      description: What it is about.
+                      description: Type of the condition.
                       type: string
                   required:
                   - message
@@ -311,7 +313,7 @@ spec:
                     type: array
                 type: object
               message:
-                description: Why the Rollout is in this phase, for people.
+                description: A human-readable explanation of the phase.
                 type: string
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
@@ -346,7 +348,7 @@ spec:
                   type: object
                 type: array
               observedGeneration:
-                description: The generation that this status speaks of.
+                description: The generation that this status describes.
                 format: int64
                 type: integer
               phase:
@@ -397,26 +399,28 @@ spec:
         description: Releases each change of a workload in steps
         properties:
           spec:
-            description: What is released, and in which steps.
+            description: The workload to release, and the steps.
             properties:
               disabled:
                 default: false
-                description: "True: changes of the workload are not held any more; in mid-release, what is left is updated."
+                description: |-
+                  If true, changes of the workload are no longer held. During a release, the remaining Pods
+                  are updated.
                 type: boolean
               objectRef:
-                description: What is released.
+                description: A reference to the workload.
                 properties:
                   workloadRef:
                     description: The workload that is released.
                     properties:
                       apiVersion:
-                        description: Its API group and version, such as apps/v1.
+                        description: API group and version of the workload, such as apps/v1.
                         type: string
                       kind:
-                        description: Its kind, such as Deployment.
+                        description: Kind of the workload, such as Deployment.
                         type: string
                       name:
-                        description: Its name.
+                        description: Name of the workload.
                         type: string
                     required:
                     - apiVersion
@@ -426,29 +430,31 @@ spec:
                 type: object
               rolloutID:
                 description: >-
-                  Deprecated and without effect; the label rollouts.kruise.io/rollout-id of the
-                  workload counts.
+                  Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the
+                  workload instead.
                 type: string
               strategy:
-                description: In which steps.
+                description: The release strategy.
                 properties:
                   blueGreen:
-                    description: "Of v1beta1: release by a second set of Pods; kept, but not served."
+                    description: Blue-green release settings. Stored, but not supported.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   canary:
                     description: Release in batches.
                     properties:
                       disableGenerateCanaryService:
-                        description: For traffic routing; kept, without effect on batches.
+                        description: A traffic routing option. Stored, but has no effect on batches.
                         type: boolean
                       failureThreshold:
                         description: >-
-                          How many updated Pods of a batch may be unready; absent, the workload's
+                          How many updated Pods of a batch may be unready. Defaults to the workload's
                           maxUnavailable.
                         x-kubernetes-int-or-string: true
                       patchPodTemplateMetadata:
-                        description: For the Pods of a canary Deployment; kept, without effect on batches.
+                        description: >-
+                          Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                          batches.
                         properties:
                           annotations:
                             additionalProperties:
@@ -462,33 +468,31 @@ spec:
                             type: object
                         type: object
                       steps:
-                        description: The batches, in order; each says how many Pods are updated at its end.
+                        description: The steps, in order. Each gives the total number of updated Pods at its end.
                         items:
-                          description: One batch.
+                          description: One step.
                           properties:
                             matches:
-                              description: Requests that are routed; kept, without effect on batches.
+                              description: Requests to route to the new Pods. Stored, but has no effect on batches.
                               items:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               maxItems: 16
                               type: array
                             pause:
-                              description: What is waited for at the end of this step.
+                              description: The pause at the end of this step.
                               properties:
                                 duration:
-                                  description: >-
-                                    Seconds, after which the release goes on by itself; absent, it waits for an
-                                    approval.
+                                  description: Seconds to wait before the release continues. If unset, it waits for approval.
                                   format: int32
                                   minimum: 0
                                   type: integer
                               type: object
                             replicas:
-                              description: "How many Pods are updated at the end of this step, those before included: a number or a percentage."
+                              description: Total updated Pods at the end of this step, as a number or a percentage.
                               x-kubernetes-int-or-string: true
                             requestHeaderModifier:
-                              description: Headers of routed requests; kept, without effect on batches.
+                              description: Header changes for routed requests. Stored, but has no effect on batches.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             weight:
@@ -501,7 +505,7 @@ spec:
                             rule: has(self.replicas) || has(self.weight)
                         type: array
                       trafficRoutings:
-                        description: Traffic routing; kept, but not served.
+                        description: Traffic routing settings. Stored, but not supported.
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -522,7 +526,7 @@ spec:
                     - message: The number of Canary.Steps cannot be empty
                       rule: has(self.steps) && size(self.steps) > 0
                   paused:
-                    description: "True: the release stands still."
+                    description: Pauses the release.
                     type: boolean
                 type: object
                 x-kubernetes-validations:
@@ -535,15 +539,15 @@ spec:
             - strategy
             type: object
           status:
-            description: Where a release stands.
+            description: The observed state of the release.
             nullable: true
             properties:
               blueGreenStatus:
-                description: Of a blue-green release; kept, but not served.
+                description: Status of a blue-green release. Stored, but not supported.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               canaryStatus:
-                description: The release itself; absent before the first.
+                description: The current or last release. Unset before the first one.
                 properties:
                   canaryReadyReplicas:
                     description: Pods of the new revision that are ready.
@@ -557,16 +561,16 @@ spec:
                     description: The revision that is released.
                     type: string
                   currentStepIndex:
-                    description: The step that is under way, from 1.
+                    description: Index of the current step, starting at 1.
                     format: int32
                     type: integer
                   currentStepState:
-                    description: >-
-                      Where the step is, BeforeStepUpgrade to Completed; StepReady written over
-                      StepPaused approves.
+                    description: |-
+                      State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                      approve it.
                     type: string
                   finalisingStep:
-                    description: What is being put back at the end; END when all is.
+                    description: The current cleanup step at the end of a release; END when cleanup is done.
                     type: string
                   lastUpdateTime:
                     description: "When the step state last changed: pauses count from it."
@@ -574,24 +578,24 @@ spec:
                     nullable: true
                     type: string
                   message:
-                    description: What the BatchRelease says, for people.
+                    description: The BatchRelease's status message.
                     type: string
                   nextStepIndex:
-                    description: The step that comes next, -1 for none; another one written here is a jump to it.
+                    description: Index of the next step, or -1 for none. Set another index to jump to that step.
                     format: int32
                     type: integer
                   observedRolloutID:
-                    description: Id of this release, as its Pods are labelled.
+                    description: The release id that its Pods are labelled with.
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is canaryRevision.
                     format: int64
                     type: integer
                   podTemplateHash:
-                    description: Value of the label by which the Pods of the new revision are told.
+                    description: The label value that identifies Pods of the new revision.
                     type: string
                   rolloutHash:
-                    description: Hash of the plan that is followed.
+                    description: Hash of the plan in effect.
                     type: string
                   stableRevision:
                     description: The revision before this release.
@@ -606,9 +610,9 @@ spec:
                 - podTemplateHash
                 type: object
               conditions:
-                description: Progressing, Succeeded, Terminating.
+                description: Conditions such as Progressing, Succeeded and Terminating.
                 items:
-                  description: A condition, in the shape of this group.
+                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -616,21 +620,21 @@ spec:
                       nullable: true
                       type: string
                     lastUpdateTime:
-                      description: When anything of it last changed.
+                      description: When the condition was last updated.
                       format: date-time
                       nullable: true
                       type: string
                     message:
-                      description: A sentence for people.
+                      description: A human-readable message.
                       type: string
                     reason:
-                      description: One word for machines.
+                      description: A machine-readable reason.
                       type: string
                     status:
                       description: True, False or Unknown.
                       type: string
                     type:
-                      description: What it is about.
+                      description: Type of the condition.
                       type: string
                   required:
                   - message
@@ -654,7 +658,7 @@ spec:
                     type: array
                 type: object
               message:
-                description: Why the Rollout is in this phase, for people.
+                description: A human-readable explanation of the phase.
                 type: string
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
@@ -689,7 +693,7 @@ spec:
                   type: object
                 type: array
               observedGeneration:
-                description: The generation that this status speaks of.
+                description: The generation that this status describes.
                 format: int64
                 type: integer
               phase:

@@ -16,11 +16,11 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: Where the rollout is
+    - description: Phase of the rollout
       jsonPath: .status.phase
       name: Phase
       type: string
-    - description: Percent that is asked for
+    - description: Requested percentage
       jsonPath: .spec.percent
       name: Percent
       type: integer
@@ -49,7 +49,7 @@ spec:
         description: Rolls a StatefulSet out by percent, paced by its PodDisruptionBudget
         properties:
           spec:
-            description: "What is wanted: a StatefulSet, and how far and how fast it is rolled out."
+            description: The desired StatefulSet, and how far and how fast to roll it out.
             properties:
               bapi:
                 description: Where success or failure is reported.
@@ -77,13 +77,13 @@ spec:
                 type: string
               minPodEvictionIntervalSeconds:
                 default: 0
-                description: Least seconds between two Pod rotations.
+                description: Minimum number of seconds between two Pod evictions.
                 format: int32
                 minimum: 0
                 type: integer
               notifyLevel:
                 default: info
-                description: How much the operator tells the channel.
+                description: Verbosity of the Slack notifications.
                 enum:
                 - info
                 - debug
@@ -95,7 +95,7 @@ spec:
                 type: boolean
               percent:
                 default: 100
-                description: How much of the set is to run the new revision, 0 to 100.
+                description: Percentage of Pods that should run the new revision, 0 to 100.
                 format: int32
                 maximum: 100
                 minimum: 0
@@ -113,7 +113,7 @@ spec:
                 maxLength: 256
                 type: string
               serviceDiscovery:
-                description: Consul services that must see a Pod healthy before it counts.
+                description: Consul services in which a Pod must be healthy to count as ready.
                 properties:
                   dc:
                     description: Consul datacenter.
@@ -135,7 +135,7 @@ spec:
                     leave serviceDiscovery out
                   rule: "!has(self.dc) || self.dc == '' || (has(self.serviceNames) && size(self.serviceNames) > 0)"
               statefulset:
-                description: The StatefulSet that is wanted.
+                description: The desired StatefulSet.
                 properties:
                   apiVersion:
                     description: apps/v1.
@@ -193,7 +193,7 @@ spec:
                             type: integer
                         type: object
                       persistentVolumeClaimRetentionPolicy:
-                        description: What becomes of the claims.
+                        description: Whether the claims are kept or deleted.
                         properties:
                           whenDeleted:
                             description: When the set is deleted.
@@ -347,7 +347,7 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       updateStrategy:
-                        description: "Kept for the record: Sluice decides the strategy."
+                        description: "Ignored: Sluice sets the update strategy."
                         properties:
                           rollingUpdate:
                             description: Only with RollingUpdate.
@@ -370,7 +370,7 @@ spec:
                             type: string
                         type: object
                         x-kubernetes-validations:
-                        - message: updateStrategy.rollingUpdate goes with type RollingUpdate only
+                        - message: updateStrategy.rollingUpdate is only allowed with type RollingUpdate
                           rule: "!has(self.rollingUpdate) || !has(self.type) || self.type == 'RollingUpdate'"
                       volumeClaimTemplates:
                         description: Claims that each Pod gets.
@@ -469,12 +469,12 @@ spec:
                                     limits:
                                       additionalProperties:
                                         x-kubernetes-int-or-string: true
-                                      description: Most that is given.
+                                      description: Maximum resources.
                                       type: object
                                     requests:
                                       additionalProperties:
                                         x-kubernetes-int-or-string: true
-                                      description: Least that is asked for.
+                                      description: Minimum resources.
                                       type: object
                                   type: object
                                 selector:
@@ -547,7 +547,7 @@ spec:
                     - template
                     type: object
                     x-kubernetes-validations:
-                    - message: "selector.matchLabels must match template.metadata.labels: each label of the selector has to stand in the template with the same value"
+                    - message: "selector.matchLabels must match template.metadata.labels: each label of the selector must be in the template with the same value"
                       rule: "!has(self.selector.matchLabels) || (has(self.template.metadata) && has(self.template.metadata.labels) && self.selector.matchLabels.all(k, k in self.template.metadata.labels && self.template.metadata.labels[k] == self.selector.matchLabels[k]))"
                     - message: "selector must name at least one label: an empty selector would match every Pod"
                       rule: >-
@@ -590,11 +590,13 @@ spec:
             - statefulset
             type: object
           status:
-            description: What the operator knows about a rollout.
+            description: The observed state of the rollout.
             nullable: true
             properties:
               Pods:
-                description: The Pods of the StatefulSet; short rows for those at rest in a large set.
+                description: >-
+                  The Pods of the StatefulSet. In a large set, entries of settled Pods are
+                  abbreviated.
                 items:
                   description: One Pod of the set.
                   properties:
@@ -605,25 +607,25 @@ spec:
                       description: Name of the Pod.
                       type: string
                     node:
-                      description: Node that it runs on.
+                      description: The Node that the Pod runs on.
                       type: string
                     ready:
                       description: Ready in Kubernetes.
                       type: boolean
                     revision:
-                      description: Its revision.
+                      description: Revision of the Pod.
                       type: string
                     serviceDiscoveryReady:
-                      description: Passing in service discovery; absent where nobody asks it.
+                      description: Whether the Pod is healthy in service discovery. Unset if that is not checked.
                       nullable: true
                       type: boolean
                     since:
-                      description: Since when.
+                      description: When the Pod entered this state.
                       format: date-time
                       nullable: true
                       type: string
                     state:
-                      description: What it is doing.
+                      description: State of the Pod in the rollout.
                       type: string
                     uid:
                       description: UID of the Pod.
@@ -638,7 +640,7 @@ spec:
                 format: int64
                 type: integer
               buildMetadata:
-                description: Branch, commit and the like of what is rolled out.
+                description: Branch, commit, origin and version of the build being rolled out.
                 properties:
                   branch:
                     description: Git branch.
@@ -656,7 +658,7 @@ spec:
               conditions:
                 description: Progressing, Available, Blocked, Leaked, NotGated.
                 items:
-                  description: A condition as Kubernetes has them.
+                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When the status last changed.
@@ -664,14 +666,14 @@ spec:
                       nullable: true
                       type: string
                     message:
-                      description: A sentence for people.
+                      description: A human-readable message.
                       type: string
                     observedGeneration:
-                      description: The generation that it speaks of.
+                      description: The generation that this condition describes.
                       format: int64
                       type: integer
                     reason:
-                      description: One word for machines.
+                      description: A machine-readable reason.
                       type: string
                     status:
                       description: True, False or Unknown.
@@ -697,7 +699,7 @@ spec:
                 description: True when the StatefulSet under management was deleted.
                 type: boolean
               evicting:
-                description: UIDs of Pods about to be evicted, or evicted and not seen gone.
+                description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
                 items:
                   type: string
                 type: array
@@ -716,15 +718,15 @@ spec:
                     type: array
                 type: object
               lastCallbackStageId:
-                description: Stage of the last callback that was taken.
+                description: Stage of the last accepted callback.
                 type: string
               lastEvictionTime:
-                description: When the last eviction was asked for.
+                description: When the last eviction was requested.
                 format: date-time
                 nullable: true
                 type: string
               lastProgressTime:
-                description: When the rollout last came nearer to its target.
+                description: When the rollout last made progress.
                 format: date-time
                 nullable: true
                 type: string
@@ -770,23 +772,25 @@ spec:
                   type: object
                 type: array
               observedGeneration:
-                description: The generation that this status speaks of.
+                description: The generation that this status describes.
                 format: int64
                 type: integer
               paused:
                 description: True while the rollout is paused.
                 type: boolean
               pausedSeconds:
-                description: Seconds since the last progress for which the deadline stood still.
+                description: Seconds since the last progress that do not count towards the deadline.
                 format: int64
                 type: integer
               percentDeployed:
-                description: The percent that this status speaks of; spec.percent at the end of a rollout.
+                description: >-
+                  The percentage that this status describes; equals spec.percent at the end of a
+                  rollout.
                 format: int64
                 nullable: true
                 type: integer
               phase:
-                description: Where the rollout is in its life.
+                description: The phase of the rollout.
                 enum:
                 - RolloutPending
                 - RolloutInProgress
@@ -800,7 +804,7 @@ spec:
                 description: Updated Pods/target/replicas, for `kubectl get`.
                 type: string
               progressedReplicas:
-                description: The progress that lastProgressTime speaks of.
+                description: The progress, in Pods, at lastProgressTime.
                 format: int64
                 type: integer
               readyReplicas:
@@ -813,7 +817,7 @@ spec:
                 nullable: true
                 type: integer
               reason:
-                description: Why the rollout is in this phase, for people.
+                description: A human-readable explanation of the phase.
                 type: string
               reconcileAfter:
                 description: When the next reconcile is due, if one is.
@@ -821,11 +825,11 @@ spec:
                 nullable: true
                 type: string
               replicas:
-                description: Pods that are wanted.
+                description: Desired number of Pods.
                 format: int64
                 type: integer
               rolloutIdentity:
-                description: The rollout identity that this status speaks of.
+                description: The rollout identity that this status describes.
                 type: string
               selector:
                 description: Selector of the Pods, for the scale subresource.
@@ -835,7 +839,7 @@ spec:
                 nullable: true
                 properties:
                   channel:
-                    description: Channel that it is in.
+                    description: Channel of the message.
                     type: string
                   pages:
                     description: Ids of further pages in its thread.
@@ -850,11 +854,11 @@ spec:
                 description: The revision that the set ran before.
                 type: string
               statefulsetApplied:
-                description: What was last applied to the StatefulSet.
+                description: The operator's last write to the StatefulSet.
                 nullable: true
                 properties:
                   generation:
-                    description: Generation of the StatefulSet that came of it.
+                    description: Generation of the StatefulSet after the write.
                     format: int64
                     type: integer
                   hash:
@@ -865,7 +869,9 @@ spec:
                     type: string
                 type: object
               statefulsetHash:
-                description: Fingerprint of the StatefulSet that this status speaks of, applied or not.
+                description: >-
+                  Hash of the desired StatefulSet that this status describes, whether applied or
+                  not.
                 type: string
               statefulsetName:
                 description: The StatefulSet under management; empty when there is none.
@@ -874,7 +880,7 @@ spec:
                 description: True when the StatefulSet's spec is the one asked for.
                 type: boolean
               stoppedSince:
-                description: Since when the deadline stands still now.
+                description: When the deadline's timer was stopped, if it is stopped now.
                 format: date-time
                 nullable: true
                 type: string
