@@ -172,7 +172,7 @@ pub(crate) async fn what_cannot_be_released_says_why_and_is_let_alone(env: Env) 
     let table = [
         ("kind", names("ReplicaSet", "web"), "not of a kind"),
         ("missing", names("Deployment", "other"), "does not exist"),
-        ("style", style("Canary"), "Canary is not served"),
+        ("style", style("Canary"), "Canary is not supported"),
         ("empty", plan(json!([])), "nothing to release"),
         ("size", plan(json!([{"canaryReplicas": "0%"}])), "step 1 updates no Pods"),
     ];
