@@ -16,9 +16,9 @@ pub enum Action {
         /// The strategy.
         strategy: Strategy,
     },
-    /// Lower the partition, so that the Pods at or above it come back at the update revision. They are
-    /// evicted at a later look: a StatefulSet controller that has not seen the partition would bring
-    /// them back as they were, only to replace them again.
+    /// Lower the partition, so that Pods at or above it are recreated at the update revision. A later
+    /// reconcile evicts them: a StatefulSet controller that has not seen the partition would recreate them at
+    /// the old revision, only to replace them again.
     Open {
         /// The new partition.
         partition: u32,
@@ -60,12 +60,12 @@ impl Action {
     }
 }
 
-/// A Pod that is to go.
+/// A Pod to evict or delete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Victim {
     /// Name.
     pub name: String,
-    /// UID: a successor of the same name is not meant.
+    /// UID, to protect a replacement Pod of the same name.
     pub uid: Uid,
     /// resourceVersion that was read.
     pub resource_version: String,

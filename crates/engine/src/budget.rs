@@ -1,4 +1,4 @@
-//! How many ready Pods may go at this moment, and who says no.
+//! Computes how many ready Pods may be disrupted now, and which limit prevents more.
 
 use jiff::Timestamp;
 

@@ -1,7 +1,7 @@
-//! The ground that account, budget and movers stand on: facts that are the same for every front, the
-//! terms that one front gives, and what it remembers of earlier looks.
+//! The input of account, budget and movers: observed facts, the limits that a front sets, and state recorded
+//! by earlier reconciles.
 //!
-//! So none of them knows a front: how far a release may be now, and how gently, is all that they are told.
+//! This keeps them independent of the fronts, which only pass a target and a pace.
 
 use std::collections::BTreeMap;
 
@@ -13,18 +13,18 @@ use crate::health::Probation;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 
-/// What a decision about one workload stands on.
+/// The input of a decision about one workload.
 #[derive(Clone, Copy, Debug)]
 pub struct Inputs<'a> {
-    /// What is.
+    /// Observed state.
     pub facts: Facts<'a>,
-    /// What may be done.
+    /// The target and pace.
     pub limits: Limits<'a>,
-    /// What was.
+    /// State from earlier reconciles.
     pub recorded: Recorded<'a>,
 }
 
-/// What is, whoever asks.
+/// Observed state, the same for every front.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts<'a> {
     /// Which kind of workload it is.
@@ -41,11 +41,11 @@ pub struct Facts<'a> {
     pub costs: &'a BTreeMap<Uid, i32>,
     /// The disruption budgets that select its Pods.
     pub budgets: &'a [Budget],
-    /// What service discovery says.
+    /// Pod health according to service discovery.
     pub discovery: &'a Discovery,
-    /// What came of the last action.
+    /// The result of the last action.
     pub outcome: &'a Outcome,
-    /// How the operator is set.
+    /// Operator settings.
     pub settings: &'a Settings,
 }
 
@@ -56,7 +56,7 @@ impl Facts<'_> {
     }
 }
 
-/// How far a front lets it come now, and how gently.
+/// The target and pace that a front currently allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits<'a> {
     /// How many Pods ought to run the update revision.
@@ -72,24 +72,24 @@ pub struct Limits<'a> {
     pub stable: Option<&'a str>,
     /// What to do with an unready Pod whose eviction the budget refuses.
     pub unhealthy_pods: UnhealthyPods,
-    /// Least time between two evictions of ready Pods; zero for none.
+    /// Minimum time between two evictions of ready Pods; zero for none.
     pub interval: SignedDuration,
-    /// How many Pods may be on their way where no disruption budget says it.
+    /// How many Pods may be in flight when no disruption budget applies.
     pub unbudgeted: u32,
-    /// The share of all that the target is, in percent, where it is one: a partition may be one as well.
+    /// The target as a percentage, if given as one, so that the partition can be a percentage too.
     pub percent: Option<u32>,
     /// Whether the workload's own controller sets the pace where no disruption budget does: it replaces
     /// what a partition opens one at a time.
     pub own_pace: bool,
-    /// How many at most, whatever a budget says.
+    /// A cap on Pods in flight, even if a budget allows more.
     pub most: Option<u32>,
     /// How many Pods of the update revision may be in trouble before no more are moved.
     pub tolerated: u32,
     /// How long an updated Pod that restarted must stay ready.
     pub probation: Probation,
-    /// The services that have to see a Pod.
+    /// The services that must list a Pod as passing.
     pub services: &'a [String],
-    /// What a user can do, in the words of the front.
+    /// The remedies to suggest for this front's resource.
     pub remedies: Remedies,
 }
 
@@ -104,17 +104,17 @@ pub struct Remedies {
     pub cannot_hold: Remedy,
 }
 
-/// What a front remembers of earlier looks.
+/// State that a front recorded in earlier reconciles.
 #[derive(Clone, Copy, Debug)]
 pub struct Recorded<'a> {
-    /// One row for each Pod; `None` where a front keeps none, and so tells no leaks.
+    /// One row per Pod; `None` if the front keeps no rows and so reports no leaks.
     pub rows: Option<&'a [PodRow]>,
     /// The UIDs whose eviction was announced.
     pub announced: &'a [Uid],
     /// When a ready Pod was last evicted.
     pub last_eviction: Option<Timestamp>,
-    /// What the Pods ran when the release began; may be empty.
+    /// The Pods' revision when the release began; may be empty.
     pub stable_revision: &'a str,
-    /// Services that were seen since it began.
+    /// Services seen since the release began.
     pub services_seen: &'a [String],
 }

@@ -1,12 +1,12 @@
-//! The pure decisions of Sluice: what is and what is wanted go in, what to do comes out.
+//! Sluice's decision logic: pure functions from observed and desired state to the next action.
 //!
 //! Nothing here does I/O, reads a clock, draws a random number or can block. The same functions run
 //! in the operator, in a rehearsal on a virtual clock, and in thousands of fault simulations.
 //!
-//! In reading order: the facts ([`world`]), reason codes ([`reason`]), what comes out
-//! ([`action`]), what tells kinds of workload apart ([`traits`]), what account, budget and movers stand
-//! on ([`inputs`]), the account of Pods that everything is checked on ([`account`]), who says no
-//! ([`budget`]), how far a rollout may be ([`front`]), which write brings it there ([`mover`]).
+//! In reading order: observed state ([`world`]), reason codes ([`reason`]), writes ([`action`]), differences
+//! between workload kinds ([`traits`]), the input of account, budget and movers ([`inputs`]), the Pod
+//! accounting behind every check ([`account`]), disruption limits ([`budget`]), a rollout's current target
+//! ([`front`]), and the next write towards that target ([`mover`]).
 
 mod names;
 pub mod quantity;

@@ -1,4 +1,4 @@
-//! Words of a status, as values: one table for each, from which their names are written and read.
+//! Enums for status strings, each printed and parsed from one table.
 
 /// An enum of words. Each is written as it is called here, unless another text is given.
 macro_rules! names {

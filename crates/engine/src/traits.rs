@@ -1,18 +1,18 @@
-//! What tells one kind of workload from another, as far as its Pods are moved one by one: a handful of
-//! answers for each, so that account and movers ask for the answer and never for the kind.
+//! Differences between the workload kinds whose Pods are moved individually. Account and movers branch on
+//! these properties, never on the kind.
 
-/// The answers of one kind.
+/// The properties of one workload kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KindTraits {
-    /// As messages name it.
+    /// The kind's name in messages.
     pub name: &'static str,
     /// How its Pods are told apart.
     pub places: Places,
     /// What a partition holds.
     pub holds: Holds,
-    /// Who replaces what a partition opens.
+    /// How the Pods that a partition opens are replaced.
     pub replaced: Replaced,
-    /// Which of those that are open its own controller replaces first.
+    /// Which open Pods the workload's controller replaces first.
     pub first: First,
     /// Whether a partition may be a percentage, which keeps its share when the workload is scaled.
     pub percent: bool,
@@ -24,7 +24,7 @@ pub struct KindTraits {
 /// How Pods are told apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Places {
-    /// By ordinals: a Pod that goes comes back under the same name.
+    /// By ordinal: a deleted Pod is recreated under the same name.
     Ordinals,
     /// By names that are never used again.
     Names,
@@ -33,24 +33,23 @@ pub enum Places {
 /// Which Pods a partition of n holds at the old revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holds {
-    /// Those of the n lowest ordinals: one that goes comes back as it was.
+    /// The n lowest ordinals: a deleted Pod is recreated at the old revision.
     Lowest,
-    /// Any n: one that goes comes back at the old revision while fewer than n are.
+    /// Any n: a deleted Pod is recreated at the old revision while fewer than n run it.
     Any,
-    /// Any n, as long as they live: one that goes comes back at the update revision.
+    /// Any n existing Pods: a deleted Pod is recreated at the update revision.
     Living,
-    /// There is no partition: `OnDelete` holds them all, and one that goes comes back at the update
-    /// revision.
+    /// No partition: `OnDelete` holds all Pods, and a deleted Pod is recreated at the update revision.
     Nothing,
 }
 
-/// Who replaces what a partition opens.
+/// How the Pods that a partition opens are replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Replaced {
-    /// The workload's own controller, one at a time; so what is to go together is evicted.
+    /// By the workload's controller, one at a time. Sluice evicts Pods to move several at once.
     OneByOne,
-    /// The workload's own controller, as many at a time as its `maxUnavailable` and `maxSurge` say. It asks
-    /// no disruption budget, so no more is opened than that allows.
+    /// By the workload's controller, within its `maxUnavailable` and `maxSurge`. That controller ignores
+    /// disruption budgets, so Sluice opens no more Pods than the budget allows.
     Together,
 }
 
@@ -61,13 +60,13 @@ pub enum First {
     Unready,
     /// The highest ordinal.
     Highest,
-    /// Nobody knows: priorities that the user gave decide, or the names of Nodes.
+    /// The order depends on user-defined priorities or Node names.
     Unknown,
 }
 
 impl First {
-    /// Where a Pod stands among those that a partition opens by their number alone: the lower the sooner.
-    /// Where nobody knows, it is counted with the worst: that ready ones go first.
+    /// A Pod's sort key under a count-based partition: lower is replaced sooner. An unknown order assumes the
+    /// worst case, ready Pods first.
     pub fn turn(self, ready: bool) -> bool {
         match self {
             Self::Unready => ready,
@@ -137,7 +136,7 @@ impl KindTraits {
         partitioned_scaling: None,
     };
 
-    /// Whether a Pod that goes comes back at the update revision whatever a partition says.
+    /// Whether a deleted Pod is recreated at the update revision regardless of the partition.
     pub fn loses(self) -> bool {
         matches!(self.holds, Holds::Living | Holds::Nothing)
     }

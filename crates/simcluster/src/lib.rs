@@ -1,8 +1,8 @@
-//! An honest in-process Kubernetes API server with the controllers behind it.
+//! An in-process Kubernetes API server and its controllers.
 //!
-//! Three rings: pure functions on JSON (selectors, patches, apply, schema, validation); a
-//! synchronous, clock-free store with its watch log, and behaviours as pure steps over a view of it;
-//! and a thin axum skin, so that `kubectl` and `kube::Client::new(router, ns)` both use it.
+//! Three layers: pure functions on JSON (selectors, patches, apply, schema, validation); a synchronous,
+//! clock-free store with its watch log, and behaviours as pure steps over a view of it; and a thin axum layer
+//! that serves both `kubectl` and `kube::Client::new(router, ns)`.
 
 pub mod admission;
 pub mod apply;

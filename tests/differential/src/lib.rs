@@ -1,10 +1,9 @@
-//! The embedded cluster measured against a real control plane: what it answers to the same requests.
+//! Compares the embedded cluster's responses with a real control plane's.
 //!
-//! Recorded (`tests/recorded.rs`): exchanges that a real server had once. Live (`tests/live.rs`):
-//! sequences, written by hand and drawn from seeds, on both at once; what the real one answered to the
-//! written ones is kept as well (`tests/sequences.rs`). Sessions (`tests/kubectl.rs`):
-//! what a stock `kubectl` prints on either. The differences that the first two allow are in
-//! [`normal`] and, with a reason each, in [`allowed`]; those of the sessions in [`kubectl`].
+//! `tests/recorded.rs` replays exchanges recorded from a real server. `tests/live.rs` runs handwritten and
+//! seeded sequences on both clusters; `tests/sequences.rs` uses the saved real responses to the handwritten
+//! ones. Their accepted differences are in [`normal`] and, each with a reason, in [`allowed`].
+//! `tests/kubectl.rs` compares the output of a stock `kubectl`, with its accepted differences in [`kubectl`].
 
 pub mod allowed;
 pub mod compared;

@@ -1,12 +1,11 @@
 //! Controllers of the embedded cluster, driven through the API of a real server.
 //!
-//! A real control plane has no Kruise. `simcluster` has its controllers as pure steps
-//! (`simcluster::behaviour`), and a step cares little where its picture comes from: here it is kept
-//! by watches ([`picture`]), and what a step wants is sent as requests ([`carry`]). So the same rules
-//! stand behind CloneSets on both clusters, and what is found on the real one is true of the embedded.
+//! A real control plane has no Kruise. `simcluster` implements its controllers as pure steps
+//! (`simcluster::behaviour`). This crate feeds them from a watch cache ([`picture`]) and sends their writes
+//! as requests ([`carry`]). CloneSets thus follow the same rules on both clusters, and findings carry over.
 //!
-//! [`Driver`] never looks at a key before its picture shows what the last look at it wrote: a Pod whose
-//! name is drawn by chance would be made twice.
+//! [`Driver`] reconciles a key only once the cache shows the previous reconcile's writes. Otherwise a Pod
+//! with a random name would be created twice.
 
 pub mod carry;
 pub mod clock;

@@ -1,8 +1,8 @@
 //! The black-box suite: one scenario a rule, through the Kubernetes API alone, so that it runs
 //! against any cluster.
 //!
-//! A scenario has a namespace of its own, tells Pods what to do by the words of their image and by
-//! annotations alone, and takes nothing for granted about timing but generous limits.
+//! Each scenario has its own namespace, controls Pods only through image names and annotations, and assumes
+//! nothing about timing beyond generous timeouts.
 
 pub mod env;
 pub mod kinds;

@@ -1,10 +1,9 @@
 //! The whole operator on the embedded cluster, in virtual time, with seeded faults.
 //!
-//! [`harness`] starts cluster and operator; [`witness`] writes down every request of the operator and
-//! has each write judged; [`pods`] says what is judged alike; [`stage`] is where a user, faults and crashes play. For each side,
-//! [`bedrock`] and [`batches`], the same four: what the cluster's store says (`facts`), what a user
-//! does, drawn from a seed (`script`), what a write must keep (`judge`), and all of it put together
-//! (`play`).
+//! [`harness`] starts cluster and operator; [`witness`] records every operator request and has each write
+//! checked; [`pods`] has the shared checks; [`stage`] runs user actions, faults and crashes. [`bedrock`] and
+//! [`batches`] each have four parts: stored state (`facts`), seeded user actions (`script`), invariants for
+//! writes (`judge`), and the run that combines them (`play`).
 
 pub mod harness;
 pub mod witness;

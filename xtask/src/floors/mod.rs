@@ -1,4 +1,4 @@
-//! `cargo xtask floors`: the walls between the crates, checked on the real dependencies.
+//! `cargo xtask floors`: checks the crates' actual dependencies against the layering rules.
 
 mod picture;
 mod source;

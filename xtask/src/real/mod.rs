@@ -1,9 +1,7 @@
-//! The stage 'real': the scenario suite on a Kubernetes of its own, with the operator under exactly
-//! the rights that `sluice install` gives it; then a part of it once more with operators that have
-//! rights in one namespace alone.
+//! The 'real' stage: runs the scenarios on a dedicated control plane, with exactly the permissions that
+//! `sluice install` grants. A subset then runs again with namespace-scoped operators.
 //!
-//! What runs is a task of this program of its own, under a guard, so that nothing of it is left
-//! whatever becomes of the run.
+//! The stage runs as a separate task under a guard, which cleans up however the run ends.
 
 pub(crate) mod built;
 mod confined;

@@ -1,5 +1,5 @@
-//! What a partition holds: which Pods the workload's own controller may replace, and at which revision one
-//! comes back that goes.
+//! The effect of a partition: which Pods the workload's controller may replace, and at which revision a
+//! deleted Pod is recreated.
 
 use super::Slot;
 use crate::account::PodState;

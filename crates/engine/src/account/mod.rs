@@ -1,7 +1,7 @@
-//! The account of Pods: for each ordinal where its Pod stands, and the counts that follow from it.
+//! Pod accounting: the state of the Pod at each ordinal, and the resulting counts.
 //!
-//! Every promise is checked on this account, so it errs on the side of caution: whatever is missing,
-//! going, or on its way back at the update revision counts as moved already.
+//! Every guarantee is checked against this account, so it is conservative: a Pod that is missing, terminating
+//! or being recreated counts as moved if it will return at the update revision.
 
 mod held;
 mod place;

@@ -1,5 +1,5 @@
-//! The places that ought to have a Pod, whatever the kind of workload: its number, the name of its Pod,
-//! and the Pod if there is one.
+//! The slots that should have a Pod, for any workload kind. Each has a number, a Pod name, and the Pod if it
+//! exists.
 
 use std::collections::BTreeMap;
 

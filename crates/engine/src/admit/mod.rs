@@ -1,8 +1,8 @@
-//! What a webhook decides: what is let in, what is held on its way in, and what its author ought to know.
+//! Admission decisions: which writes to allow, which changes to hold, and which warnings to return.
 //!
-//! [`statefulset_rollout`] judges a `StatefulsetRollout` by what the cluster holds; [`workload`] holds the
-//! change of a workload that a `Rollout` releases. A `Rollout` itself is judged by its own content alone,
-//! in `api`. [`ending`] warns a user who ends a release early.
+//! [`statefulset_rollout`] validates a `StatefulsetRollout` against cluster state; [`workload`] holds changes
+//! to a workload that a `Rollout` manages. A `Rollout` itself is validated on its content alone, in `api`.
+//! [`ending`] warns a user who ends a release early.
 
 pub mod ending;
 pub mod statefulset_rollout;

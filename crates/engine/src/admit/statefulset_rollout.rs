@@ -1,4 +1,4 @@
-//! Whether a `StatefulsetRollout` is let in, and what its author ought to know.
+//! Admission checks and warnings for a `StatefulsetRollout`.
 
 use jiff::Timestamp;
 

@@ -1,11 +1,11 @@
-//! The change of a workload on its way in: held where a Rollout releases it, kept held where somebody else
-//! lets go of it in mid-release, and otherwise let be.
+//! Admission of workload changes. Holds a change if a Rollout manages the workload, restores a hold that
+//! another writer removes mid-release, and passes everything else through.
 //!
-//! The same for every kind; what is written for it on each is `cluster::workload`'s.
+//! The decision is the same for every kind; `cluster::workload` builds the kind-specific patch.
 //!
-//! Nobody is told by his name: an account may have several, and a user may run the operator under his own.
-//! What gives a workload back is told by what it takes away, and by whether anybody has a release of it
-//! that goes on.
+//! Writers are never identified by username: an account may have several, and users may run the operator
+//! under their own. A hand-back is recognised by what the write removes and by whether a release is still
+//! active.
 
 /// An update of a workload.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,4 +1,5 @@
-//! Fronts: how far a rollout may be at this moment, and the words of one served interface.
+//! Fronts: one per served resource. Each decides a rollout's current target and reports in that resource's
+//! terms.
 
 pub mod rollout;
 pub mod statefulset_rollout;

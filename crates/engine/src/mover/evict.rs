@@ -1,10 +1,9 @@
-//! Eviction under `OnDelete`: whatever goes comes back at the update revision.
+//! Eviction under `OnDelete`: every evicted Pod is recreated at the update revision.
 //!
-//! Order: Pods at an old revision that are not ready (they cost the budget nothing), then those whose
-//! eviction was announced before a crash, then superseded ones, then
-//! highest ordinal first; of a DaemonSet, those that never
-//! started, then by deletion cost, then the newest. What was announced keeps its place in the target: it
-//! may be gone already, and not seen going.
+//! Order: unready Pods at an old revision (they use no budget), Pods whose eviction was announced before a
+//! crash, superseded Pods, then highest ordinal first. For a DaemonSet: Pods that never started, then by
+//! deletion cost, then the newest. An announced Pod still counts towards the target, since it may be gone
+//! before the cache shows that.
 
 use std::cmp::Reverse;
 

@@ -1,8 +1,7 @@
-//! Movers: given how far a rollout may be, the one write that brings it there safely.
+//! Movers choose the next safe write towards a rollout's target.
 //!
-//! A mover knows no front. Each answers the same questions: with which update strategy a new template
-//! is applied (`hold`), what to write when the rollout stands still (`freeze`), and which write comes
-//! next (`advance`).
+//! Movers do not depend on fronts. Each provides the update strategy for applying a new template (`hold`),
+//! the write that stops a rollout in place (`freeze`), and the next write (`advance`).
 
 pub mod evict;
 pub mod partition;

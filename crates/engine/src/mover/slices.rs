@@ -1,10 +1,9 @@
-//! A partition whose workload replaces by itself what it opens, as many at a time as its own
-//! `maxUnavailable` and `maxSurge` say.
+//! Moves the partition of a workload whose controller replaces the opened Pods, at the pace of its own
+//! `maxUnavailable` and `maxSurge`.
 //!
-//! Its controller asks no disruption budget. So where there is one, the partition is opened in slices: never
-//! by more Pods than the budget lets go at that moment, less those that are open and have not moved. Pods
-//! that are not ready cost nothing, once it is their turn; where nobody knows whose turn it is, ready ones
-//! are counted first.
+//! That controller ignores disruption budgets. If a budget exists, the partition opens in slices of at most
+//! the allowed disruptions, minus the open Pods that have not moved yet. Unready Pods use no budget once they
+//! are next in line. If the order is unknown, ready Pods are assumed to go first.
 
 use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready, victim};
 use crate::account::{Account, Slot};

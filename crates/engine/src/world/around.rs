@@ -1,4 +1,4 @@
-//! What stands around a workload: disruption budgets, and service discovery.
+//! A workload's disruption budgets and service discovery state.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ pub struct Budget {
     pub name: String,
     /// Its limit.
     pub limit: BudgetLimit,
-    /// Whether its status speaks of its spec.
+    /// Whether the status reflects the current spec.
     pub observed: bool,
     /// `status.disruptionsAllowed`.
     pub allowed: u32,
@@ -50,12 +50,13 @@ impl std::fmt::Display for BudgetLimit {
     }
 }
 
-/// What service discovery says.
+/// Pod health according to service discovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Discovery {
     /// The rollout names no service.
     NotAsked,
-    /// It names some, but this operator has no service discovery: it gates nothing, and says so.
+    /// The rollout names services, but the operator has no service discovery. This is reported and blocks
+    /// nothing.
     NotConfigured,
     /// A reading.
     Read {
@@ -66,17 +67,17 @@ pub enum Discovery {
         /// Pods that every existing service lists as passing, by name.
         passing: BTreeSet<String>,
     },
-    /// It cannot be reached.
+    /// Service discovery is unreachable.
     Unreachable {
-        /// Since when.
+        /// When the outage began.
         since: Timestamp,
-        /// What was said.
+        /// The error message.
         message: String,
     },
 }
 
 impl Discovery {
-    /// What replaces a reading that is older than `max_age`: a source that hangs must not keep the gate open.
+    /// The replacement for a reading older than `max_age`: a source that hangs must not keep the gate open.
     pub(crate) fn expired(&self, max_age: SignedDuration, now: Timestamp) -> Option<Self> {
         let Self::Read { at, .. } = *self else { return None };
         (now.duration_since(at) > max_age)

@@ -1,7 +1,7 @@
-//! What is, as plain values: everything a decision may look at.
+//! Observed state as plain values: everything a decision may read.
 //!
-//! Nothing here is fetched on demand. Whoever builds a front's `World` has read it all from caches that
-//! belong to one moment, and says how old the facts are that come from elsewhere.
+//! Nothing is fetched on demand. The caller builds a front's `World` from one snapshot of the caches, and
+//! gives the age of any data from other sources.
 
 mod around;
 mod outcome;
@@ -29,14 +29,14 @@ impl std::fmt::Display for Uid {
     }
 }
 
-/// How the operator is set.
+/// Operator settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// Least time between two actions of one rollout.
+    /// Minimum time between two actions of one rollout.
     pub interval: SignedDuration,
-    /// Longest time between two looks at a rollout that is not finished.
+    /// Maximum time between two reconciles of an unfinished rollout.
     pub slow: SignedDuration,
-    /// Whether a channel can be written to; a rollout that names one is told when not.
+    /// Whether channel messages can be sent. If not, a rollout that names a channel reports that.
     pub channel_configured: bool,
     /// Whether callbacks can be sent.
     pub callback_configured: bool,

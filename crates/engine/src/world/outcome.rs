@@ -1,4 +1,4 @@
-//! What came of the actions of this process.
+//! Results of this process's recent actions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,30 +6,30 @@ use jiff::Timestamp;
 
 use super::Uid;
 
-/// What came of the actions of this process, as far as it is not yet seen in the caches. All of it
-/// can be lost in a crash: without it a decision repeats a write that is safe to repeat.
+/// Results of this process's actions that the caches do not show yet. Losing them in a crash is harmless: the
+/// next decision repeats a write that is safe to repeat.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// When the last action was taken.
     pub acted_at: Option<Timestamp>,
     /// The last successful apply.
     pub applied: Option<Applied>,
-    /// Pods whose eviction or deletion was accepted and that have not been seen going.
+    /// Pods whose eviction or deletion was accepted but is not in the cache yet.
     pub accepted: BTreeSet<Uid>,
     /// Pods whose eviction was refused in the last action.
     pub refused: BTreeMap<Uid, Refusal>,
     /// The last write to the StatefulSet was refused.
     pub apply_refused: Option<ApplyRefused>,
-    /// The API server asked to be left alone until then.
+    /// The end of the backoff that the API server requested.
     pub hold_until: Option<Timestamp>,
 }
 
 /// A StatefulSet as it was applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// UID of the StatefulSet: another one of the same name knows nothing of it.
+    /// UID of the StatefulSet. The record does not apply to a recreated one of the same name.
     pub uid: Uid,
-    /// Hash of what was asked for.
+    /// Hash of the desired StatefulSet.
     pub hash: String,
     /// The StatefulSet's generation that the API server answered with.
     pub generation: i64,
@@ -44,9 +44,9 @@ pub enum Refusal {
     Overloaded,
     /// More than one budget selects the Pod (500).
     AmbiguousBudget(String),
-    /// A webhook or a permission forbids it; the server's words.
+    /// Denied by a webhook or missing permission, with the server's message.
     Policy(String),
-    /// It is another Pod by now, or gone: nothing to do.
+    /// The Pod was already replaced or deleted: nothing to do.
     Gone,
     /// The batch was stopped before its turn came.
     NotTried,
@@ -55,10 +55,10 @@ pub enum Refusal {
 /// Why a write to the StatefulSet was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApplyRefused {
-    /// Hash of what was asked for.
+    /// Hash of the desired StatefulSet.
     pub hash: String,
     /// Whether trying again cannot help until the rollout is changed (422).
     pub invalid: bool,
-    /// The server's words.
+    /// The server's message.
     pub message: String,
 }

@@ -13,13 +13,13 @@ pub struct Workload {
     pub uid: Uid,
     /// `metadata.generation`.
     pub generation: i64,
-    /// `status.observedGeneration`: the revisions below speak of this generation.
+    /// `status.observedGeneration`: the generation that the revisions below refer to.
     pub observed_generation: i64,
     /// `spec.replicas`.
     pub replicas: u32,
     /// `spec.ordinals.start`.
     pub first_ordinal: u32,
-    /// `spec.reserveOrdinals`: those that are passed over.
+    /// `spec.reserveOrdinals`: ordinals to skip.
     pub reserved: BTreeSet<u32>,
     /// `spec.podManagementPolicy`.
     pub management: PodManagement,
@@ -31,18 +31,18 @@ pub struct Workload {
     pub update_revision: String,
     /// `status.currentRevision`; never taken for "the old version", see `mover::partition`.
     pub current_revision: String,
-    /// Whether every field that the rollout asks for stands in the live object.
+    /// Whether the live object matches every field that the rollout specifies.
     pub matches: bool,
-    /// Whether the Pod template that the rollout asks for stands in the live object.
+    /// Whether the live object has the desired Pod template.
     pub template_matches: bool,
-    /// Whose rollout the StatefulSet is, by its annotation.
+    /// Which rollout manages the StatefulSet, according to its annotation.
     pub claim: Claim,
     /// Whether it is being deleted.
     pub terminating: bool,
 }
 
 impl Workload {
-    /// The ordinals that it ought to have, ascending.
+    /// The desired ordinals, ascending.
     pub fn ordinals(&self) -> impl Iterator<Item = u32> + use<'_> {
         let replicas = usize::try_from(self.replicas).unwrap_or(usize::MAX);
         let all = self.first_ordinal..=u32::MAX;
@@ -50,14 +50,14 @@ impl Workload {
     }
 }
 
-/// Whose rollout a StatefulSet is.
+/// Which rollout manages a StatefulSet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Claim {
-    /// Nobody's, or that of a rollout that no longer exists.
+    /// None, or a rollout that no longer exists.
     Free,
-    /// This rollout's.
+    /// This rollout.
     Ours,
-    /// Another living rollout's: its kind and name.
+    /// Another existing rollout.
     Other {
         /// `StatefulsetRollout/NAME` or `Rollout/NAME`.
         owner: String,
@@ -76,10 +76,10 @@ pub enum PodManagement {
 /// `spec.updateStrategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strategy {
-    /// A Pod that goes comes back at the update revision.
+    /// A deleted Pod is recreated at the update revision.
     OnDelete,
-    /// A Pod below the partition comes back at the current revision; the StatefulSet controller
-    /// itself replaces those at or above it, asking no budget.
+    /// A Pod below the partition is recreated at the current revision. The StatefulSet controller replaces
+    /// Pods at or above it, ignoring budgets.
     RollingUpdate {
         /// How many of the lowest Pods are held.
         partition: u32,
@@ -133,11 +133,11 @@ pub struct Restart {
 /// `status.phase` of a Pod, as far as it matters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PodPhase {
-    /// Not all containers have started; evicting it asks no budget.
+    /// Not all containers have started; eviction bypasses budgets.
     Pending,
     /// Running, ready or not.
     Running,
-    /// Succeeded or Failed; evicting it asks no budget.
+    /// Succeeded or Failed; eviction bypasses budgets.
     Finished,
 }
 

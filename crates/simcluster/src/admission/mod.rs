@@ -1,7 +1,7 @@
-//! Admission webhooks: which are asked about a write, what they are sent, what they answer.
+//! Admission webhooks: matching, requests and responses.
 //!
-//! The calls happen outside the lock, through a caller that is handed in: in process for the
-//! operator's own endpoint, over HTTPS for others.
+//! Calls run outside the lock through an injected caller: in process for the operator's endpoint, over HTTPS
+//! for others.
 
 mod matching;
 mod review;

@@ -1,6 +1,6 @@
-//! Who may do what: Roles and ClusterRoles through their bindings, as RBAC has it.
+//! RBAC: Roles, ClusterRoles and their bindings.
 //!
-//! Whoever is in `system:masters` may do everything and is never looked up.
+//! Members of `system:masters` are allowed everything without a lookup.
 
 pub mod bootstrap;
 pub mod escalate;

@@ -1,8 +1,8 @@
-//! What runs behind an API server: controllers, kubelets and nodes, as pure steps over a view.
+//! Controllers, kubelets and nodes, as pure steps over a view of the store.
 //!
-//! A behaviour never touches the store. It is told what changed, names the objects that it wants to
-//! look at again, and returns writes; the driver commits them through the same path as a client's.
-//! So a step can be tested as a table, and the same step can drive a real API server.
+//! A behaviour never touches the store. It receives changes, names the objects to reconcile and returns
+//! writes, which the driver commits like a client's. A step can therefore be table-tested, and can also drive
+//! a real API server.
 
 pub mod account;
 pub mod affinity;

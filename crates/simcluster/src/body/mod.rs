@@ -1,4 +1,4 @@
-//! Bodies: JSON and YAML as the real server reads them, with the keys that are told twice.
+//! Parses JSON and YAML bodies as the real server does, including duplicate keys.
 
 pub(crate) mod go;
 mod reader;

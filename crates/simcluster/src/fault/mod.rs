@@ -1,9 +1,8 @@
 //! Faults between one client and the server, drawn from a seed.
 //!
-//! [`Faults::wrap`] gives a Router that behaves like the one inside, except that requests meet
-//! conflicts, throttling, errors, lost answers, dropped and expired watches, stale lists and delays;
-//! and that a hook may stop the client dead before or after any write. Other clients, with the
-//! Router as it was, meet none of that.
+//! [`Faults::wrap`] wraps a Router to inject conflicts, throttling, errors, lost responses, dropped and
+//! expired watches, stale lists and delays. A hook can kill the client before or after any write. Clients of
+//! the unwrapped Router are unaffected.
 
 mod answer;
 mod request;

@@ -1,4 +1,4 @@
-//! The HTTP skin: an axum Router over the synchronous server.
+//! The HTTP layer: an axum Router over the synchronous server.
 
 pub mod access;
 pub mod discovery;

@@ -1,12 +1,10 @@
-//! JSON as trees whose parts are shared: a copy is a count, and a change copies the way to it.
+//! Copy-on-write JSON trees: a clone bumps a reference count, and a change copies only its path.
 //!
-//! A cluster holds each object many times over: as it is, as it was, as its neighbours are but for a
-//! name, and in every step that looks at it. So maps, lists and texts are counted references, compared
-//! by where they are before they are compared by what they hold, and what the store takes in is made
-//! to share what equals a part of its neighbours ([`Value::share`]). Maps are in the order of their
-//! keys, as text too.
+//! A cluster holds many near-copies of an object: old versions, siblings, and one in each step that reads it.
+//! So maps, lists and strings are reference-counted and compared by pointer first, and the store deduplicates
+//! incoming objects against their siblings ([`Value::share`]). Maps are sorted by key, also when serialised.
 //!
-//! Reading and writing is as with `serde_json::Value`, whose text and numbers these are.
+//! The API follows `serde_json::Value`, with the same text format and numbers.
 
 mod convert;
 mod index;

@@ -1,4 +1,4 @@
-//! Label and field selectors: parsed as the server parses them, in its words when it refuses.
+//! Label and field selectors, with the real server's parsing and error messages.
 
 mod field;
 mod label;

@@ -1,8 +1,8 @@
-//! Deployments, ReplicaSets, DaemonSets and Kruise's CloneSets on both clusters: what they and their Pods come to.
+//! Compares Deployments, ReplicaSets, DaemonSets, CloneSets and their Pods on both clusters.
 //!
-//! Names of Pods are chance and hashes are made differently, so that answers and lists cannot be
-//! compared as they are, as [`crate::run`] does. Compared are answers without those names, and at
-//! rest a [`picture`] in which a ReplicaSet is called by its revision and a Pod by what it is like.
+//! Pod names are random and hashes differ, so the direct comparison of [`crate::run`] does not work.
+//! Responses are compared without those names. Settled state is compared as a [`picture`] that identifies
+//! ReplicaSets by revision and Pods by their properties.
 
 pub mod act;
 pub mod autoscalers;

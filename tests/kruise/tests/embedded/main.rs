@@ -1,5 +1,5 @@
-//! Controllers that stand outside of the embedded cluster and go through its API, in virtual time:
-//! they come to what they come to inside, whatever becomes of their requests.
+//! Runs controllers through the embedded cluster's API, in virtual time. They must reach the same state as
+//! they do inside the cluster, even when requests fail.
 
 mod stage;
 mod workloads;

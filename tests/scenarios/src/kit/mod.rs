@@ -1,5 +1,4 @@
-//! What scenarios are told in: fixtures that read as sentences, a rollout that is watched, and a
-//! diary of what became of its Pods.
+//! Scenario building blocks: readable fixtures, a watched rollout, and a log of its Pods' changes.
 
 mod diary;
 mod fixture;

@@ -1,10 +1,9 @@
-//! Faults on a real control plane: the operator as a process, with the promises asserted from a watch
-//! that is none of its own.
+//! Faults on a real control plane. The operator runs as a process, and an independent watch checks its
+//! guarantees.
 //!
-//! `SLUICE_CONTROLPLANE` names the binary that `tests/controlplane/build.sh` makes; without it nothing
-//! is tried. `SLUICE_BIN` names the binary of the operator (`target/debug/sluice`).
-//! `SLUICE_FAULTS_SEED` plays one seed, `SLUICE_FAULTS_ONLY` the troubles with one of these words, with commas
-//! between them, in their name.
+//! `SLUICE_CONTROLPLANE` names the binary built by `tests/controlplane/build.sh`; without it the tests are
+//! skipped. `SLUICE_BIN` names the operator binary (`target/debug/sluice`). `SLUICE_FAULTS_SEED` runs one
+//! seed. `SLUICE_FAULTS_ONLY` selects faults whose name contains one of its comma-separated words.
 
 mod operator;
 mod plane;

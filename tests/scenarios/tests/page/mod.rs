@@ -1,4 +1,4 @@
-//! `docs/release-rules.md`, read: rules, the tests that are said to show them, and on which kinds.
+//! Parses `docs/release-rules.md`: the rules, the tests cited for them, and the kinds covered.
 
 use std::collections::BTreeSet;
 

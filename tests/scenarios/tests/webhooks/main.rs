@@ -1,7 +1,6 @@
-//! The webhooks on the embedded cluster, with the operator behind them and with nobody: what is held on its
-//! way in, what is refused, what is converted.
+//! Tests how the webhooks hold, reject and convert on the embedded cluster, with the operator up and down.
 //!
-//! Beside the registry, as a cluster of one's own is needed to take the webhook away.
+//! These tests are outside the registry because removing the webhook needs a dedicated cluster.
 
 mod abort;
 mod conversion;

@@ -1,4 +1,4 @@
-//! Plays of a `Rollout` and its `BatchRelease`.
+//! Simulations of a `Rollout` and its `BatchRelease`.
 
 pub mod kind;
 pub mod facts;

@@ -1,4 +1,4 @@
-//! Plays of a `StatefulsetRollout`.
+//! Simulations of a `StatefulsetRollout`.
 
 pub mod facts;
 pub mod script;

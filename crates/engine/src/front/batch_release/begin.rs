@@ -1,4 +1,4 @@
-//! What a look starts from: a plan that has changed, a batch to begin again, a release to be ended.
+//! Handles a changed plan, a batch restart or the end of a release at the start of a reconcile.
 
 use super::limits::last_batch;
 use super::status::{BatchState, Phase, Status};

@@ -1,4 +1,4 @@
-//! Times: what an action waits for, when a batch is called stuck, when the next look is due.
+//! Timing: delays before actions, stuck detection and the next reconcile.
 
 use jiff::{SignedDuration, Timestamp};
 

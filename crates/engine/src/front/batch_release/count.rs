@@ -1,4 +1,4 @@
-//! The numbers of a release, counted on its Pods.
+//! Pod counts for a release.
 
 use std::collections::BTreeSet;
 

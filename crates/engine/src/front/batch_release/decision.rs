@@ -1,5 +1,4 @@
-//! What a decision about a `BatchRelease` says: the next status, at most one action, and when to look
-//! again.
+//! The result of reconciling a `BatchRelease`: the next status, at most one action, and when to requeue.
 
 use jiff::Timestamp;
 

@@ -1,4 +1,4 @@
-//! What a status says beside its numbers: what is about to be evicted, and conditions.
+//! Fills in the pending evictions and conditions of the status.
 
 use std::collections::BTreeSet;
 

@@ -1,9 +1,8 @@
-//! Finalizing: the workload is given back.
+//! Finalizing: hands the workload back.
 //!
-//! Usually that is one write: the user's own fields back, our marks off, and the workload's own controller
-//! does the rest. Where the user's own strategy is `OnDelete` nobody would, so that what has not moved is
-//! moved first; so are broken Pods, which the controller of a StatefulSet would wait for. A release that is
-//! being deleted waits for nothing.
+//! Usually one write restores the user's fields and removes our marks, and the workload's controller does the
+//! rest. It would not if the user's strategy is `OnDelete`, so the remaining Pods are moved first. So are
+//! broken Pods, which would block a StatefulSet controller. A release that is being deleted does not wait.
 
 use jiff::Timestamp;
 

@@ -1,8 +1,8 @@
 //! Which Pod belongs to which batch.
 //!
-//! Each batch has as many places as it adds Pods to those before. Pods that carry this release's id and a
-//! batch that has a place keep it; the others get what is free, from the newest batch down: what was lost
-//! and came again belongs to the batch that it came in.
+//! Each batch has one slot per Pod that it adds. A Pod labelled with this release's id keeps its batch if
+//! that batch has a slot. Other Pods fill free slots from the newest batch down, so a recreated Pod belongs
+//! to the batch during which it returned.
 
 use super::count::updated;
 use super::decision::{Label, Mark};

@@ -1,4 +1,4 @@
-//! How far a release may be: the Pods of its batch, and what account, budget and movers may do for it.
+//! The current batch's target, and the limits for account, budget and movers.
 
 use jiff::SignedDuration;
 

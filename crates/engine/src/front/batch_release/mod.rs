@@ -1,9 +1,9 @@
-//! The front of `BatchRelease`: batch after batch, with or without a Rollout.
+//! The front of `BatchRelease`: runs batches in order, with or without a Rollout.
 //!
-//! A decision goes through the same questions in the same order: is the release over, can its workload be
-//! served, whose is it, is it being given back, has its controller seen it, is it still the revision that
-//! this is a release of; and else, by phase: is it taken over and held, and which write does its batch
-//! need next.
+//! Each decision checks, in order: whether the release is over, whether the workload is supported, who
+//! manages it, whether it is being handed back, whether its controller has observed it, and whether its
+//! revision is still the one being released. Then, depending on the phase, it takes over and holds the
+//! workload or picks the batch's next write.
 
 pub mod world;
 pub mod status;

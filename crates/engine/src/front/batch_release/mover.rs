@@ -1,5 +1,5 @@
-//! The one way to the movers, whatever the kind: the next write towards a target, or the one that draws
-//! back what is open and has not moved.
+//! Dispatches to the mover for any kind: the next write towards a target, or the write that holds open Pods
+//! again if they have not moved.
 
 use jiff::Timestamp;
 

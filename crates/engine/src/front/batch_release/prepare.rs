@@ -1,4 +1,4 @@
-//! Preparing: the workload is taken over, and what it is a release of is written down.
+//! Preparing: takes over the workload and records the revision being released.
 
 use jiff::Timestamp;
 

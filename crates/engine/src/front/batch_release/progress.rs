@@ -1,4 +1,4 @@
-//! Where a release stands after one look.
+//! The state of a release after one reconcile.
 
 use super::cause::ReleaseCause;
 use super::decision::Action;

@@ -1,7 +1,7 @@
-//! Taking a workload over: our name on it, the user's own fields kept, its Pods held where they are.
+//! Takes over a workload: claims it, saves the user's fields and holds its Pods.
 //!
-//! Nothing moves by it, however far the workload has come: a partition is drawn up above what has not
-//! moved, and no further, so that what has moved comes back as it is.
+//! No Pod moves, however far the workload has rolled. The partition rises just enough to cover the Pods that
+//! have not moved, so updated Pods keep their revision if recreated.
 
 use super::decision::{Action, HoldBy, Original};
 use super::world::{Body, Control, Mechanism, Rolling};

@@ -1,4 +1,4 @@
-//! What ought to be told as Events: what a status says that the one before did not.
+//! Derives Events from the difference between the old and new status.
 
 use super::status::{BatchState, ConditionKind, Phase, Status};
 use crate::front::Notice;

@@ -1,4 +1,4 @@
-//! What is, as plain values: everything that a decision about a `BatchRelease` may look at.
+//! The input of a decision about a `BatchRelease`.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! What may change under a release: its template, forth or back, and its plan. All of it is seen while
-//! paused too.
+//! Handles changes during a release, even while paused: a new template, a rollback or a new plan.
 
 use super::cause::Stage;
 use super::status::{ConditionKind, StepState};

@@ -1,4 +1,4 @@
-//! What is decided about a Rollout: the next status, at most one write, what to tell, when to look again.
+//! The result of reconciling a Rollout: the next status, at most one write, Events, and when to requeue.
 
 use jiff::Timestamp;
 

@@ -1,7 +1,7 @@
-//! The end of a release: the workload is given back.
+//! Ends a release and hands the workload back.
 //!
-//! The BatchRelease lets it go, then it goes itself, and the mark is the last that goes: until then the
-//! webhook holds what a user changes.
+//! The BatchRelease hands the workload back and is then deleted. The mark is removed last; until then the
+//! webhook holds user changes.
 
 use super::cause::Awaited;
 use super::status::Finalising;

@@ -1,5 +1,4 @@
-//! What holds the Pods of a step back: the BatchRelease says it, and who looks at the Rollout alone is to know
-//! it too.
+//! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::Reconcile;
 use super::status::{ConditionKind, Phase};

@@ -1,9 +1,8 @@
-//! The front of `Rollout`: the steps of a release, and what a user may say in between.
+//! The front of `Rollout`: the steps of a release, and user commands between them.
 //!
-//! It moves nothing itself. How far the workload may be it writes into a `BatchRelease`, whose front has
-//! the Pods moved. One look goes through as many states as can be left at once; what stands in the status
-//! is where something is waited for, a write, Pods, a clock or a user. Every state is read off what is
-//! there, so that a look after a crash goes on from wherever the last one got to.
+//! This front moves no Pods. It writes the target into a `BatchRelease`, whose front moves them. One
+//! reconcile advances until it must wait for a write, Pods, a timer or a user, and records that state in the
+//! status. Every state is derived from the cluster, so a release resumes where it was after a crash.
 
 mod world;
 mod status;

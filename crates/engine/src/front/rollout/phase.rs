@@ -1,4 +1,4 @@
-//! The phases, and what is looked at before any of them.
+//! The phases, and the checks that precede all of them.
 
 use super::cause::{Obstacle, Stage};
 use super::status::{Canary, ConditionKind, Phase, StepState};

@@ -1,4 +1,4 @@
-//! A release, by the reason of the condition Progressing.
+//! Advances a release according to the reason of its Progressing condition.
 
 use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};

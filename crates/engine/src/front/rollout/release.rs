@@ -1,4 +1,4 @@
-//! The BatchRelease that a release stands on: what is asked of it, and what it says.
+//! The BatchRelease behind a release: its desired spec and reported status.
 
 use super::cause::Awaited;
 use super::status::StepState;

@@ -1,4 +1,4 @@
-//! What is told besides: what is new in the status, as Events.
+//! Derives Events from status changes.
 
 use super::Reconcile;
 use super::status::{Canary, ConditionKind, Phase, Status, StepState};

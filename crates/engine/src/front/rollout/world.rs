@@ -1,4 +1,4 @@
-//! What is seen of a Rollout: the resource, its workload, its BatchRelease.
+//! The input of a decision about a Rollout: the resource, its workload and its BatchRelease.
 
 use jiff::{SignedDuration, Timestamp};
 

@@ -1,4 +1,4 @@
-//! The StatefulSet stands as asked: reached, paused, or which move comes next.
+//! Once the StatefulSet matches the spec, decides whether the rollout is done, paused or due for a move.
 
 use super::cause::PhaseCause;
 use super::report::completed;

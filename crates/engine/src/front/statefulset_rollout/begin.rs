@@ -1,4 +1,4 @@
-//! What begins a new rollout: a change of percent, StatefulSet or identity, and nothing else.
+//! Detects a new rollout. Only a change of percent, StatefulSet or identity starts one.
 
 use jiff::Timestamp;
 

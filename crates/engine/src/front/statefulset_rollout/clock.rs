@@ -1,4 +1,4 @@
-//! Times: when a rollout is given up, how far apart actions are, when the next look is due.
+//! Timing: the rollout's deadline, the interval between actions and the next reconcile.
 
 use jiff::{SignedDuration, Timestamp};
 

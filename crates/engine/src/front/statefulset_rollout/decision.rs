@@ -1,4 +1,4 @@
-//! What a decision says: the next status, at most one action, and when to look again.
+//! The result of a reconcile: the next status, at most one action, and when to requeue.
 
 use jiff::Timestamp;
 

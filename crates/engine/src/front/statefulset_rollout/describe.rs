@@ -1,4 +1,4 @@
-//! The part of the status that says what is, whatever is done about it.
+//! Fills in the status fields that describe observed state, regardless of the action.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What a `StatefulsetRollout` lets account, budget and movers do: its terms, from its spec and status.
+//! Derives the limits for account, budget and movers from a `StatefulsetRollout`'s spec and status.
 
 use std::collections::BTreeMap;
 

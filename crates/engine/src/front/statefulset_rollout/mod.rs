@@ -1,8 +1,8 @@
 //! The front of `StatefulsetRollout`: one target, by percent.
 //!
-//! A decision goes through the same questions in the same order: whose is the StatefulSet, does it
-//! stand as asked, has its controller seen it, is what was asked for reached, given up, paused, and
-//! else: which move comes next.
+//! Each decision checks, in order: who manages the StatefulSet, whether it matches the spec, whether its
+//! controller has observed it, and whether the rollout has reached its target, given up or paused. Otherwise
+//! it picks the next move.
 
 mod world;
 mod status;

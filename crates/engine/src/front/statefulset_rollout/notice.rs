@@ -1,7 +1,7 @@
-//! What ought to be told about a rollout, as levels: they follow from the status alone.
+//! Level-triggered notices about a rollout, derived from the status alone.
 //!
-//! Whoever tells (Events, Slack, callbacks) compares the levels that ought to be told with those that
-//! were told. So a restart repeats a notice at worst, and never loses the last one.
+//! Each sender (Events, Slack, callbacks) compares the notices that are due with those already sent. A
+//! restart may repeat a notice but never loses the last one.
 
 use super::{ConditionKind, Phase, Status};
 use crate::reason::Reason;

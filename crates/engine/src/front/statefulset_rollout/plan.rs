@@ -1,4 +1,4 @@
-//! What a rollout would do from here: which Pods, in which order, by what budget, guarded how.
+//! Previews the rest of a rollout: the Pods, their order, the budget and the safeguards.
 
 use jiff::Timestamp;
 

@@ -1,4 +1,4 @@
-//! What a status says of Pods and conditions.
+//! Fills in the Pods and conditions of the status.
 
 use std::collections::BTreeMap;
 

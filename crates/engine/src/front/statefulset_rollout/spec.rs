@@ -1,4 +1,4 @@
-//! Whether the StatefulSet stands as asked, and the write that makes it so.
+//! Compares the StatefulSet with the desired spec and builds the write that applies it.
 
 use jiff::Timestamp;
 

@@ -1,4 +1,4 @@
-//! What is known of a Deployment and its ReplicaSets, and what follows for their sizes.
+//! The observed state of a Deployment and its ReplicaSets, and the sizes derived from it.
 
 use crate::quantity::IntOrPercent;
 

@@ -1,4 +1,4 @@
-//! More Pods: of the new revision up to the goal, of the stable one where some are missing.
+//! Scales up: the new revision to the goal, and the stable revision if Pods are missing.
 
 use super::facts::{Deployment, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};

@@ -1,13 +1,13 @@
-//! Sizes ReplicaSets: a batch of a Deployment that its own controller leaves alone (paused, and of
-//! type Recreate).
+//! Runs a Deployment's batch by scaling its ReplicaSets. The Deployment is paused and of type Recreate, so
+//! its own controller does not interfere.
 //!
 //! One write at a time: the new ReplicaSet grows to the target inside the surge, the old ones shrink
 //! as far as enough Pods are available, unhealthy Pods before healthy ones, the newest of the old
 //! revisions before those that came earlier. A Deployment that is scaled keeps the share of the
 //! batch; surplus and superseded Pods go back to the stable ReplicaSet within the same bounds.
 //!
-//! Each decision stands on sizes that were asked for and counts that cannot be too high, so that it
-//! may be made again on the sizes just written, before their effect is seen.
+//! Decisions use requested sizes and counts that never overestimate, so it is safe to decide again before the
+//! last write has taken effect.
 
 mod facts;
 mod shrink;

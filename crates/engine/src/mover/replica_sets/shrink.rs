@@ -1,5 +1,5 @@
-//! Fewer Pods: unhealthy old ones first, then old ones from the newest revision down, and of the new
-//! revision only the surplus.
+//! Scales down: unhealthy old Pods first, then old Pods from the newest revision down. The new revision only
+//! loses its surplus.
 
 use super::facts::{Deployment, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};

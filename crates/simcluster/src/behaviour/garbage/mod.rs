@@ -1,4 +1,4 @@
-//! The garbage collector: what becomes of objects whose owners go.
+//! The garbage collector: handles objects whose owners are deleted.
 //!
 //! Like the real one it keeps a graph of its own, built from every change in order: which UIDs
 //! live, and who names them as owners.

@@ -1,7 +1,7 @@
-//! The workloads of Kruise (group apps.kruise.io), which a cluster has only when it is asked for.
+//! Kruise's workloads (group apps.kruise.io), enabled on request.
 //!
-//! As recorded from the master of July 2026 with its default gates. Where its own webhook fills in a
-//! field, the schema of our definitions does, so that the objects stand in the API as there.
+//! Behaviour follows recordings of Kruise's master of July 2026 with default feature gates. Our CRD schemas
+//! supply the defaults that Kruise's webhook would, so the stored objects match.
 
 pub mod clone_set;
 pub mod conversion;

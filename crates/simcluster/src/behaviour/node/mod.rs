@@ -1,4 +1,4 @@
-//! What becomes of nodes that are lost and of the Pods on them.
+//! Handles lost nodes and their Pods.
 //!
 //! A node is lost while it carries the annotation [`LOST`]. Its kubelet falls silent at once; the
 //! controller notices after the grace period, taints the node, and evicts its Pods when their

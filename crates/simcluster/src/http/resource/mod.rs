@@ -1,4 +1,4 @@
-//! Requests about objects: which verb a method and a path make, and its answer.
+//! Resource requests: maps method and path to a verb and builds the response.
 
 mod components;
 mod delete;

@@ -1,4 +1,4 @@
-//! Columns and rows of the kinds that are kept and handed out, with nothing behind them.
+//! Columns and rows of the kinds that are only stored and have no controller.
 
 mod words;
 

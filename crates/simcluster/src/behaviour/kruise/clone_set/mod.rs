@@ -1,7 +1,7 @@
 //! The CloneSet controller.
 //!
-//! It does one thing a look: it makes or deletes Pods, else it updates some. A Pod to be made anew is
-//! only marked by an update; the next look deletes it as one that somebody marked.
+//! Each reconcile either creates or deletes Pods, or else updates some. An update only marks a Pod for
+//! recreation; the next reconcile deletes it like any other marked Pod.
 
 mod claims;
 pub mod order;
