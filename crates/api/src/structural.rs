@@ -169,8 +169,8 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a String>) -> Option<&'
             let lower = other.to_lowercase();
             let form = name.len().min(lower.len()) >= 4
                 && (name.starts_with(&lower) || lower.starts_with(&name));
-            let slips = distance(&name, &lower);
-            (form || (slips <= 2 && slips < lower.len())).then_some((slips, other.as_str()))
+            let edits = distance(&name, &lower);
+            (form || (edits <= 2 && edits < lower.len())).then_some((edits, other.as_str()))
         })
         .min()
         .map(|(_, other)| other)

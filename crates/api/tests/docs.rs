@@ -84,7 +84,7 @@ fn the_examples_have_no_error() {
             let kind = object["kind"].as_str().unwrap_or_default();
             let findings = match kind {
                 "StatefulsetRollout" => validate(&object, &Capabilities::default()),
-                "Rollout" => batches::validate(&object, &batches::Context::default()),
+                "Rollout" => batches::validate(&object, &batches::ValidationContext::default()),
                 _ => continue,
             };
             let leads = object["spec"]["workloadRef"]["kind"].as_str().unwrap_or_default();

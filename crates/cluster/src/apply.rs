@@ -35,25 +35,25 @@ pub(crate) enum ApplyResult {
 }
 
 /// Applies what the rollout asks for, with this strategy.
-pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) -> ApplyResult {
-    let desired = match &seen.desired {
+pub(crate) async fn apply(client: &Client, observed: &Observed, strategy: Strategy) -> ApplyResult {
+    let desired = match &observed.desired {
         Ok(desired) => desired,
-        Err(message) => return refused(seen, true, message.clone()),
+        Err(message) => return refused(observed, true, message.clone()),
     };
     let mut document = desired.apply(strategy);
     let query = format!("fieldManager={FIELD_MANAGER}&force=true");
-    let Some(workload) = &seen.world.workload else {
-        return patch(client, seen, "apply", &query, Content::Apply, &document).await;
+    let Some(workload) = &observed.world.workload else {
+        return patch(client, observed, "apply", &query, Content::Apply, &document).await;
     };
     document["metadata"]["uid"] = json!(workload.uid.0);
     if document["spec"]["replicas"].is_null()
-        && let Some(stop) = give_up_replicas(client, seen, desired).await
+        && let Some(stop) = give_up_replicas(client, observed, desired).await
     {
         return stop;
     }
-    match patch(client, seen, "apply", &query, Content::Apply, &document).await {
+    match patch(client, observed, "apply", &query, Content::Apply, &document).await {
         ApplyResult::Refused(refused) if refused.invalid => {
-            ApplyResult::Refused(name_immutable(client, seen, desired, refused).await)
+            ApplyResult::Refused(name_immutable(client, observed, desired, refused).await)
         }
         write => write,
     }
@@ -65,10 +65,10 @@ pub(crate) async fn apply(client: &Client, seen: &Observed, strategy: Strategy) 
 /// our last apply.
 async fn give_up_replicas(
     client: &Client,
-    seen: &Observed,
+    observed: &Observed,
     desired: &Desired,
 ) -> Option<ApplyResult> {
-    let live = match read(client, seen).await {
+    let live = match read(client, observed).await {
         Ok(live) => live,
         // The apply carries the UID, so it will report this itself.
         Err(Error::Gone { .. }) => return None,
@@ -79,7 +79,7 @@ async fn give_up_replicas(
     }
     let document = bedrock::hand_over_replicas(desired, &live)?;
     let query = format!("fieldManager={REPLICAS_MANAGER}&force=true");
-    match patch(client, seen, "apply", &query, Content::Apply, &document).await {
+    match patch(client, observed, "apply", &query, Content::Apply, &document).await {
         ApplyResult::Done { .. } => None,
         write => Some(write),
     }
@@ -88,27 +88,27 @@ async fn give_up_replicas(
 /// Adds the offending fields to the message. The server only lists the fields that may change.
 async fn name_immutable(
     client: &Client,
-    seen: &Observed,
+    observed: &Observed,
     desired: &Desired,
     mut refused: ApplyRefused,
 ) -> ApplyRefused {
-    let Ok(live) = read(client, seen).await else { return refused };
+    let Ok(live) = read(client, observed).await else { return refused };
     for finding in bedrock::immutable_changes(&live, desired.document()) {
         refused.message = format!("{}; {} {}", refused.message, finding.path, finding.message);
     }
     refused
 }
 
-async fn read(client: &Client, seen: &Observed) -> Result<Value, Error> {
-    let (object, path) = address(seen);
+async fn read(client: &Client, observed: &Observed) -> Result<Value, Error> {
+    let (object, path) = address(observed);
     let (verb, method, content) = ("get", Method::GET, Content::Json);
     let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
     wire::ask(client, &ask).await
 }
 
 /// The set's name for error messages, and its API path.
-fn address(seen: &Observed) -> (String, String) {
-    let (namespace, name) = (&seen.key.namespace, &seen.world.rollout.workload_name);
+fn address(observed: &Observed) -> (String, String) {
+    let (namespace, name) = (&observed.key.namespace, &observed.world.rollout.workload_name);
     let path = format!("/apis/apps/v1/namespaces/{namespace}/statefulsets/{name}");
     (format!("StatefulSet {namespace}/{name}"), path)
 }
@@ -116,27 +116,27 @@ fn address(seen: &Observed) -> (String, String) {
 /// Patches only the strategy, provided that the set is unchanged since it was observed.
 pub(crate) async fn set_strategy(
     client: &Client,
-    seen: &Observed,
+    observed: &Observed,
     strategy: Strategy,
 ) -> ApplyResult {
-    let mut metadata = json!({ "resourceVersion": seen.workload_version });
-    if let Some(workload) = &seen.world.workload {
+    let mut metadata = json!({ "resourceVersion": observed.workload_version });
+    if let Some(workload) = &observed.world.workload {
         metadata["uid"] = json!(workload.uid.0);
     }
     let body = json!({ "metadata": metadata, "spec": { "updateStrategy": bedrock::update_strategy(strategy) } });
     let query = format!("fieldManager={FIELD_MANAGER}");
-    patch(client, seen, "patch", &query, Content::MergePatch, &body).await
+    patch(client, observed, "patch", &query, Content::MergePatch, &body).await
 }
 
 async fn patch(
     client: &Client,
-    seen: &Observed,
+    observed: &Observed,
     verb: &'static str,
     query: &str,
     content: Content,
     body: &Value,
 ) -> ApplyResult {
-    let (object, path) = address(seen);
+    let (object, path) = address(observed);
     let path = format!("{path}?{query}");
     let ask = ApiRequest {
         verb,
@@ -151,7 +151,7 @@ async fn patch(
         Err(error) => return ApplyResult::Failed(error),
     };
     if is_invalid(&answer) {
-        return refused(seen, true, answer.message);
+        return refused(observed, true, answer.message);
     }
     match answer.or_error(verb, &object) {
         Ok(body) => {
@@ -165,8 +165,8 @@ async fn patch(
             }
         }
         // An apply creates a missing set, so a 404 means that the namespace is missing.
-        Err(Error::Gone { message, .. }) if verb == "apply" => refused(seen, false, message),
-        Err(Error::Refused { message, .. }) => refused(seen, false, message),
+        Err(Error::Gone { message, .. }) if verb == "apply" => refused(observed, false, message),
+        Err(Error::Refused { message, .. }) => refused(observed, false, message),
         Err(error) => ApplyResult::Failed(error),
     }
 }
@@ -184,9 +184,9 @@ fn is_invalid(answer: &ApiResponse) -> bool {
     }
 }
 
-fn refused(seen: &Observed, invalid: bool, message: String) -> ApplyResult {
+fn refused(observed: &Observed, invalid: bool, message: String) -> ApplyResult {
     ApplyResult::Refused(ApplyRefused {
-        hash: seen.world.rollout.desired_hash.clone(),
+        hash: observed.world.rollout.desired_hash.clone(),
         invalid,
         message,
     })

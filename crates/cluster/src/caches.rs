@@ -12,19 +12,19 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
 
-use crate::concern::{Cached, Woken};
+use crate::cached::meta::Meta;
+use crate::cached::{
+    CachedBudget, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, Resource, Served,
+};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::pending::PendingWrites;
 use crate::readings::Readings;
-use crate::seen::meta::Meta;
-use crate::seen::{
-    BudgetSeen, PodSeen, ReplicaSetSeen, Resource, RevisionSeen, Served, WorkloadSeen,
-};
-use crate::subject::{Front, Subject, Workload};
+use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::Table;
-use crate::unseen::Unseen;
+use crate::triggers::{Cached, Woken};
 use crate::watch::{self, WatchUpdate};
-use crate::written::Written;
+use crate::written::PendingStatuses;
 
 /// Why a subject needs a reconcile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,12 +36,12 @@ pub enum Trigger {
 }
 
 /// The callback that requests a reconcile. It must not call back into [`Caches`].
-pub type Wakes = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
+pub type WakeFn = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
 
 /// The tables, shared by watches and loop.
 pub struct Caches {
     stores: Mutex<Stores>,
-    wakes: Wakes,
+    wakes: WakeFn,
 }
 
 /// The data behind the lock of [`Caches`].
@@ -51,14 +51,14 @@ pub(crate) struct Stores {
     pub(crate) rollouts: Table<Resource<Rollout>>,
     pub(crate) releases: Table<Resource<BatchRelease>>,
     pub(crate) workloads: Workloads,
-    pub(crate) replica_sets: Table<ReplicaSetSeen>,
-    pub(crate) revisions: Table<RevisionSeen>,
-    pub(crate) pods: Table<PodSeen>,
-    pub(crate) budgets: Table<BudgetSeen>,
+    pub(crate) replica_sets: Table<CachedReplicaSet>,
+    pub(crate) revisions: Table<CachedRevision>,
+    pub(crate) pods: Table<CachedPod>,
+    pub(crate) budgets: Table<CachedBudget>,
     /// The subjects that refer to each workload.
-    by_workload: BTreeMap<Workload, BTreeSet<Subject>>,
+    by_workload: BTreeMap<WorkloadKey, BTreeSet<Subject>>,
     /// Statuses that we wrote ourselves and that the watch has not yet shown, by front.
-    pub(crate) written: Written,
+    pub(crate) written: PendingStatuses,
     /// Facts from outside the cluster.
     pub(crate) readings: Readings,
     /// Whether the subjects have been woken for the first time.
@@ -67,14 +67,14 @@ pub(crate) struct Stores {
 
 /// The workloads, a table for each kind.
 #[derive(Default)]
-pub(crate) struct Workloads([Table<WorkloadSeen>; Kind::ALL.len()]);
+pub(crate) struct Workloads([Table<CachedWorkload>; Kind::ALL.len()]);
 
 impl Workloads {
-    pub(crate) fn of(&self, kind: Kind) -> &Table<WorkloadSeen> {
+    pub(crate) fn of(&self, kind: Kind) -> &Table<CachedWorkload> {
         &self.0[kind as usize]
     }
 
-    pub(crate) fn of_mut(&mut self, kind: Kind) -> &mut Table<WorkloadSeen> {
+    pub(crate) fn of_mut(&mut self, kind: Kind) -> &mut Table<CachedWorkload> {
         &mut self.0[kind as usize]
     }
 }
@@ -86,10 +86,10 @@ macro_rules! each_table {
         each_table!(all, $seen, $store_key => $what;
             Resource<StatefulsetRollout>, Resource<Rollout>, Resource<BatchRelease>);
         for $store_key in Kind::ALL {
-            type $seen = WorkloadSeen;
+            type $seen = CachedWorkload;
             all.push($what);
         }
-        each_table!(all, $seen, $store_key => $what; ReplicaSetSeen, RevisionSeen, PodSeen, BudgetSeen);
+        each_table!(all, $seen, $store_key => $what; CachedReplicaSet, CachedRevision, CachedPod, CachedBudget);
         all
     }};
     ($all:ident, $seen:ident, $store_key:ident => $what:expr; $($type:ty),*) => {
@@ -104,7 +104,7 @@ macro_rules! each_table {
 impl Caches {
     /// Creates empty caches. `wakes` is first called when all kinds have been listed, once for
     /// every subject, and then for each subject that a change affects.
-    pub fn new(wakes: Wakes) -> Arc<Self> {
+    pub fn new(wakes: WakeFn) -> Arc<Self> {
         Arc::new(Self { stores: Mutex::default(), wakes })
     }
 
@@ -133,8 +133,8 @@ impl Caches {
         let (caches, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
         let source = K::source(store_key);
-        let tell = move |seen: WatchUpdate<K>| caches.take(store_key, seen);
-        (source.title, watch::watch(client, source, namespace, seed, tell).boxed())
+        let on_update = move |seen: WatchUpdate<K>| caches.take(store_key, seen);
+        (source.title, watch::watch(client, source, namespace, seed, on_update).boxed())
     }
 
     /// Stores a watch update and wakes the affected subjects.
@@ -145,16 +145,16 @@ impl Caches {
             let table = K::table_mut(&mut stores, store_key);
             let served = table.served();
             let changes = table.take(seen);
-            let comes_or_goes = table.served() != served;
+            let served_changed = table.served() != served;
             if all {
                 K::listed(&mut stores);
             }
             let mut woken = Woken::new();
             for change in &changes {
-                K::concerned(&mut stores, store_key, change, &mut woken);
+                K::on_change(&mut stores, store_key, change, &mut woken);
             }
-            if comes_or_goes {
-                K::comes_or_goes(&stores, store_key, &mut woken);
+            if served_changed {
+                K::served_changed(&stores, store_key, &mut woken);
             }
             if !stores.awake {
                 stores.awake = stores.waiting_for().is_empty();
@@ -197,7 +197,7 @@ impl Caches {
 
     /// Whether the subject still has this UID and generation and is not being deleted. Checked
     /// before every disruption, so that a pause stops a batch midway.
-    pub fn still_asks(&self, subject: &Subject, uid: &Uid, generation: i64) -> bool {
+    pub fn is_unchanged(&self, subject: &Subject, uid: &Uid, generation: i64) -> bool {
         self.lock().meta(subject).is_some_and(|meta| {
             meta.uid == uid.0 && meta.generation == generation && meta.deletion_timestamp.is_none()
         })
@@ -205,7 +205,7 @@ impl Caches {
 
     /// The same check for a Rollout or BatchRelease, whose annotations are part of the desired
     /// state.
-    pub fn still_asks_as(&self, subject: &Subject, seen: &Meta) -> bool {
+    pub fn is_unchanged_with_annotations(&self, subject: &Subject, seen: &Meta) -> bool {
         self.lock().meta(subject).is_some_and(|meta| {
             (&meta.uid, meta.generation, &meta.annotations, meta.deletion_timestamp)
                 == (&seen.uid, seen.generation, &seen.annotations, seen.deletion_timestamp)
@@ -236,7 +236,7 @@ impl Caches {
     }
 
     /// Removes the writes that the tables now show from `unseen`.
-    pub fn forget_seen(&self, unseen: &mut Unseen) {
+    pub fn prune_pending(&self, unseen: &mut PendingWrites) {
         let stores = self.lock();
         unseen.forget(|kind, version| {
             let all = each_table!(K, store_key => {
@@ -299,12 +299,12 @@ impl Stores {
     }
 
     /// A workload, if it is there.
-    pub(crate) fn workload(&self, workload: &Workload) -> Option<&WorkloadSeen> {
+    pub(crate) fn workload(&self, workload: &WorkloadKey) -> Option<&CachedWorkload> {
         self.workloads.of(workload.kind).get(&workload.key)
     }
 
     /// Path of a workload in the API, in the version that its kind was found in.
-    pub(crate) fn path(&self, workload: &Workload) -> String {
+    pub(crate) fn path(&self, workload: &WorkloadKey) -> String {
         let source = workload.kind.facts().source;
         let served = self.workloads.of(workload.kind).served();
         let served = served.or(source.served.first().copied()).unwrap_or_default();
@@ -313,14 +313,17 @@ impl Stores {
     }
 
     /// The subjects that refer to a workload, in order.
-    pub(crate) fn naming(&self, workload: &Workload) -> impl Iterator<Item = &Subject> + use<'_> {
+    pub(crate) fn naming(
+        &self,
+        workload: &WorkloadKey,
+    ) -> impl Iterator<Item = &Subject> + use<'_> {
         self.by_workload.get(workload).into_iter().flatten()
     }
 
     /// The resources of one front that name a workload, in order.
     pub(crate) fn named_by<T: Served>(
         &self,
-        workload: &Workload,
+        workload: &WorkloadKey,
     ) -> impl Iterator<Item = &Resource<T>> + use<'_, T>
     where
         Resource<T>: Cached<StoreKey = ()>,
@@ -344,12 +347,12 @@ impl Stores {
     }
 
     /// Adds a subject to the workload index.
-    pub(crate) fn name(&mut self, workload: Workload, subject: Subject) {
+    pub(crate) fn index(&mut self, workload: WorkloadKey, subject: Subject) {
         self.by_workload.entry(workload).or_default().insert(subject);
     }
 
     /// Removes a subject from the workload index.
-    pub(crate) fn unname(&mut self, workload: &Workload, subject: &Subject) {
+    pub(crate) fn unindex(&mut self, workload: &WorkloadKey, subject: &Subject) {
         if let Some(naming) = self.by_workload.get_mut(workload) {
             naming.remove(subject);
             if naming.is_empty() {
@@ -359,7 +362,7 @@ impl Stores {
     }
 
     /// Wakes the subjects that refer to a workload.
-    pub(crate) fn wake_naming(&self, workload: &Workload, woken: &mut Woken) {
+    pub(crate) fn wake_naming(&self, workload: &WorkloadKey, woken: &mut Woken) {
         for subject in self.naming(workload) {
             woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
@@ -373,7 +376,7 @@ impl Stores {
     }
 
     /// Wakes the subjects that react to every change of the workload's Pods.
-    pub(crate) fn wake_for_pods(&self, workload: &Workload, woken: &mut Woken) {
+    pub(crate) fn wake_for_pods(&self, workload: &WorkloadKey, woken: &mut Woken) {
         for subject in self.naming(workload).filter(|it| it.front != Front::Rollout) {
             woken.entry(subject.clone()).or_insert(Trigger::Event);
         }

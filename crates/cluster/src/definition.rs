@@ -51,7 +51,7 @@ impl Watched for Definition {
 }
 
 /// The last known state of a CRD.
-enum News {
+enum CrdState {
     /// The CRD is missing, or serves none of the versions that we need.
     Absent,
     /// The CRD is served, at this resourceVersion.
@@ -62,7 +62,7 @@ enum News {
 
 /// Resolves when listing the kind is worth another try: its CRD has appeared, or has changed since
 /// `tried`, its resourceVersion at the last attempt.
-pub(crate) fn comes<'a>(
+pub(crate) fn wait_until_served<'a>(
     client: &'a Client,
     source: Source,
     name: &'static str,
@@ -70,50 +70,50 @@ pub(crate) fn comes<'a>(
     tried: &'a mut String,
 ) -> BoxFuture<'a, ()> {
     async move {
-        let (news, said) = (Arc::new(Mutex::new(News::Absent)), Arc::new(Notify::new()));
-        let (hears, told) = (Arc::clone(&news), Arc::clone(&said));
-        let tell = move |seen: WatchUpdate<Definition>| {
-            let heard = match seen {
+        let (latest, changed) = (Arc::new(Mutex::new(CrdState::Absent)), Arc::new(Notify::new()));
+        let (shared, notifier) = (Arc::clone(&latest), Arc::clone(&changed));
+        let on_update = move |seen: WatchUpdate<Definition>| {
+            let state = match seen {
                 WatchUpdate::All(all, _) => read(source, all.first()),
                 WatchUpdate::Applied(one) => read(source, Some(&one)),
-                WatchUpdate::Deleted(_) => News::Absent,
-                WatchUpdate::Broken(_) => News::Unknown,
+                WatchUpdate::Deleted(_) => CrdState::Absent,
+                WatchUpdate::Broken(_) => CrdState::Unknown,
                 WatchUpdate::Open | WatchUpdate::Served(_) => return,
             };
-            *hears.lock().unwrap_or_else(PoisonError::into_inner) = heard;
-            told.notify_one();
+            *shared.lock().unwrap_or_else(PoisonError::into_inner) = state;
+            notifier.notify_one();
         };
         let definitions =
             Source::of("customresourcedefinitions", &["/apis/apiextensions.k8s.io/v1"]);
         let definitions = Source { name: Some(name), ..definitions };
-        let mut watching = watch(client.clone(), definitions, None, jitter, tell).boxed();
+        let mut watching = watch(client.clone(), definitions, None, jitter, on_update).boxed();
         loop {
             tokio::select! {
                 biased;
                 () = &mut watching => {}
-                () = said.notified() => {}
+                () = changed.notified() => {}
             }
-            let heard = {
-                let mut news = news.lock().unwrap_or_else(PoisonError::into_inner);
-                std::mem::replace(&mut *news, News::Absent)
+            let state = {
+                let mut latest = latest.lock().unwrap_or_else(PoisonError::into_inner);
+                std::mem::replace(&mut *latest, CrdState::Absent)
             };
-            match heard {
-                News::Absent => {}
-                News::There(version) if *tried != version => {
+            match state {
+                CrdState::Absent => {}
+                CrdState::There(version) if *tried != version => {
                     *tried = version;
                     return;
                 }
-                News::There(_) | News::Unknown => return tokio::time::sleep(ABSENT).await,
+                CrdState::There(_) | CrdState::Unknown => return tokio::time::sleep(ABSENT).await,
             }
         }
     }
     .boxed()
 }
 
-fn read(source: Source, definition: Option<&Definition>) -> News {
+fn read(source: Source, definition: Option<&Definition>) -> CrdState {
     let asked = |served: &String| source.served.contains(&served.as_str());
     match definition.filter(|definition| definition.served.iter().any(asked)) {
-        Some(definition) => News::There(definition.resource_version.clone()),
-        None => News::Absent,
+        Some(definition) => CrdState::There(definition.resource_version.clone()),
+        None => CrdState::Absent,
     }
 }

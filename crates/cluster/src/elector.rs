@@ -16,7 +16,7 @@ use tracing::{info, warn};
 
 use crate::clock::Clock;
 use crate::error::Error;
-use crate::lease::{Durations, Judgement, LeaseFacts, evaluate};
+use crate::lease::{Durations, LeaseAction, LeaseRecord, evaluate};
 use crate::wire::{self, ApiRequest, Content};
 
 /// The name of the Lease.
@@ -54,9 +54,9 @@ pub struct Elector {
     namespace: String,
     durations: Durations,
     rng: fastrand::Rng,
-    tell: watch::Sender<Leadership>,
+    sender: watch::Sender<Leadership>,
     /// The lease as it was last read or written, and since when it has been the same.
-    known: Option<(LeaseFacts, Timestamp)>,
+    known: Option<(LeaseRecord, Timestamp)>,
 }
 
 impl Elector {
@@ -69,7 +69,7 @@ impl Elector {
         durations: Durations,
         seed: u64,
     ) -> (Self, watch::Receiver<Leadership>) {
-        let (tell, hear) = watch::channel(Leadership::NOT);
+        let (sender, receiver) = watch::channel(Leadership::NOT);
         let elector = Self {
             client,
             clock,
@@ -77,10 +77,10 @@ impl Elector {
             namespace: namespace.into(),
             durations,
             rng: fastrand::Rng::with_seed(seed),
-            tell,
+            sender,
             known: None,
         };
-        (elector, hear)
+        (elector, receiver)
     }
 
     /// Runs the election until `stop`, then releases the lease if we hold it.
@@ -106,7 +106,7 @@ impl Elector {
                 () = tokio::time::sleep(pause) => {}
             }
         }
-        let led = self.tell.borrow().leading;
+        let led = self.sender.borrow().leading;
         self.announce(Leadership::NOT);
         if led || cut_off {
             self.release().await;
@@ -116,7 +116,7 @@ impl Elector {
     /// Makes one attempt, which times out before leadership expires. Returns the delay until the
     /// next.
     async fn attempt(&mut self) -> Duration {
-        let current = *self.tell.borrow();
+        let current = *self.sender.borrow();
         let now = self.clock.now();
         if current.leading && !current.holds(now) {
             warn!(me = self.me, "could not renew the lease in time: no longer leading");
@@ -139,7 +139,7 @@ impl Elector {
         }
         let spread = self.durations.retry.as_secs_f64() * (1.0 + 0.2 * self.rng.f64());
         let pause = Duration::from_secs_f64(spread);
-        let current = *self.tell.borrow();
+        let current = *self.sender.borrow();
         if !current.leading {
             return pause;
         }
@@ -149,7 +149,7 @@ impl Elector {
 
     /// `sent` is when the attempt began: a leader counts from there, not from the answer.
     async fn try_once(&mut self, sent: Timestamp) -> Result<Leadership, Error> {
-        let leading = self.tell.borrow().leading;
+        let leading = self.sender.borrow().leading;
         // The leader renews without reading first; a conflict reveals a stale copy.
         if !(leading && self.known.is_some()) {
             let read = self.read().await?;
@@ -159,9 +159,9 @@ impl Elector {
         let seen_since = known.map_or(sent, |(_, since)| *since);
         let lease = known.map(|(lease, _)| lease);
         match evaluate(lease, seen_since, &self.me, sent) {
-            Judgement::Yield { .. } => Ok(Leadership::NOT),
-            Judgement::Acquire | Judgement::Renew => {
-                let next = LeaseFacts::held_by(lease, &self.me, sent, &self.durations);
+            LeaseAction::Yield { .. } => Ok(Leadership::NOT),
+            LeaseAction::Acquire | LeaseAction::Renew => {
+                let next = LeaseRecord::held_by(lease, &self.me, sent, &self.durations);
                 let written = self.write(&next).await?;
                 self.known = Some((written, sent));
                 let valid_until =
@@ -171,7 +171,7 @@ impl Elector {
         }
     }
 
-    fn note(&mut self, read: Option<LeaseFacts>, now: Timestamp) {
+    fn note(&mut self, read: Option<LeaseRecord>, now: Timestamp) {
         self.known = match (read, self.known.take()) {
             (None, _) => None,
             (Some(read), Some((known, since))) if !read.differs(&known) => Some((read, since)),
@@ -179,15 +179,15 @@ impl Elector {
         };
     }
 
-    async fn read(&self) -> Result<Option<LeaseFacts>, Error> {
+    async fn read(&self) -> Result<Option<LeaseRecord>, Error> {
         match self.request("get", Method::GET, None).await {
-            Ok(lease) => Ok(Some(LeaseFacts::read(&lease))),
+            Ok(lease) => Ok(Some(LeaseRecord::read(&lease))),
             Err(error) if error.is_gone() => Ok(None),
             Err(error) => Err(error),
         }
     }
 
-    async fn write(&self, lease: &LeaseFacts) -> Result<LeaseFacts, Error> {
+    async fn write(&self, lease: &LeaseRecord) -> Result<LeaseRecord, Error> {
         let document = lease.document(&self.namespace, NAME);
         let (verb, method) = if lease.resource_version.is_empty() {
             ("create", Method::POST)
@@ -195,7 +195,7 @@ impl Elector {
             ("update", Method::PUT)
         };
         let written = self.request(verb, method, Some(&document)).await?;
-        Ok(LeaseFacts::read(&written))
+        Ok(LeaseRecord::read(&written))
     }
 
     async fn request(
@@ -231,7 +231,7 @@ impl Elector {
     }
 
     fn announce(&self, next: Leadership) {
-        let before = self.tell.send_replace(next);
+        let before = self.sender.send_replace(next);
         if before.leading != next.leading {
             info!(me = self.me, leading = next.leading, "leadership changed");
         }

@@ -67,7 +67,7 @@ impl Error {
     }
 
     /// Whether a plain retry may succeed.
-    pub fn may_pass(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         matches!(self, Self::Conflict { .. } | Self::Unknown { .. })
     }
 

@@ -20,7 +20,7 @@ use crate::act::ApiClient;
 use crate::error::Error;
 use crate::key::Key;
 use crate::lease::stamp;
-use crate::subject::{Subject, Workload};
+use crate::subject::{Subject, WorkloadKey};
 use crate::wire::{self, ApiRequest, Content};
 
 /// A repeat within this time joins the same series, as in Kubernetes' own recorders.
@@ -68,8 +68,8 @@ impl From<&Subject> for Regarding {
     }
 }
 
-impl From<&Workload> for Regarding {
-    fn from(workload: &Workload) -> Self {
+impl From<&WorkloadKey> for Regarding {
+    fn from(workload: &WorkloadKey) -> Self {
         let (api_version, kind) = (workload.kind.api_version(), workload.kind.name());
         Self { api_version, kind, key: workload.key.clone() }
     }

@@ -23,7 +23,7 @@ pub enum Kind {
 
 /// One row of the table of kinds.
 #[derive(Clone, Copy, Debug)]
-pub struct Facts {
+pub struct KindInfo {
     /// Which kind.
     pub kind: Kind,
     /// Its API group.
@@ -63,8 +63,8 @@ const fn kruise(plural: &'static str, definition: &'static str) -> Source {
 }
 
 /// One row a kind, in the order of [`Kind`].
-static FACTS: [Facts; Kind::ALL.len()] = [
-    Facts {
+static FACTS: [KindInfo; Kind::ALL.len()] = [
+    KindInfo {
         kind: Kind::Deployment,
         group: "apps",
         name: "Deployment",
@@ -74,7 +74,7 @@ static FACTS: [Facts; Kind::ALL.len()] = [
         owns: Owns::ReplicaSets,
         rolls_back_in_batches: false,
     },
-    Facts {
+    KindInfo {
         kind: Kind::StatefulSet,
         group: "apps",
         name: "StatefulSet",
@@ -84,7 +84,7 @@ static FACTS: [Facts; Kind::ALL.len()] = [
         owns: Owns::Pods,
         rolls_back_in_batches: true,
     },
-    Facts {
+    KindInfo {
         kind: Kind::DaemonSet,
         group: "apps",
         name: "DaemonSet",
@@ -94,7 +94,7 @@ static FACTS: [Facts; Kind::ALL.len()] = [
         owns: Owns::Revisions,
         rolls_back_in_batches: false,
     },
-    Facts {
+    KindInfo {
         kind: Kind::CloneSet,
         group: "apps.kruise.io",
         name: "CloneSet",
@@ -104,7 +104,7 @@ static FACTS: [Facts; Kind::ALL.len()] = [
         owns: Owns::Pods,
         rolls_back_in_batches: true,
     },
-    Facts {
+    KindInfo {
         kind: Kind::AdvancedStatefulSet,
         group: "apps.kruise.io",
         name: "StatefulSet",
@@ -114,7 +114,7 @@ static FACTS: [Facts; Kind::ALL.len()] = [
         owns: Owns::Pods,
         rolls_back_in_batches: true,
     },
-    Facts {
+    KindInfo {
         kind: Kind::AdvancedDaemonSet,
         group: "apps.kruise.io",
         name: "DaemonSet",
@@ -138,7 +138,7 @@ impl Kind {
     ];
 
     /// The kind's row of the table.
-    pub fn facts(self) -> &'static Facts {
+    pub fn facts(self) -> &'static KindInfo {
         &FACTS[self as usize]
     }
 

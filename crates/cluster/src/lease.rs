@@ -29,7 +29,7 @@ impl Default for Durations {
 
 /// A Lease as it was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LeaseFacts {
+pub struct LeaseRecord {
     /// `metadata.resourceVersion`.
     pub resource_version: String,
     /// `spec.holderIdentity`; empty when it was released.
@@ -44,7 +44,7 @@ pub struct LeaseFacts {
     pub transitions: i64,
 }
 
-impl LeaseFacts {
+impl LeaseRecord {
     /// Reads a Lease. Absent fields are empty.
     pub fn read(lease: &Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -134,7 +134,7 @@ pub(crate) fn stamp(time: Timestamp) -> String {
 
 /// What to do about a lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Judgement {
+pub enum LeaseAction {
     /// The lease is free or has expired.
     Acquire,
     /// We hold the lease.
@@ -148,18 +148,18 @@ pub enum Judgement {
 
 /// Decides what to do with a lease that has been unchanged since `seen_since`.
 pub fn evaluate(
-    lease: Option<&LeaseFacts>,
+    lease: Option<&LeaseRecord>,
     seen_since: Timestamp,
     me: &str,
     now: Timestamp,
-) -> Judgement {
+) -> LeaseAction {
     let Some(lease) = lease.filter(|lease| !lease.holder.is_empty()) else {
-        return Judgement::Acquire;
+        return LeaseAction::Acquire;
     };
     if lease.holder == me {
-        return Judgement::Renew;
+        return LeaseAction::Renew;
     }
     let length = SignedDuration::from_secs(lease.seconds.max(1));
     let until = seen_since.saturating_add(length).unwrap_or(Timestamp::MAX);
-    if now >= until { Judgement::Acquire } else { Judgement::Yield { until } }
+    if now >= until { LeaseAction::Acquire } else { LeaseAction::Yield { until } }
 }

@@ -7,9 +7,9 @@ use api::bedrock::{SlackMessage, StatefulsetRollout, StatefulsetRolloutStatus};
 use engine::world::{Discovery, Pod, Uid};
 use jiff::Timestamp;
 
+use crate::cached::Resource;
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
-use crate::seen::Resource;
 use crate::subject::{Front, Subject};
 
 /// A fact, and when its source last confirmed it.

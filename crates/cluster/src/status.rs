@@ -18,13 +18,13 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::act::ApiClient;
+use crate::cached::{Resource, Served};
 use crate::caches::Caches;
-use crate::concern::Cached;
 use crate::error::Error;
 use crate::key::Key;
 use crate::observe;
-use crate::seen::{Resource, Served};
 use crate::subject::Subject;
+use crate::triggers::Cached;
 use crate::wire::{self, ApiRequest, Content};
 
 /// Writes the status of a `StatefulsetRollout`, remembers it until the watch shows it, and returns
@@ -35,17 +35,17 @@ use crate::wire::{self, ApiRequest, Content};
 pub async fn statefulset_rollout(
     api_client: &ApiClient,
     caches: &Caches,
-    seen: &observe::statefulset_rollout::Observed,
+    observed: &observe::statefulset_rollout::Observed,
     status: &statefulset_rollout::Status,
     notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
-        key: &seen.key,
-        uid: &seen.uid,
-        resource_version: &seen.resource_version,
-        spec: &seen.rollout.spec,
+        key: &observed.key,
+        uid: &observed.uid,
+        resource_version: &observed.resource_version,
+        spec: &observed.rollout.spec,
     };
-    let mut status = bedrock::status(status, &seen.rollout);
+    let mut status = bedrock::status(status, &observed.rollout);
     status.notices = notices.to_vec();
     put::<StatefulsetRollout>(api_client, caches, target, status).await
 }
@@ -57,17 +57,17 @@ pub async fn statefulset_rollout(
 pub async fn rollout(
     api_client: &ApiClient,
     caches: &Caches,
-    seen: &observe::rollout::Observed,
+    observed: &observe::rollout::Observed,
     status: &rollout::Status,
     notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
-        key: &seen.key,
-        uid: &seen.uid,
-        resource_version: &seen.resource_version,
-        spec: &seen.rollout.spec,
+        key: &observed.key,
+        uid: &observed.uid,
+        resource_version: &observed.resource_version,
+        spec: &observed.rollout.spec,
     };
-    let mut status = rollout_status(status, seen.rollout.status.as_ref());
+    let mut status = rollout_status(status, observed.rollout.status.as_ref());
     status.notices = notices.to_vec();
     put::<Rollout>(api_client, caches, target, status).await
 }
@@ -79,17 +79,17 @@ pub async fn rollout(
 pub async fn batch_release(
     api_client: &ApiClient,
     caches: &Caches,
-    seen: &observe::batch_release::Observed,
+    observed: &observe::batch_release::Observed,
     status: &batch_release::Status,
     notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
-        key: &seen.key,
-        uid: &seen.uid,
-        resource_version: &seen.resource_version,
-        spec: &seen.release.spec,
+        key: &observed.key,
+        uid: &observed.uid,
+        resource_version: &observed.resource_version,
+        spec: &observed.release.spec,
     };
-    let mut status = release_status(status, &seen.release);
+    let mut status = release_status(status, &observed.release);
     status.notices = notices.to_vec();
     put::<BatchRelease>(api_client, caches, target, status).await
 }

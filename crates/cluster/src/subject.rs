@@ -78,21 +78,21 @@ impl fmt::Display for Subject {
 
 /// Identifies a workload. Ordered by kind and then by key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Workload {
+pub struct WorkloadKey {
     /// Its kind.
     pub kind: Kind,
     /// Namespace and name.
     pub key: Key,
 }
 
-impl Workload {
+impl WorkloadKey {
     /// Creates a workload key.
     pub fn new(kind: Kind, key: Key) -> Self {
         Self { kind, key }
     }
 }
 
-impl fmt::Display for Workload {
+impl fmt::Display for WorkloadKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.kind.word(), self.key)
     }

@@ -23,12 +23,12 @@ pub(crate) trait Row: Watched {
     }
 
     /// Whether all fields that we use are equal.
-    fn says_the_same_as(&self, other: &Self) -> bool;
+    fn is_equivalent(&self, other: &Self) -> bool;
 }
 
 /// A change of one object. An update has both `old` and `new`.
 #[derive(Debug)]
-pub(crate) struct Change<K> {
+pub(crate) struct RowChange<K> {
     pub(crate) key: Key,
     pub(crate) old: Option<Arc<K>>,
     pub(crate) new: Option<Arc<K>>,
@@ -63,7 +63,7 @@ impl<K> Default for Table<K> {
 
 impl<K: Row> Table<K> {
     /// Applies a watch update and returns the changes, ordered by key.
-    pub(crate) fn take(&mut self, seen: WatchUpdate<K>) -> Vec<Change<K>> {
+    pub(crate) fn take(&mut self, seen: WatchUpdate<K>) -> Vec<RowChange<K>> {
         self.broken = None;
         match seen {
             WatchUpdate::Broken(why) => {
@@ -76,11 +76,11 @@ impl<K: Row> Table<K> {
                 Vec::new()
             }
             WatchUpdate::Applied(row) => {
-                self.has_come_to(row.resource_version());
+                self.advance_to(row.resource_version());
                 self.put(row).into_iter().collect()
             }
             WatchUpdate::Deleted(row) => {
-                self.has_come_to(row.resource_version());
+                self.advance_to(row.resource_version());
                 self.remove(row.key()).into_iter().collect()
             }
             WatchUpdate::All(rows, version) => {
@@ -89,7 +89,7 @@ impl<K: Row> Table<K> {
                 self.served = self.served.filter(|_| !version.is_empty());
                 // Versions can go backwards when a cluster is restored from a backup.
                 self.version = 0;
-                self.has_come_to(&version);
+                self.advance_to(&version);
                 let rows: BTreeMap<Key, K> = rows.into_iter().map(|row| (row.key(), row)).collect();
                 let gone: Vec<Key> =
                     self.rows.keys().filter(|key| !rows.contains_key(key)).cloned().collect();
@@ -102,7 +102,7 @@ impl<K: Row> Table<K> {
         }
     }
 
-    fn has_come_to(&mut self, version: &str) {
+    fn advance_to(&mut self, version: &str) {
         self.version = self.version.max(version.parse().unwrap_or(0));
     }
 
@@ -112,7 +112,7 @@ impl<K: Row> Table<K> {
         !version.parse::<u128>().is_ok_and(|version| version > self.version)
     }
 
-    fn put(&mut self, row: K) -> Option<Change<K>> {
+    fn put(&mut self, row: K) -> Option<RowChange<K>> {
         let key = row.key();
         if !row.kept() {
             return self.remove(key);
@@ -121,10 +121,10 @@ impl<K: Row> Table<K> {
         // Share the row instead of cloning it: the first list reports every row as a change.
         let row = Arc::new(row);
         let old = self.rows.insert(key.clone(), row.clone());
-        if old.as_ref().is_some_and(|old| row.says_the_same_as(old)) {
+        if old.as_ref().is_some_and(|old| row.is_equivalent(old)) {
             return None;
         }
-        Some(Change { key, old, new: Some(row) })
+        Some(RowChange { key, old, new: Some(row) })
     }
 
     fn index(&mut self, key: &Key, row: &K) {
@@ -149,12 +149,12 @@ impl<K: Row> Table<K> {
         }
     }
 
-    fn remove(&mut self, key: Key) -> Option<Change<K>> {
+    fn remove(&mut self, key: Key) -> Option<RowChange<K>> {
         let old = self.rows.remove(&key)?;
         if let Some(owner) = old.owner() {
             self.unindex(owner, &key);
         }
-        Some(Change { key, old: Some(old), new: None })
+        Some(RowChange { key, old: Some(old), new: None })
     }
 
     pub(crate) fn get(&self, key: &Key) -> Option<&K> {

@@ -139,24 +139,28 @@ pub async fn watch<K: Watched>(
     source: Source,
     namespace: Option<String>,
     jitter: u64,
-    mut tell: impl FnMut(WatchUpdate<K>),
+    mut on_update: impl FnMut(WatchUpdate<K>),
 ) {
     let kind = source.title;
     let mut backoff = Backoff::new(jitter);
     let mut version: Option<String> = None;
     let mut broken = false;
     // The API prefixes to try.
-    let mut places = Places::new(source.served);
+    let mut places = ApiPrefixes::new(source.served);
     // The CRD's resourceVersion at the last failed attempt.
     let mut tried = String::new();
     loop {
-        let at = At { client: &client, source, path: places.path(source, namespace.as_deref()) };
+        let at = WatchTarget {
+            client: &client,
+            source,
+            path: places.path(source, namespace.as_deref()),
+        };
         let end = match &mut version {
             None => match list::<K>(&at).await {
                 Ok((items, listed)) => {
                     debug!(kind, items = items.len(), version = listed, "listed");
-                    tell(WatchUpdate::Served(places.found()));
-                    tell(WatchUpdate::All(items, listed.clone()));
+                    on_update(WatchUpdate::Served(places.found()));
+                    on_update(WatchUpdate::All(items, listed.clone()));
                     backoff.reset();
                     broken = false;
                     version = Some(listed);
@@ -167,9 +171,9 @@ pub async fn watch<K: Watched>(
             Some(version) => match open::<K>(&at, version).await {
                 Ok(stream) => {
                     if std::mem::take(&mut broken) {
-                        tell(WatchUpdate::Open);
+                        on_update(WatchUpdate::Open);
                     }
-                    follow(stream, version, &mut backoff, &mut tell).await
+                    follow(stream, version, &mut backoff, &mut on_update).await
                 }
                 Err(end) => end,
             },
@@ -191,12 +195,17 @@ pub async fn watch<K: Watched>(
                 }
                 if let Some(name) = source.definition {
                     debug!(kind, why, "there is no such kind");
-                    tell(WatchUpdate::All(Vec::new(), String::new()));
+                    on_update(WatchUpdate::All(Vec::new(), String::new()));
                     broken = false;
                     backoff.reset();
                     match namespace {
                         Some(_) => tokio::time::sleep(definition::UNWATCHED).await,
-                        None => definition::comes(&client, source, name, jitter, &mut tried).await,
+                        None => {
+                            definition::wait_until_served(
+                                &client, source, name, jitter, &mut tried,
+                            )
+                            .await;
+                        }
                     }
                     continue;
                 }
@@ -206,23 +215,23 @@ pub async fn watch<K: Watched>(
         let pause = backoff.pause().max(Duration::from_secs(asked.unwrap_or(0).into()));
         warn!(kind, ?pause, why, "watch failed; retrying");
         broken = true;
-        tell(WatchUpdate::Broken(why));
+        on_update(WatchUpdate::Broken(why));
         tokio::time::sleep(pause).await;
     }
 }
 
 /// Cycles through a kind's API prefixes. When all have failed, it starts again at the preferred
 /// one.
-struct Places {
+struct ApiPrefixes {
     all: &'static [&'static str],
     at: usize,
     /// Misses since the last success.
-    vain: usize,
+    misses: usize,
 }
 
-impl Places {
+impl ApiPrefixes {
     fn new(all: &'static [&'static str]) -> Self {
-        Self { all, at: 0, vain: 0 }
+        Self { all, at: 0, misses: 0 }
     }
 
     fn path(&self, source: Source, namespace: Option<&str>) -> String {
@@ -231,31 +240,31 @@ impl Places {
 
     /// Records a success and returns the current prefix.
     fn found(&mut self) -> &'static str {
-        self.vain = 0;
+        self.misses = 0;
         self.all.get(self.at).copied().unwrap_or_default()
     }
 
     /// Records a miss and moves on. Returns `false` once all prefixes have been tried.
     fn next(&mut self) -> bool {
-        self.vain += 1;
-        let over = self.vain >= self.all.len();
-        (self.at, self.vain) = match over {
+        self.misses += 1;
+        let over = self.misses >= self.all.len();
+        (self.at, self.misses) = match over {
             true => (0, 0),
-            false => ((self.at + 1) % self.all.len(), self.vain),
+            false => ((self.at + 1) % self.all.len(), self.misses),
         };
         !over
     }
 }
 
 /// The target of a list or watch request.
-struct At<'a> {
+struct WatchTarget<'a> {
     client: &'a Client,
     source: Source,
     path: String,
 }
 
 /// Fetches all pages. Returns the items and the version to watch from.
-async fn list<K: Watched>(at: &At<'_>) -> Result<(Vec<K>, String), End> {
+async fn list<K: Watched>(at: &WatchTarget<'_>) -> Result<(Vec<K>, String), End> {
     let request = Request::new(at.path.as_str());
     let mut items = Vec::new();
     let mut next: Option<String> = None;
@@ -284,7 +293,7 @@ async fn list<K: Watched>(at: &At<'_>) -> Result<(Vec<K>, String), End> {
 
 type Events<K> = BoxStream<'static, kube::Result<WatchEvent<K>>>;
 
-async fn open<K: Watched>(at: &At<'_>, version: &str) -> Result<Events<K>, End> {
+async fn open<K: Watched>(at: &WatchTarget<'_>, version: &str) -> Result<Events<K>, End> {
     let request = Request::new(at.path.as_str());
     let ask = params::WatchParams {
         field_selector: at.source.field_selector(),
@@ -305,7 +314,7 @@ async fn follow<K: Watched>(
     mut stream: Events<K>,
     version: &mut String,
     backoff: &mut Backoff,
-    tell: &mut impl FnMut(WatchUpdate<K>),
+    on_update: &mut impl FnMut(WatchUpdate<K>),
 ) -> End {
     let opened = Instant::now();
     let mut silent = true;
@@ -322,12 +331,12 @@ async fn follow<K: Watched>(
             WatchEvent::Added(object) | WatchEvent::Modified(object) => {
                 version.clear();
                 version.push_str(object.resource_version());
-                tell(WatchUpdate::Applied(object));
+                on_update(WatchUpdate::Applied(object));
             }
             WatchEvent::Deleted(object) => {
                 version.clear();
                 version.push_str(object.resource_version());
-                tell(WatchUpdate::Deleted(object));
+                on_update(WatchUpdate::Deleted(object));
             }
             WatchEvent::Bookmark(mark) => *version = mark.metadata.resource_version,
             WatchEvent::Error(status) if status.code == 410 => {

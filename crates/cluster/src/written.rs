@@ -6,12 +6,12 @@ use api::batches::{BatchReleaseStatus, RolloutStatus};
 use api::bedrock::StatefulsetRolloutStatus;
 use engine::world::Uid;
 
+use crate::cached::meta::Meta;
 use crate::key::Key;
-use crate::seen::meta::Meta;
 
 /// The pending statuses of all fronts.
 #[derive(Default)]
-pub struct Written {
+pub struct PendingStatuses {
     pub(crate) statefulset_rollouts: Statuses<StatefulsetRolloutStatus>,
     pub(crate) rollouts: Statuses<RolloutStatus>,
     pub(crate) releases: Statuses<BatchReleaseStatus>,
@@ -19,7 +19,7 @@ pub struct Written {
 
 /// The pending statuses of one front.
 #[derive(Debug)]
-pub struct Statuses<S>(BTreeMap<Key, Own<S>>);
+pub struct Statuses<S>(BTreeMap<Key, PendingStatus<S>>);
 
 impl<S> Default for Statuses<S> {
     fn default() -> Self {
@@ -29,7 +29,7 @@ impl<S> Default for Statuses<S> {
 
 /// A status that we wrote.
 #[derive(Clone, Debug)]
-pub(crate) struct Own<S> {
+pub(crate) struct PendingStatus<S> {
     uid: String,
     pub(crate) resource_version: String,
     pub(crate) status: S,
@@ -38,11 +38,11 @@ pub(crate) struct Own<S> {
 impl<S> Statuses<S> {
     pub(crate) fn put(&mut self, key: &Key, uid: &Uid, resource_version: &str, status: S) {
         let (uid, resource_version) = (uid.0.clone(), resource_version.to_owned());
-        self.0.insert(key.clone(), Own { uid, resource_version, status });
+        self.0.insert(key.clone(), PendingStatus { uid, resource_version, status });
     }
 
     /// Our status for this object, if it is newer than the cached one.
-    pub(crate) fn over(&self, seen: &Meta) -> Option<&Own<S>> {
+    pub(crate) fn over(&self, seen: &Meta) -> Option<&PendingStatus<S>> {
         let own = self.0.get(&seen.key())?;
         let shown = seen.uid != own.uid
             || is_at_least(&seen.resource_version, &own.resource_version).unwrap_or(true);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
-use cluster::{ApiClient, Caches, Clock, Front, Leadership, Original, Subject, Trigger};
+use cluster::{ApiClient, Caches, Clock, Front, KruiseManager, Leadership, Subject, Trigger};
 use jiff::Timestamp;
 use kube::Client;
 use tokio::sync::{Notify, watch};
@@ -14,7 +14,7 @@ use crate::outbox::Outbox;
 
 /// The controller's configuration.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub struct ControllerSettings {
     /// The engine's settings.
     pub engine: engine::world::Settings,
     /// The engine's settings for Rollouts.
@@ -31,7 +31,7 @@ pub struct Settings {
     pub identity: String,
 }
 
-impl Default for Settings {
+impl Default for ControllerSettings {
     fn default() -> Self {
         Self {
             engine: engine::world::Settings::default(),
@@ -53,7 +53,7 @@ pub struct Context {
     /// The time source.
     pub clock: Clock,
     /// The controller's configuration.
-    pub settings: Settings,
+    pub settings: ControllerSettings,
     /// Whether this process may write.
     pub leadership: watch::Receiver<Leadership>,
     /// The Prometheus metrics.
@@ -64,7 +64,7 @@ pub struct Context {
 
 impl Context {
     /// Whether this process may write now, by its own clock.
-    pub fn leads(&self) -> bool {
+    pub fn is_leader(&self) -> bool {
         self.leadership.borrow().holds(self.clock.now())
     }
 }
@@ -77,7 +77,7 @@ pub struct Triggers {
     woken: Arc<Mutex<BTreeMap<Subject, Trigger>>>,
     notified: Arc<Notify>,
     /// Weak to avoid a cycle: the detector's callback holds a clone of these triggers.
-    original: Arc<OnceLock<Weak<Original>>>,
+    kruise_manager: Arc<OnceLock<Weak<KruiseManager>>>,
 }
 
 impl Triggers {
@@ -86,27 +86,27 @@ impl Triggers {
     pub fn new() -> Self {
         let woken: Arc<Mutex<BTreeMap<Subject, Trigger>>> = Arc::default();
         let notified = Arc::new(Notify::new());
-        let (inner, bell) = (Arc::clone(&woken), Arc::clone(&notified));
+        let (inner, notify) = (Arc::clone(&woken), Arc::clone(&notified));
         let caches = Caches::new(Box::new(move |subject, why| {
             let mut woken = inner.lock().unwrap_or_else(PoisonError::into_inner);
             let entry = woken.entry(subject.clone()).or_insert(why);
             *entry = (*entry).max(why);
-            bell.notify_one();
+            notify.notify_one();
         }));
-        Self { caches, woken, notified, original: Arc::default() }
+        Self { caches, woken, notified, kruise_manager: Arc::default() }
     }
 
     /// Registers the detector for a running OpenKruise Rollouts manager.
-    pub(crate) fn ask(&self, original: &Arc<Original>) {
+    pub(crate) fn set_kruise_manager(&self, kruise_manager: &Arc<KruiseManager>) {
         // If two controllers share the caches, the first one's detector serves both.
-        let _ = self.original.set(Arc::downgrade(original));
+        let _ = self.kruise_manager.set(Arc::downgrade(kruise_manager));
     }
 
     /// Whether OpenKruise Rollouts is running, in which case we leave its resources and workloads
     /// alone.
-    pub(crate) fn original_runs(&self, now: Timestamp) -> bool {
-        let original = self.original.get().and_then(Weak::upgrade);
-        original.is_some_and(|original| original.running(now).is_some())
+    pub(crate) fn kruise_manager_runs(&self, now: Timestamp) -> bool {
+        let kruise_manager = self.kruise_manager.get().and_then(Weak::upgrade);
+        kruise_manager.is_some_and(|kruise_manager| kruise_manager.running(now).is_some())
     }
 
     /// Resolves when a reconcile has been requested.
@@ -142,5 +142,5 @@ pub(crate) struct Reconciler {
     pub(crate) api_client: ApiClient,
     pub(crate) outbox: Outbox,
     /// Detects a running OpenKruise Rollouts manager.
-    pub(crate) original: Arc<Original>,
+    pub(crate) kruise_manager: Arc<KruiseManager>,
 }

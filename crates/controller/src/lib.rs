@@ -1,14 +1,14 @@
 //! The control loop and the admission webhook.
 //!
 //! Start at [`Controller`]. It takes subjects from the [`queue`] and reconciles each one: observe, decide,
-//! write the status, act. [`memory`] holds the state between two reconciles, which a crash may lose. Events go
+//! write the status, act. [`state`] holds the state between two reconciles, which a crash may lose. Events go
 //! out through `notices` and `outbox`; other background tasks follow the loop through an [`Inbox`].
 //! [`admission`] answers the API server from the same caches and engine.
 //!
 //! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
 
 pub mod queue;
-pub mod memory;
+pub mod state;
 pub mod metrics;
 mod gates;
 mod context;
@@ -19,8 +19,8 @@ mod reconcile;
 mod run;
 pub mod admission;
 
-pub use context::{Context, Settings, Triggers};
+pub use context::{Context, ControllerSettings, Triggers};
 pub use gates::Gates;
 pub use inbox::Inbox;
 pub use metrics::Metrics;
-pub use run::{Controller, Lost};
+pub use run::{Controller, LeaseLost};

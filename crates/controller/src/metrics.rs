@@ -9,11 +9,11 @@ use prometheus_client::registry::Registry;
 
 /// The `word` label, whose values come from a fixed set.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub struct Word {
+pub struct MetricLabel {
     word: String,
 }
 
-impl Word {
+impl MetricLabel {
     fn new(word: impl Into<String>) -> Self {
         Self { word: word.into() }
     }
@@ -24,18 +24,18 @@ impl Word {
 pub struct Metrics {
     passes: Counter,
     status_writes: Counter,
-    actions: Family<Word, Counter>,
-    disruptions: Family<Word, Counter>,
-    errors: Family<Word, Counter>,
-    rollouts: Family<Word, Gauge>,
-    releases: Family<Word, Gauge>,
-    blocked: Family<Word, Gauge>,
+    actions: Family<MetricLabel, Counter>,
+    disruptions: Family<MetricLabel, Counter>,
+    errors: Family<MetricLabel, Counter>,
+    rollouts: Family<MetricLabel, Gauge>,
+    releases: Family<MetricLabel, Gauge>,
+    blocked: Family<MetricLabel, Gauge>,
     leaked: Gauge,
     queued: Gauge,
     leading: Gauge,
-    original: Gauge,
+    kruise_manager: Gauge,
     orphans: Gauge,
-    admissions: Family<Word, Counter>,
+    admissions: Family<MetricLabel, Counter>,
 }
 
 impl Metrics {
@@ -61,7 +61,7 @@ impl Metrics {
         r.register(
             "original_running",
             "Whether the manager of OpenKruise Rollouts runs, so that batches are left to it",
-            self.original.clone(),
+            self.kruise_manager.clone(),
         );
         r.register("admissions", "Admission reviews, by verdict", self.admissions.clone());
     }
@@ -75,16 +75,16 @@ impl Metrics {
     }
 
     pub(crate) fn action(&self, name: &str) {
-        self.actions.get_or_create(&Word::new(name)).inc();
+        self.actions.get_or_create(&MetricLabel::new(name)).inc();
     }
 
     pub(crate) fn disruptions(&self, what: &str, pods: usize) {
         let pods = u64::try_from(pods).unwrap_or(u64::MAX);
-        self.disruptions.get_or_create(&Word::new(what)).inc_by(pods);
+        self.disruptions.get_or_create(&MetricLabel::new(what)).inc_by(pods);
     }
 
     pub(crate) fn error(&self, name: &str) {
-        self.errors.get_or_create(&Word::new(name)).inc();
+        self.errors.get_or_create(&MetricLabel::new(name)).inc();
     }
 
     pub(crate) fn queue_length(&self, rollouts: usize) {
@@ -99,12 +99,12 @@ impl Metrics {
         self.orphans.set(i64::try_from(workloads).unwrap_or(i64::MAX));
     }
 
-    pub(crate) fn original_runs(&self, runs: bool) {
-        self.original.set(runs.into());
+    pub(crate) fn kruise_manager_runs(&self, runs: bool) {
+        self.kruise_manager.set(runs.into());
     }
 
     pub(crate) fn admission(&self, verdict: &str) {
-        self.admissions.get_or_create(&Word::new(verdict)).inc();
+        self.admissions.get_or_create(&MetricLabel::new(verdict)).inc();
     }
 
     /// Replaces one rollout's contribution to the gauges.
@@ -115,9 +115,9 @@ impl Metrics {
                 Front::StatefulsetRollout | Front::Rollout => &self.rollouts,
                 Front::BatchRelease => &self.releases,
             };
-            phases.get_or_create(&Word::new(gauges.phase)).inc_by(by);
+            phases.get_or_create(&MetricLabel::new(gauges.phase)).inc_by(by);
             if let Some(reason) = &gauges.blocked {
-                self.blocked.get_or_create(&Word::new(reason)).inc_by(by);
+                self.blocked.get_or_create(&MetricLabel::new(reason)).inc_by(by);
             }
             self.leaked.inc_by(by * i64::from(gauges.leaked));
         }

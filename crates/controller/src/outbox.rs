@@ -109,6 +109,6 @@ impl Worker {
         }
         let Err(error) = self.events.send(about, uid, notice).await else { return true };
         debug!(%about, %error, "cannot write an event");
-        !error.may_pass()
+        !error.is_transient()
     }
 }

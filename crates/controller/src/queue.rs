@@ -18,7 +18,7 @@ pub struct Queue {
 
 impl Queue {
     /// Schedules a reconcile of `subject` at `at`, unless an earlier one is scheduled.
-    pub fn ask(&mut self, subject: &Subject, at: Timestamp) {
+    pub fn schedule(&mut self, subject: &Subject, at: Timestamp) {
         match self.at.get(subject) {
             Some(earlier) if *earlier <= at => {}
             Some(later) => {
@@ -54,7 +54,7 @@ impl Queue {
     }
 
     /// Marks the reconcile of `subject` as finished.
-    pub fn over(&mut self, subject: &Subject) {
+    pub fn finish(&mut self, subject: &Subject) {
         self.running.remove(subject);
     }
 
@@ -91,9 +91,9 @@ mod tests {
     #[test]
     fn rollouts_come_out_by_time_and_then_by_name() {
         let mut queue = Queue::default();
-        queue.ask(&subject("b"), at(1));
-        queue.ask(&subject("a"), at(1));
-        queue.ask(&subject("c"), at(0));
+        queue.schedule(&subject("b"), at(1));
+        queue.schedule(&subject("a"), at(1));
+        queue.schedule(&subject("c"), at(0));
         let order: Vec<_> =
             std::iter::from_fn(|| queue.take(at(1))).map(|subject| subject.key.name).collect();
         assert_eq!(order, ["c", "a", "b"]);
@@ -102,22 +102,22 @@ mod tests {
     #[test]
     fn the_earlier_of_two_requests_stands() {
         let mut queue = Queue::default();
-        queue.ask(&subject("a"), at(5));
-        queue.ask(&subject("a"), at(9));
+        queue.schedule(&subject("a"), at(5));
+        queue.schedule(&subject("a"), at(9));
         assert_eq!(queue.next(), Some(at(5)));
-        queue.ask(&subject("a"), at(2));
+        queue.schedule(&subject("a"), at(2));
         assert_eq!((queue.next(), queue.len()), (Some(at(2)), 1));
     }
 
     #[test]
     fn a_rollout_is_never_looked_at_twice_at_once() {
         let mut queue = Queue::default();
-        queue.ask(&subject("a"), at(0));
+        queue.schedule(&subject("a"), at(0));
         assert_eq!(queue.take(at(0)), Some(subject("a")));
-        queue.ask(&subject("a"), at(0));
+        queue.schedule(&subject("a"), at(0));
         assert_eq!((queue.take(at(9)), queue.next()), (None, None));
         assert!(queue.is_running(&subject("a")));
-        queue.over(&subject("a"));
+        queue.finish(&subject("a"));
         assert_eq!(queue.take(at(0)), Some(subject("a")));
     }
 }

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::observe::orphans::{Orphan, orphans};
-use cluster::{ApiClient, Clock, Event, Events, Front, Leadership, Original, Subject, Trigger};
+use cluster::{
+    ApiClient, Clock, Event, Events, Front, KruiseManager, Leadership, Subject, Trigger,
+};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -17,26 +19,26 @@ use thiserror::Error;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-use crate::context::{Context, Reconciler, Settings};
+use crate::context::{Context, ControllerSettings, Reconciler};
 use crate::inbox::{self, Inbox, InboxSender};
-use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
 use crate::outbox::Outbox;
 use crate::queue::Queue;
 use crate::reconcile::{Reconciled, reconcile};
+use crate::state::ReconcileState;
 
 /// The lease was lost. Another replica may be acting, so this one must stop.
 #[derive(Debug, Error)]
 #[error("the lease was lost")]
-pub struct Lost;
+pub struct LeaseLost;
 
 /// Rollouts and BatchReleases have no reconcile interval; their events are coalesced over this
 /// period.
-const BATCHES: SignedDuration = SignedDuration::from_millis(200);
+const DEBOUNCE: SignedDuration = SignedDuration::from_millis(200);
 
 /// The delay between a Rollout's deletion and the search for orphans. Watches of different kinds
 /// can lag behind each other.
-const SETTLED: SignedDuration = SignedDuration::from_secs(5);
+const ORPHAN_DELAY: SignedDuration = SignedDuration::from_secs(5);
 
 /// How long running reconciles and background tasks may take to finish at shutdown.
 const GRACE: Duration = Duration::from_secs(15);
@@ -44,7 +46,7 @@ const GRACE: Duration = Duration::from_secs(15);
 /// The control loop with its watches and background tasks. Nothing runs unless [`run`](Self::run) or
 /// [`step`](Self::step) is being awaited.
 pub struct Controller {
-    state: State,
+    state: LoopState,
     lease: Lease,
     reconciles: Reconciles,
     /// Run until they are dropped.
@@ -64,12 +66,13 @@ impl Controller {
         let events = Events::new(api_client.clone(), &settings.identity);
         let (outbox, worker) = Outbox::new(events, clock.clone(), seed);
         let waker = triggers.clone();
-        let original = Original::new(clock.clone(), Box::new(move || waker.wake_batches()));
-        triggers.ask(&original);
-        watches.push(original.watch(client, namespace, seed));
+        let kruise_manager =
+            KruiseManager::new(clock.clone(), Box::new(move || waker.wake_batches()));
+        triggers.set_kruise_manager(&kruise_manager);
+        watches.push(kruise_manager.watch(client, namespace, seed));
         Self {
             lease: Lease::of(&context),
-            state: State::new(Reconciler { context, api_client, outbox, original }),
+            state: LoopState::new(Reconciler { context, api_client, outbox, kruise_manager }),
             reconciles: Reconciles::new(),
             watches,
             tasks: [worker.boxed()].into_iter().collect(),
@@ -93,7 +96,7 @@ impl Controller {
     ///
     /// # Errors
     /// The lease was lost. Everything in flight is dropped at once.
-    pub async fn run(mut self, shutdown: impl Future<Output = ()>) -> Result<(), Lost> {
+    pub async fn run(mut self, shutdown: impl Future<Output = ()>) -> Result<(), LeaseLost> {
         let concurrency = self.state.reconciler.context.settings.concurrency;
         let mut shutdown = pin!(shutdown);
         loop {
@@ -114,12 +117,12 @@ impl Controller {
     ///
     /// # Errors
     /// The lease was lost.
-    pub async fn step(&mut self) -> Result<Subject, Lost> {
+    pub async fn step(&mut self) -> Result<Subject, LeaseLost> {
         self.next(1).await
     }
 
     /// Drives everything until a reconcile ends, with at most `concurrency` of them running.
-    async fn next(&mut self, concurrency: usize) -> Result<Subject, Lost> {
+    async fn next(&mut self, concurrency: usize) -> Result<Subject, LeaseLost> {
         loop {
             self.state.start(&mut self.reconciles, concurrency);
             let alarm = self.state.alarm(self.reconciles.len() < concurrency);
@@ -140,7 +143,7 @@ impl Controller {
         }
     }
 
-    async fn drain(mut self) -> Result<(), Lost> {
+    async fn drain(mut self) -> Result<(), LeaseLost> {
         while !self.reconciles.is_empty() {
             self.next(0).await?;
         }
@@ -160,12 +163,12 @@ impl Controller {
 type Reconciles = FuturesUnordered<BoxFuture<'static, Reconciled>>;
 
 /// The state that the loop's task owns.
-struct State {
+struct LoopState {
     reconciler: Arc<Reconciler>,
     queue: Queue,
     /// One for each background task.
     inboxes: Vec<InboxSender>,
-    memories: BTreeMap<Subject, ReconcileState>,
+    states: BTreeMap<Subject, ReconcileState>,
     /// Subjects that received an event while they were being reconciled.
     overtaken: BTreeSet<Subject>,
     rollouts: BTreeMap<Subject, Gauges>,
@@ -175,13 +178,13 @@ struct State {
     sweep: Option<Timestamp>,
 }
 
-impl State {
+impl LoopState {
     fn new(reconciler: Reconciler) -> Self {
         Self {
             reconciler: Arc::new(reconciler),
             queue: Queue::default(),
             inboxes: Vec::new(),
-            memories: BTreeMap::new(),
+            states: BTreeMap::new(),
             overtaken: BTreeSet::new(),
             rollouts: BTreeMap::new(),
             orphans: BTreeSet::new(),
@@ -193,18 +196,18 @@ impl State {
     fn interval(&self, subject: &Subject) -> SignedDuration {
         match subject.front {
             Front::StatefulsetRollout => self.reconciler.context.settings.engine.interval,
-            Front::Rollout | Front::BatchRelease => BATCHES,
+            Front::Rollout | Front::BatchRelease => DEBOUNCE,
         }
     }
 
-    fn may_look(&self) -> bool {
-        self.reconciler.context.leads() && self.reconciler.context.triggers.caches.ready()
+    fn may_reconcile(&self) -> bool {
+        self.reconciler.context.is_leader() && self.reconciler.context.triggers.caches.ready()
     }
 
     /// Queues the triggered subjects and starts due reconciles, up to `concurrency`.
     fn start(&mut self, reconciles: &mut Reconciles, concurrency: usize) {
         let now = self.reconciler.context.clock.now();
-        let Settings { seed, .. } = self.reconciler.context.settings;
+        let ControllerSettings { seed, .. } = self.reconciler.context.settings;
         for (subject, why) in self.reconciler.context.triggers.take() {
             if why == Trigger::Event && self.queue.is_running(&subject) {
                 // The running reconcile has the state needed for pacing, so `finish` queues this
@@ -212,23 +215,22 @@ impl State {
                 self.overtaken.insert(subject);
                 continue;
             }
-            let at = match (why, self.memories.get(&subject)) {
-                (Trigger::Event, Some(memory)) => memory.settled_at(now, self.interval(&subject)),
+            let at = match (why, self.states.get(&subject)) {
+                (Trigger::Event, Some(state)) => state.settled_at(now, self.interval(&subject)),
                 _ => now,
             };
-            self.queue.ask(&subject, at);
+            self.queue.schedule(&subject, at);
         }
-        self.reconciler.context.metrics.leading(self.reconciler.context.leads());
+        self.reconciler.context.metrics.leading(self.reconciler.context.is_leader());
         self.reconciler.context.metrics.queue_length(self.queue.len());
-        if self.may_look() && self.sweep.is_some_and(|at| at <= now) {
+        if self.may_reconcile() && self.sweep.is_some_and(|at| at <= now) {
             self.find_orphans(now);
         }
-        while self.may_look() && reconciles.len() < concurrency {
+        while self.may_reconcile() && reconciles.len() < concurrency {
             let Some(subject) = self.queue.take(now) else { break };
-            let memory =
-                self.memories.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
+            let state = self.states.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
             let reconciler = Arc::clone(&self.reconciler);
-            reconciles.push(async move { reconcile(&reconciler, subject, memory).await }.boxed());
+            reconciles.push(async move { reconcile(&reconciler, subject, state).await }.boxed());
         }
     }
 
@@ -237,7 +239,7 @@ impl State {
         let first = self.sweep.take() == Some(Timestamp::MIN);
         if first {
             // The initial lists were taken at different times; let the watches catch up.
-            self.sweep = now.checked_add(SETTLED).ok();
+            self.sweep = now.checked_add(ORPHAN_DELAY).ok();
             return;
         }
         let found: BTreeSet<Orphan> =
@@ -257,10 +259,10 @@ impl State {
     }
 
     fn finish(&mut self, done: Reconciled) {
-        if self.sweep.is_none() && (done.memory.is_none() || !self.orphans.is_empty()) {
-            self.sweep = self.reconciler.context.clock.now().checked_add(SETTLED).ok();
+        if self.sweep.is_none() && (done.state.is_none() || !self.orphans.is_empty()) {
+            self.sweep = self.reconciler.context.clock.now().checked_add(ORPHAN_DELAY).ok();
         }
-        self.queue.over(&done.subject);
+        self.queue.finish(&done.subject);
         for inbox in &self.inboxes {
             inbox.put(&done.subject);
         }
@@ -270,23 +272,23 @@ impl State {
             self.rollouts.insert(done.subject.clone(), gauges);
         }
         if let Some(wake) = done.wake {
-            self.queue.ask(&done.subject, wake);
+            self.queue.schedule(&done.subject, wake);
         }
         if self.overtaken.remove(&done.subject) {
             let now = self.reconciler.context.clock.now();
             let interval = self.interval(&done.subject);
-            let at = done.memory.as_ref().map_or(now, |memory| memory.settled_at(now, interval));
-            self.queue.ask(&done.subject, at);
+            let at = done.state.as_ref().map_or(now, |state| state.settled_at(now, interval));
+            self.queue.schedule(&done.subject, at);
         }
-        if let Some(memory) = done.memory {
-            self.memories.insert(done.subject, memory);
+        if let Some(state) = done.state {
+            self.states.insert(done.subject, state);
         }
     }
 
     /// Resolves when the next rollout is due.
     fn alarm(&self, room: bool) -> impl Future<Output = ()> + use<> {
         let due = self.queue.next().filter(|_| room);
-        let next = [due, self.sweep].into_iter().flatten().min().filter(|_| self.may_look());
+        let next = [due, self.sweep].into_iter().flatten().min().filter(|_| self.may_reconcile());
         let pause = next.map(|at| until(at, self.reconciler.context.clock.now()));
         async move {
             match pause {
@@ -315,12 +317,12 @@ impl Lease {
         Self { leadership, clock, led: false }
     }
 
-    /// Resolves when the lease changes. Returns `Lost` if we held it and no longer do.
-    async fn change(&mut self) -> Result<(), Lost> {
+    /// Resolves when the lease changes. Returns `LeaseLost` if we held it and no longer do.
+    async fn change(&mut self) -> Result<(), LeaseLost> {
         let (known, now) = (*self.leadership.borrow_and_update(), self.clock.now());
         let held = known.holds(now);
         match (self.led, held) {
-            (true, false) => return Err(Lost),
+            (true, false) => return Err(LeaseLost),
             (false, true) => {
                 self.led = true;
                 return Ok(());

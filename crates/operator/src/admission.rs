@@ -1,12 +1,12 @@
 //! Keeps the webhook's certificate valid and the webhook registered with the API server.
 
 use crate::Error;
-use crate::certificates::{Authority, AuthorityStore, Serving, Shown};
+use crate::certificates::{Authority, AuthorityStore, CertResolver, ServingCert};
 use crate::client::Connection;
-use crate::patience::until_it_works;
 use crate::ready::Handle;
 use crate::registration::{Endpoint, Registered, Registration};
 use crate::registration_watch::RegistrationWatch;
+use crate::retry::until_ok;
 use cluster::Clock;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -14,20 +14,20 @@ use tracing::{info, warn};
 
 /// The longest single sleep before a renewal. Timers stop while a machine is suspended, but
 /// certificates keep ageing.
-const NAP: Duration = Duration::from_secs(3600);
+const MAX_SLEEP: Duration = Duration::from_secs(3600);
 
 /// Renews the webhook's certificate and maintains its registration.
-pub(crate) struct Upkeep {
+pub(crate) struct WebhookMaintainer {
     pub(crate) connection: Connection,
     /// The namespace of the certificate authority's Secret.
     pub(crate) namespace: String,
-    pub(crate) way: Endpoint,
+    pub(crate) endpoint: Endpoint,
     /// The one namespace that is served; `None` for all.
     pub(crate) only: Option<String>,
     pub(crate) clock: Clock,
 }
 
-impl Upkeep {
+impl WebhookMaintainer {
     /// Issues and serves a certificate, then runs forever: renews it when it is due or another
     /// replica has replaced the authority, and restores the registration when it is changed.
     ///
@@ -36,19 +36,19 @@ impl Upkeep {
     ///
     /// # Errors
     /// [`Error::Certificate`] and [`Error::WebhookUrl`], which a retry cannot fix.
-    pub(crate) async fn keep(&self, shown: &Shown, handle: Handle) -> Result<(), Error> {
-        let names = self.way.names()?;
+    pub(crate) async fn keep(&self, resolver: &CertResolver, handle: Handle) -> Result<(), Error> {
+        let names = self.endpoint.names()?;
         let mut handle = Some(handle);
         let mut registration_watch = RegistrationWatch::new(&self.connection.client);
         loop {
             let (authority, serving) = self.renew(&names, handle.as_ref()).await?;
             let registration =
-                Registration::new(&self.way, &authority.bundle_pem, self.only.as_deref());
-            let mut told = self.tell(&registration, handle.as_ref()).await;
-            shown.show(&serving);
+                Registration::new(&self.endpoint, &authority.bundle_pem, self.only.as_deref());
+            let mut registered = self.register(&registration, handle.as_ref()).await;
+            resolver.set(&serving);
             let until = serving.validity.until;
             info!("webhook: serving a certificate for {}, valid until {until}", names.join(", "));
-            let missing: Vec<&str> = missing(&told).collect();
+            let missing: Vec<&str> = missing(&registered).collect();
             if !missing.is_empty() {
                 // Not an error: these CRDs are optional.
                 warn!("waiting for CRDs to be installed: {}", missing.join(", "));
@@ -57,7 +57,9 @@ impl Upkeep {
                 handle.release();
             }
             let due = serving.validity.renew_at().min(authority.validity.renew_at());
-            while let Some(thing) = self.until_altered(&mut registration_watch, &told, due).await {
+            while let Some(thing) =
+                self.until_altered(&mut registration_watch, &registered, due).await
+            {
                 let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
                 let shared = store.authority(self.clock.now()).await;
                 // Don't register an authority that another replica has replaced.
@@ -65,7 +67,7 @@ impl Upkeep {
                     break;
                 }
                 info!("webhook: {thing} was changed or deleted; restoring it");
-                told = self.tell(&registration, None).await;
+                registered = self.register(&registration, None).await;
             }
         }
     }
@@ -75,10 +77,10 @@ impl Upkeep {
     async fn until_altered(
         &self,
         registration_watch: &mut RegistrationWatch,
-        told: &Registered,
+        registered: &Registered,
         due: Timestamp,
     ) -> Option<&'static str> {
-        let altered = registration_watch.altered(told);
+        let altered = registration_watch.altered(registered);
         tokio::pin!(altered);
         loop {
             let left = Duration::try_from(due.duration_since(self.clock.now())).unwrap_or_default();
@@ -88,7 +90,7 @@ impl Upkeep {
             tokio::select! {
                 biased;
                 thing = &mut altered => return Some(thing),
-                () = tokio::time::sleep(left.min(NAP)) => {}
+                () = tokio::time::sleep(left.min(MAX_SLEEP)) => {}
             }
         }
     }
@@ -98,9 +100,9 @@ impl Upkeep {
         &self,
         names: &[String],
         handle: Option<&Handle>,
-    ) -> Result<(Authority, Serving), Error> {
+    ) -> Result<(Authority, ServingCert), Error> {
         let store = AuthorityStore::new(self.connection.client.clone(), &self.namespace);
-        let authority = until_it_works(handle, "webhook certificate authority", || async {
+        let authority = until_ok(handle, "webhook certificate authority", || async {
             store.authority(self.clock.now()).await
         })
         .await;
@@ -110,24 +112,24 @@ impl Upkeep {
 
     /// Registers the webhook. The API server must trust the authority before we serve its
     /// certificate.
-    async fn tell(&self, registration: &Registration, handle: Option<&Handle>) -> Registered {
+    async fn register(&self, registration: &Registration, handle: Option<&Handle>) -> Registered {
         let client = &self.connection.client;
-        let mut told = until_it_works(handle, "webhook configurations sluice", || async {
+        let mut registered = until_ok(handle, "webhook configurations sluice", || async {
             registration.apply(client).await
         })
         .await;
-        let converted = until_it_works(handle, "conversion of custom resources", || async {
+        let converted = until_ok(handle, "conversion of custom resources", || async {
             registration.convert(client).await
         })
         .await;
-        told.extend(converted);
-        told
+        registered.extend(converted);
+        registered
     }
 }
 
 /// The CRDs that are not installed.
-fn missing(told: &Registered) -> impl Iterator<Item = &'static str> {
-    told.iter().filter(|(_, version)| version.is_none()).map(|(name, _)| *name)
+fn missing(registered: &Registered) -> impl Iterator<Item = &'static str> {
+    registered.iter().filter(|(_, version)| version.is_none()).map(|(name, _)| *name)
 }
 
 #[cfg(test)]
@@ -147,7 +149,7 @@ mod tests {
 
     /// A cluster with our CRDs that records the operator's requests, except lists and watches.
     struct Stage {
-        upkeep: Upkeep,
+        maintainer: WebhookMaintainer,
         user: Client,
         asked: Arc<Mutex<Vec<String>>>,
     }
@@ -173,14 +175,14 @@ mod tests {
                 address: "https://192.0.2.1".to_owned(),
                 namespace: "default".to_owned(),
             };
-            let upkeep = Upkeep {
+            let maintainer = WebhookMaintainer {
                 connection,
                 namespace: "default".to_owned(),
-                way: Endpoint::Url("https://192.0.2.7:9443".to_owned()),
+                endpoint: Endpoint::Url("https://192.0.2.7:9443".to_owned()),
                 only: None,
                 clock,
             };
-            let stage = Self { upkeep, user: Client::new(cluster.router(), "default"), asked };
+            let stage = Self { maintainer, user: Client::new(cluster.router(), "default"), asked };
             for crd in api::crds() {
                 stage.send("POST", DEFINITIONS, &json!(crd)).await;
             }
@@ -205,7 +207,7 @@ mod tests {
     }
 
     /// The requests of one registration.
-    fn told() -> Vec<String> {
+    fn registered() -> Vec<String> {
         vec![
             format!("PATCH {HOOKS}/validatingwebhookconfigurations/sluice"),
             format!("PATCH {HOOKS}/mutatingwebhookconfigurations/sluice"),
@@ -218,9 +220,9 @@ mod tests {
     async fn what_is_taken_away_or_altered_is_told_again_at_once_and_nothing_is_asked_meanwhile() {
         let stage = Stage::set().await;
         let readiness = Readiness::default();
-        let shown = Shown::default();
+        let resolver = CertResolver::default();
         let mut keeping =
-            std::pin::pin!(stage.upkeep.keep(&shown, readiness.wait_for("admission")));
+            std::pin::pin!(stage.maintainer.keep(&resolver, readiness.wait_for("admission")));
         let mut passes = async |seconds| {
             let time = Duration::from_secs(seconds);
             tokio::time::timeout(time, &mut keeping).await.unwrap_err();
@@ -230,13 +232,13 @@ mod tests {
         let secrets = "POST /api/v1/namespaces/default/secrets".to_owned();
         let looked = format!("GET {SECRET}");
         let first: Vec<String> =
-            [looked.clone(), secrets.clone()].into_iter().chain(told()).collect();
+            [looked.clone(), secrets.clone()].into_iter().chain(registered()).collect();
         assert_eq!(stage.asked(), first);
         passes(3600).await;
         assert_eq!(stage.asked(), Vec::<String>::new(), "what stands is let be");
 
-        let again: Vec<String> = [looked.clone()].into_iter().chain(told()).collect();
-        let certificate = shown.certificate();
+        let again: Vec<String> = [looked.clone()].into_iter().chain(registered()).collect();
+        let certificate = resolver.certificate();
         let mutating = format!("{HOOKS}/mutatingwebhookconfigurations/sluice");
         let before = stage.send("GET", &mutating, &Value::Null).await;
         stage.send("DELETE", &mutating, &json!({})).await;
@@ -257,7 +259,7 @@ mod tests {
         passes(10).await;
         let after = stage.send("GET", &definition, &Value::Null).await;
         assert_eq!(after["spec"]["conversion"]["strategy"], "Webhook");
-        assert_eq!(shown.certificate(), certificate, "it is told again, and not made again");
+        assert_eq!(resolver.certificate(), certificate, "it is told again, and not made again");
         stage.asked();
         passes(3600).await;
         assert_eq!(stage.asked(), Vec::<String>::new(), "what is mended is let be");
@@ -266,28 +268,28 @@ mod tests {
         stage.send("DELETE", SECRET, &json!({})).await;
         stage.send("PATCH", &mutating, &json!({"webhooks": null})).await;
         passes(10).await;
-        assert_ne!(shown.certificate(), certificate, "by the authority that all share");
+        assert_ne!(resolver.certificate(), certificate, "by the authority that all share");
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_certificate_is_renewed_in_time() {
         let stage = Stage::set().await;
-        let shown = Shown::default();
+        let resolver = CertResolver::default();
         let handle = Readiness::default().wait_for("admission");
-        let mut keeping = std::pin::pin!(stage.upkeep.keep(&shown, handle));
+        let mut keeping = std::pin::pin!(stage.maintainer.keep(&resolver, handle));
         tokio::time::timeout(Duration::from_secs(5), &mut keeping).await.unwrap_err();
-        let (first, second) = (shown.certificate(), Duration::from_secs(1));
+        let (first, second) = (resolver.certificate(), Duration::from_secs(1));
         tokio::time::advance(Duration::from_secs(21 * 24 * 3600)).await;
         tokio::time::timeout(60 * second, &mut keeping).await.unwrap_err();
-        assert_ne!(shown.certificate(), first);
+        assert_ne!(resolver.certificate(), first);
     }
 
     #[tokio::test(start_paused = true)]
     async fn who_changes_it_back_each_time_is_answered_with_growing_pauses() {
         let stage = Stage::set().await;
-        let shown = Shown::default();
+        let resolver = CertResolver::default();
         let handle = Readiness::default().wait_for("admission");
-        let mut keeping = std::pin::pin!(stage.upkeep.keep(&shown, handle));
+        let mut keeping = std::pin::pin!(stage.maintainer.keep(&resolver, handle));
         let mutating = format!("{HOOKS}/mutatingwebhookconfigurations/sluice");
         tokio::time::timeout(Duration::from_secs(5), &mut keeping).await.unwrap_err();
         stage.asked();

@@ -1,8 +1,8 @@
 //! Connects to the cluster, and waits for the API server and our CRD.
 
 use crate::Error;
-use crate::patience::until_it_works;
 use crate::ready::Handle;
+use crate::retry::until_ok;
 use cluster::chain;
 use http::Request;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
@@ -71,7 +71,7 @@ pub(crate) fn connect(config: Config) -> Result<Connection, Error> {
 /// Waits until the API server answers.
 pub(crate) async fn wait_for_server(connection: &Connection, handle: Handle) {
     let Connection { client, address, .. } = connection;
-    let version = until_it_works(Some(&handle), "API server", || async {
+    let version = until_ok(Some(&handle), "API server", || async {
         client.apiserver_version().await.map_err(|error| format!("{address}: {}", said(&error)))
     })
     .await;
@@ -81,7 +81,7 @@ pub(crate) async fn wait_for_server(connection: &Connection, handle: Handle) {
 
 /// Waits until our custom resource is served.
 pub(crate) async fn wait_for_resource(connection: &Connection, handle: Handle) {
-    until_it_works(Some(&handle), "custom resource", || served(connection)).await;
+    until_ok(Some(&handle), "custom resource", || served(connection)).await;
     handle.release();
 }
 
@@ -181,7 +181,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_kubeconfig_that_is_named_but_wrong_is_an_error() {
-        async fn check(text: Option<&str>, says: &str) {
+        async fn check(text: Option<&str>, set_state: &str) {
             let mut file = tempfile::NamedTempFile::new().unwrap();
             let mut path = file.path().to_owned();
             match text {
@@ -190,7 +190,7 @@ mod tests {
             }
             let error = configuration(Some(&path)).await.unwrap_err().to_string();
             assert!(error.contains(path.to_str().unwrap()), "{error}");
-            assert!(error.contains(says), "{error}");
+            assert!(error.contains(set_state), "{error}");
         }
         check(None, "").await;
         check(Some("clusters: [broken"), "").await;

@@ -20,11 +20,11 @@ pub(crate) enum Election {
     Off(watch::Sender<Leadership>),
     /// This process competes for the Lease.
     On {
-        hears: watch::Receiver<Leadership>,
+        receiver: watch::Receiver<Leadership>,
         /// `namespace/name` of the Lease, for messages.
         lease: String,
         task: JoinHandle<()>,
-        give_back: CancellationToken,
+        release: CancellationToken,
     },
 }
 
@@ -48,7 +48,7 @@ impl Election {
             renew_deadline: signed(flags.leader_elect_renew_deadline),
             retry: signed(flags.leader_elect_retry_period),
         };
-        let (elector, hears) = Elector::new(
+        let (elector, receiver) = Elector::new(
             client.clone(),
             clock.clone(),
             me,
@@ -56,17 +56,17 @@ impl Election {
             durations,
             identity::seed(me),
         );
-        let give_back = CancellationToken::new();
+        let release = CancellationToken::new();
         // A separate task, so that a slow reconcile cannot delay a renewal.
-        let task = tokio::spawn(elector.run(give_back.clone().cancelled_owned()));
-        Self::On { hears, lease, task, give_back }
+        let task = tokio::spawn(elector.run(release.clone().cancelled_owned()));
+        Self::On { receiver, lease, task, release }
     }
 
     /// The channel that tells the controller whether it is the leader.
     pub(crate) fn leadership(&self) -> watch::Receiver<Leadership> {
         match self {
-            Self::Off(tell) => tell.subscribe(),
-            Self::On { hears, .. } => hears.clone(),
+            Self::Off(sender) => sender.subscribe(),
+            Self::On { receiver, .. } => receiver.clone(),
         }
     }
 
@@ -81,8 +81,8 @@ impl Election {
 
     /// Releases the Lease. Call this only after all work has stopped: a standby takes over at once.
     pub(crate) async fn leave(self) -> Result<(), Error> {
-        let Self::On { task, give_back, .. } = self else { return Ok(()) };
-        give_back.cancel();
+        let Self::On { task, release, .. } = self else { return Ok(()) };
+        release.cancel();
         task.await.map_err(Error::Task)
     }
 }

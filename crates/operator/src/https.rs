@@ -13,7 +13,7 @@ use tokio_util::task::TaskTracker;
 use tracing::debug;
 
 /// The timeout for a handshake and for reading request headers.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// After a failed accept (no file descriptors left, for instance) the next one waits this long.
 const AFTER_ERROR: Duration = Duration::from_millis(100);
 
@@ -52,14 +52,14 @@ async fn connection(
     router: Router,
     stop: CancellationToken,
 ) {
-    let socket = match tokio::time::timeout(PATIENCE, acceptor.accept(socket)).await {
+    let socket = match tokio::time::timeout(TIMEOUT, acceptor.accept(socket)).await {
         Ok(Ok(socket)) => socket,
         // Port scans and probes end up here, so don't warn.
         Ok(Err(error)) => return debug!("TLS handshake: {error}"),
-        Err(_) => return debug!("TLS handshake: not done within {PATIENCE:?}"),
+        Err(_) => return debug!("TLS handshake: not done within {TIMEOUT:?}"),
     };
     let mut builder = auto::Builder::new(TokioExecutor::new());
-    builder.http1().timer(TokioTimer::new()).header_read_timeout(PATIENCE);
+    builder.http1().timer(TokioTimer::new()).header_read_timeout(TIMEOUT);
     let io = TokioIo::new(socket);
     let serving = builder.serve_connection(io, TowerToHyperService::new(router));
     let mut serving = std::pin::pin!(serving);
@@ -78,7 +78,7 @@ async fn connection(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::certificates::{Authority, Shown};
+    use crate::certificates::{Authority, CertResolver};
     use axum::routing::get;
     use jiff::{SignedDuration, Timestamp};
     use rustls::pki_types::pem::PemObject;
@@ -116,21 +116,21 @@ mod tests {
         socket.write_all(b"GET / HTTP/1.1\r\nhost: sluice\r\nconnection: close\r\n\r\n").await?;
         let mut answer = String::new();
         socket.read_to_string(&mut answer).await?;
-        let shown = socket.get_ref().1.peer_certificates().unwrap()[0].clone().into_owned();
-        Ok((answer.lines().next().unwrap_or_default().to_owned(), shown))
+        let resolver = socket.get_ref().1.peer_certificates().unwrap()[0].clone().into_owned();
+        Ok((answer.lines().next().unwrap_or_default().to_owned(), resolver))
     }
 
     #[tokio::test]
     async fn a_renewed_certificate_is_served_without_a_restart() {
         let authority = Authority::create(now()).unwrap();
         let names = ["127.0.0.1".to_owned(), "sluice-webhook.sluice.svc".to_owned()];
-        let shown = Shown::default();
-        shown.show(&authority.issue(&names, now()).unwrap());
+        let resolver = CertResolver::default();
+        resolver.set(&authority.issue(&names, now()).unwrap());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let stop = CancellationToken::new();
         let app = Router::new().route("/", get(async || "hello"));
-        let config = shown.server_config().unwrap();
+        let config = resolver.server_config().unwrap();
         let server = tokio::spawn(serve(listener, config, app, stop.clone()));
 
         let bundle = &authority.bundle_pem;
@@ -138,9 +138,9 @@ mod tests {
         assert_eq!(status, "HTTP/1.1 200 OK");
 
         // Rotate the authority. The new bundle covers both certificates.
-        let next = authority.succeed(now() + SignedDuration::from_secs(1)).unwrap();
+        let next = authority.rotate(now() + SignedDuration::from_secs(1)).unwrap();
         asked(address, &next.bundle_pem, "127.0.0.1").await.unwrap();
-        shown.show(&next.issue(&names, now()).unwrap());
+        resolver.set(&next.issue(&names, now()).unwrap());
         let (status, second) =
             asked(address, &next.bundle_pem, "sluice-webhook.sluice.svc").await.unwrap();
         assert_eq!(status, "HTTP/1.1 200 OK");
@@ -157,8 +157,8 @@ mod tests {
     #[tokio::test]
     async fn a_request_under_way_is_answered_before_the_stop() {
         let authority = Authority::create(now()).unwrap();
-        let shown = Shown::default();
-        shown.show(&authority.issue(&["127.0.0.1".to_owned()], now()).unwrap());
+        let resolver = CertResolver::default();
+        resolver.set(&authority.issue(&["127.0.0.1".to_owned()], now()).unwrap());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let stop = CancellationToken::new();
@@ -172,7 +172,7 @@ mod tests {
             }),
         );
         let server =
-            tokio::spawn(serve(listener, shown.server_config().unwrap(), app, stop.clone()));
+            tokio::spawn(serve(listener, resolver.server_config().unwrap(), app, stop.clone()));
         let (status, _) = asked(address, &authority.bundle_pem, "127.0.0.1").await.unwrap();
         assert_eq!(status, "HTTP/1.1 200 OK");
         server.await.unwrap();

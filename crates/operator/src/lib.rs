@@ -13,7 +13,7 @@ pub mod signals;
 mod client;
 mod identity;
 mod election;
-mod patience;
+mod retry;
 pub mod probes;
 pub mod ready;
 

@@ -7,7 +7,7 @@
 //! that, so they are not listed.
 
 use crate::{certificates, registration};
-use api::batches::names::ORIGINAL_LEASE;
+use api::batches::names::KRUISE_LEASE;
 use cluster::elector;
 use serde_json::{Value, json};
 
@@ -208,7 +208,7 @@ pub const SERVED: &[Rule] = &[
         group: "coordination.k8s.io",
         resource: "leases",
         verbs: &["list", "watch"],
-        name: Some(ORIGINAL_LEASE),
+        name: Some(KRUISE_LEASE),
         why: "detect a running OpenKruise Rollouts manager, which would drive the same workloads",
     },
     Rule {

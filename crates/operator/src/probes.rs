@@ -61,7 +61,7 @@ mod tests {
     async fn readiness_lists_what_is_waited_for() {
         let readiness = Readiness::default();
         let handle = readiness.wait_for("API server");
-        handle.says("connection refused");
+        handle.set_state("connection refused");
         let router = health(readiness);
         assert_eq!(
             got(router.clone(), "/readyz").await,

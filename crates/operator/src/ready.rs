@@ -7,11 +7,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 #[derive(Clone, Default)]
 pub struct Readiness {
     waiting: Arc<Mutex<BTreeMap<&'static str, String>>>,
-    questions: Arc<Mutex<Vec<Question>>>,
+    checks: Arc<Mutex<Vec<Check>>>,
 }
 
 /// A readiness check that is evaluated on every probe.
-struct Question {
+struct Check {
     name: &'static str,
     ask: Box<dyn Fn() -> Vec<String> + Send>,
 }
@@ -32,8 +32,8 @@ impl Readiness {
 
     /// Adds a check that returns what it is waiting for, or nothing when ready.
     pub fn ask(&self, name: &'static str, ask: impl Fn() -> Vec<String> + Send + 'static) {
-        let mut questions = self.questions.lock().unwrap_or_else(PoisonError::into_inner);
-        questions.push(Question { name, ask: Box::new(ask) });
+        let mut checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        checks.push(Check { name, ask: Box::new(ask) });
     }
 
     /// One `name: state` line per pending dependency: handles sorted by name, then checks. Empty
@@ -41,8 +41,8 @@ impl Readiness {
     pub fn waiting(&self) -> Vec<String> {
         let waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let handles = waiting.iter().map(|(name, state)| format!("{name}: {state}"));
-        let questions = self.questions.lock().unwrap_or_else(PoisonError::into_inner);
-        let asked = questions.iter().flat_map(|Question { name, ask }| {
+        let checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
+        let asked = checks.iter().flat_map(|Check { name, ask }| {
             ask().into_iter().map(move |state| format!("{name}: {state}"))
         });
         handles.chain(asked).collect()
@@ -56,7 +56,7 @@ impl Readiness {
 
 impl Handle {
     /// Sets the state that `/readyz` shows.
-    pub fn says(&self, state: impl Into<String>) {
+    pub fn set_state(&self, state: impl Into<String>) {
         self.readiness.set(self.name, state.into());
     }
 
@@ -77,7 +77,7 @@ mod tests {
         assert!(readiness.waiting().is_empty());
         let server = readiness.wait_for("API server");
         let admission = readiness.wait_for("admission");
-        server.says("https://192.0.2.1: connection refused");
+        server.set_state("https://192.0.2.1: connection refused");
         assert_eq!(
             readiness.waiting(),
             ["API server: https://192.0.2.1: connection refused", "admission: not started yet"]

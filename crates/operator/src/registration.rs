@@ -106,8 +106,8 @@ pub(crate) struct Registration {
 impl Registration {
     /// Builds the registration for an endpoint and CA bundle. `namespace` limits admission to one
     /// namespace.
-    pub(crate) fn new(way: &Endpoint, bundle_pem: &str, namespace: Option<&str>) -> Self {
-        let client_config = |path: &str| way.client_config(path, bundle_pem);
+    pub(crate) fn new(endpoint: &Endpoint, bundle_pem: &str, namespace: Option<&str>) -> Self {
+        let client_config = |path: &str| endpoint.client_config(path, bundle_pem);
         let mut conversion = client_config(CONVERT_PATH);
         // `url` and `service` exclude each other, so clear the one that the manifest may have set.
         let other = if conversion["url"].is_string() { "service" } else { "url" };
@@ -144,7 +144,7 @@ impl Registration {
     /// The API server's error.
     pub(crate) async fn convert(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
         let all: Api<CustomResourceDefinition> = Api::all(client.clone());
-        let mut told = BTreeMap::new();
+        let mut registered = BTreeMap::new();
         for name in CONVERTED {
             let patch = Patch::Merge(&self.conversion);
             let version = match all.patch(name, &PatchParams::default(), &patch).await {
@@ -152,9 +152,9 @@ impl Registration {
                 Err(kube::Error::Api(status)) if status.is_not_found() => None,
                 Err(error) => return Err(error),
             };
-            told.insert(name, version);
+            registered.insert(name, version);
         }
-        Ok(told)
+        Ok(registered)
     }
 }
 
@@ -210,35 +210,36 @@ mod tests {
         check("https://sluice.example.org", "https://sluice.example.org");
     }
 
-    fn told(way: &Endpoint) -> Registration {
-        Registration::new(way, "PEM", None)
+    fn registered(endpoint: &Endpoint) -> Registration {
+        Registration::new(endpoint, "PEM", None)
     }
 
     #[test]
     fn inside_of_the_cluster_the_way_is_a_service() {
-        let way = Endpoint::Service { namespace: "sluice".into(), name: "sluice-webhook".into() };
-        assert_eq!(way.names().unwrap()[0], "sluice-webhook.sluice.svc");
+        let endpoint =
+            Endpoint::Service { namespace: "sluice".into(), name: "sluice-webhook".into() };
+        assert_eq!(endpoint.names().unwrap()[0], "sluice-webhook.sluice.svc");
         let service = |path: &str| json!({"namespace": "sluice", "name": "sluice-webhook", "path": path, "port": 443});
         assert_eq!(
-            told(&way).validating["webhooks"][0]["clientConfig"],
+            registered(&endpoint).validating["webhooks"][0]["clientConfig"],
             json!({"caBundle": "UEVN", "service": service("/admit/statefulsetrollouts")})
         );
         assert_eq!(
-            told(&way).conversion["spec"]["conversion"]["webhook"]["clientConfig"],
+            registered(&endpoint).conversion["spec"]["conversion"]["webhook"]["clientConfig"],
             json!({"caBundle": "UEVN", "service": service("/convert"), "url": null})
         );
     }
 
     #[test]
     fn outside_of_the_cluster_the_way_is_a_url() {
-        let way = Endpoint::Url("https://192.0.2.7:9443/".into());
-        assert_eq!(way.names().unwrap(), ["192.0.2.7"]);
-        for hook in told(&way).mutating["webhooks"].as_array().unwrap() {
+        let endpoint = Endpoint::Url("https://192.0.2.7:9443/".into());
+        assert_eq!(endpoint.names().unwrap(), ["192.0.2.7"]);
+        for hook in registered(&endpoint).mutating["webhooks"].as_array().unwrap() {
             let url = "https://192.0.2.7:9443/admit/workloads";
             assert_eq!(hook["clientConfig"], json!({"caBundle": "UEVN", "url": url}));
         }
         assert_eq!(
-            told(&way).conversion["spec"]["conversion"]["webhook"]["clientConfig"],
+            registered(&endpoint).conversion["spec"]["conversion"]["webhook"]["clientConfig"],
             json!({
                 "caBundle": "UEVN",
                 "service": null,

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 /// After this long without a repair, a change is repaired at once. Earlier changes get a backoff,
 /// because a deployment tool or another operator version may be reverting ours.
-const CALM: Duration = Duration::from_secs(600);
+const QUIET_PERIOD: Duration = Duration::from_secs(600);
 
 /// The watch source of each registered object.
 fn watched() -> [(&'static str, Source); 4] {
@@ -66,7 +66,7 @@ pub(crate) struct RegistrationWatch {
     news: News,
     heard: Arc<Notify>,
     watches: FuturesUnordered<BoxFuture<'static, ()>>,
-    mended: Option<Instant>,
+    repaired: Option<Instant>,
     pause: Duration,
 }
 
@@ -76,7 +76,7 @@ impl RegistrationWatch {
         let (news, heard) = (News::default(), Arc::new(Notify::new()));
         let watches = watched().into_iter().map(|(thing, source)| {
             let (news, heard) = (news.clone(), heard.clone());
-            let tell = move |seen: WatchUpdate<Version>| {
+            let on_update = move |seen: WatchUpdate<Version>| {
                 let stands = match seen {
                     WatchUpdate::All(all, _) => all.into_iter().next().map(|it| it.mark),
                     WatchUpdate::Applied(one) => Some(one.mark),
@@ -86,19 +86,20 @@ impl RegistrationWatch {
                 news.lock().unwrap_or_else(PoisonError::into_inner).insert(thing, stands);
                 heard.notify_one();
             };
-            watch(client.clone(), source, None, 0, tell).boxed()
+            watch(client.clone(), source, None, 0, on_update).boxed()
         });
         let watches = watches.collect();
-        Self { news, heard, watches, mended: None, pause: Duration::ZERO }
+        Self { news, heard, watches, repaired: None, pause: Duration::ZERO }
     }
 
     /// Waits until an object differs from what was registered and the backoff has passed. Returns
     /// the object's name.
-    pub(crate) async fn altered(&mut self, told: &Registered) -> &'static str {
+    pub(crate) async fn altered(&mut self, registered: &Registered) -> &'static str {
         let thing = loop {
             let news =
                 std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner));
-            let other = news.into_iter().find(|(thing, stands)| told.get(thing) != Some(stands));
+            let other =
+                news.into_iter().find(|(thing, stands)| registered.get(thing) != Some(stands));
             if let Some((thing, _)) = other {
                 break thing;
             }
@@ -108,11 +109,11 @@ impl RegistrationWatch {
                 Some(()) = self.watches.next() => {}
             }
         };
-        let again = self.mended.is_some_and(|at| at.elapsed() < CALM);
-        let longer = (self.pause * 2).clamp(Duration::from_secs(1), CALM);
+        let again = self.repaired.is_some_and(|at| at.elapsed() < QUIET_PERIOD);
+        let longer = (self.pause * 2).clamp(Duration::from_secs(1), QUIET_PERIOD);
         self.pause = if again { longer } else { Duration::ZERO };
         tokio::time::sleep(self.pause).await;
-        self.mended = Some(Instant::now());
+        self.repaired = Some(Instant::now());
         thing
     }
 }

@@ -1,7 +1,7 @@
 //! Wires up the operator: client, servers, webhook certificate, leader election and controller.
 
-use crate::admission::Upkeep;
-use crate::certificates::Shown;
+use crate::admission::WebhookMaintainer;
+use crate::certificates::CertResolver;
 use crate::client::{self, Connection};
 use crate::election::Election;
 use crate::flags::{Address, Flags};
@@ -11,8 +11,8 @@ use crate::servers::{Servers, listen};
 use crate::{Error, https, identity, probes, stopping};
 use axum::Router;
 use cluster::Clock;
-use controller::admission::Admission;
-use controller::{Context, Controller, Metrics, Settings, Triggers};
+use controller::admission::Webhook;
+use controller::{Context, Controller, ControllerSettings, Metrics, Triggers};
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
 use std::future::Future;
@@ -39,7 +39,7 @@ pub async fn run(flags: Flags, shutdown: impl Future<Output = ()>) -> Result<(),
         tracing::warn!("{remark}");
     }
     let stop = CancellationToken::new();
-    stopping::until_told(process(&flags, &stop), shutdown, stop.clone(), limit).await
+    stopping::run_until_shutdown(process(&flags, &stop), shutdown, stop.clone(), limit).await
 }
 
 async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
@@ -54,15 +54,15 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
     servers.plain(METRICS, metrics, probes::metrics(parts.registry.clone()));
     servers.plain(HEALTH, health, probes::health(parts.readiness.clone()));
     // Handshakes fail until the first certificate is issued.
-    let shown = match webhook {
+    let resolver = match webhook {
         Some(listener) => {
-            let shown = Shown::default();
+            let resolver = CertResolver::default();
             let port = listener.local_addr().map(|at| at.port()).unwrap_or_default();
             let url = flags.webhook_url.as_ref().map(|url| at_port(url, port));
             let router = Router::new().fallback_service(parts.admission(flags));
-            let tls = shown.server_config()?;
+            let tls = resolver.server_config()?;
             servers.other(|stop| https::serve(listener, tls, router, stop).map(Ok));
-            Some((shown, url))
+            Some((resolver, url))
         }
         None => {
             tracing::warn!(
@@ -75,7 +75,7 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
 
     let ended = tokio::select! { biased;
         failed = servers.failed() => Err(failed),
-        ended = parts.serve(flags, stop, shown) => ended,
+        ended = parts.serve(flags, stop, resolver) => ended,
     };
     servers.stop().await;
     ended
@@ -120,12 +120,12 @@ impl Parts {
         &self,
         flags: &Flags,
         stop: &CancellationToken,
-        shown: Option<(Shown, Option<String>)>,
+        resolver: Option<(CertResolver, Option<String>)>,
     ) -> Result<(), Error> {
         let server = self.readiness.wait_for("API server");
         let resource = self.readiness.wait_for("custom resource");
         let admission =
-            shown.map(|(shown, url)| (shown, url, self.readiness.wait_for("admission")));
+            resolver.map(|(resolver, url)| (resolver, url, self.readiness.wait_for("admission")));
         let there = async {
             client::wait_for_server(&self.connection, server).await;
             client::wait_for_resource(&self.connection, resource).await;
@@ -137,7 +137,9 @@ impl Parts {
 
         let certified = async {
             match admission {
-                Some((shown, url, handle)) => self.upkeep(flags, url).keep(&shown, handle).await,
+                Some((resolver, url, handle)) => {
+                    self.maintainer(flags, url).keep(&resolver, handle).await
+                }
                 None => std::future::pending().await,
             }
         };
@@ -152,7 +154,8 @@ impl Parts {
         let Connection { client, .. } = &self.connection;
         let me = identity::identity(self.clock.now());
         let election = Election::join(flags, client, &self.clock, &me, &self.namespace);
-        let settings = Settings { seed: identity::seed(&me), identity: me, ..settings(flags) };
+        let settings =
+            ControllerSettings { seed: identity::seed(&me), identity: me, ..settings(flags) };
         let context = Context {
             client: client.clone(),
             clock: self.clock.clone(),
@@ -162,14 +165,14 @@ impl Parts {
             triggers: self.triggers.clone(),
         };
         let ended = Controller::new(context).run(stop.cancelled()).await;
-        let ended = ended.map_err(|controller::Lost| election.lost());
+        let ended = ended.map_err(|controller::LeaseLost| election.lost());
         election.leave().await?;
         ended
     }
 
     /// The webhook service, which shares the controller's caches.
-    fn admission(&self, flags: &Flags) -> Admission {
-        Admission {
+    fn admission(&self, flags: &Flags) -> Webhook {
+        Webhook {
             triggers: self.triggers.clone(),
             clock: self.clock.clone(),
             settings: settings(flags).engine,
@@ -180,18 +183,18 @@ impl Parts {
     }
 
     /// The task that maintains the webhook's certificate and registration.
-    fn upkeep(&self, flags: &Flags, url: Option<String>) -> Upkeep {
-        let way = match url {
+    fn maintainer(&self, flags: &Flags, url: Option<String>) -> WebhookMaintainer {
+        let endpoint = match url {
             Some(url) => Endpoint::Url(url),
             None => Endpoint::Service {
                 namespace: self.namespace.clone(),
                 name: flags.webhook_service.clone(),
             },
         };
-        Upkeep {
+        WebhookMaintainer {
             connection: self.connection.clone(),
             namespace: self.namespace.clone(),
-            way,
+            endpoint,
             only: flags.namespace.clone(),
             clock: self.clock.clone(),
         }
@@ -199,9 +202,9 @@ impl Parts {
 }
 
 /// The controller's settings, from the flags.
-pub(crate) fn settings(flags: &Flags) -> Settings {
+pub(crate) fn settings(flags: &Flags) -> ControllerSettings {
     let (namespace, gates) = (flags.namespace.clone(), flags.gates());
-    let mut settings = Settings { namespace, gates, ..Settings::default() };
+    let mut settings = ControllerSettings { namespace, gates, ..ControllerSettings::default() };
     settings.rollout.webhook = flags.webhook_bind_address != Address::Off;
     let interval = flags.reconcile_interval.try_into();
     settings.engine.interval = interval.unwrap_or(jiff::SignedDuration::MAX);
@@ -209,6 +212,6 @@ pub(crate) fn settings(flags: &Flags) -> Settings {
 }
 
 #[cfg(test)]
-mod judge;
+mod authorizer;
 #[cfg(test)]
-mod under_its_roles;
+mod rbac_tests;

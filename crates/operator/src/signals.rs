@@ -5,7 +5,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tracing::warn;
 
 /// The exit code after a second stop signal: 128 + SIGINT, by shell convention.
-const IMPATIENT: i32 = 130;
+const FORCED_EXIT: i32 = 130;
 
 /// Resolves at the first SIGTERM or SIGINT; the second one ends the process at once.
 ///
@@ -25,7 +25,7 @@ pub fn shutdown() -> std::io::Result<impl Future<Output = ()> + Send> {
         tokio::spawn(async move {
             next().await;
             warn!("second stop signal; exiting immediately");
-            std::process::exit(IMPATIENT);
+            std::process::exit(FORCED_EXIT);
         });
     })
 }

@@ -12,7 +12,7 @@ use tracing::info;
 ///
 /// # Errors
 /// The process's own, or [`Error::StopTimedOut`].
-pub(crate) async fn until_told(
+pub(crate) async fn run_until_shutdown(
     process: impl Future<Output = Result<(), Error>>,
     shutdown: impl Future<Output = ()>,
     stop: CancellationToken,
@@ -50,14 +50,14 @@ mod tests {
             Ok(())
         };
         let begun = tokio::time::Instant::now();
-        until_told(process, ready(()), stop, LIMIT).await.unwrap();
+        run_until_shutdown(process, ready(()), stop, LIMIT).await.unwrap();
         assert_eq!(begun.elapsed(), Duration::from_secs(5));
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_stop_that_takes_too_long_is_cut_off() {
         let begun = tokio::time::Instant::now();
-        let error = until_told(pending(), ready(()), CancellationToken::new(), LIMIT).await;
+        let error = run_until_shutdown(pending(), ready(()), CancellationToken::new(), LIMIT).await;
         assert!(matches!(error, Err(Error::StopTimedOut(LIMIT))), "{error:?}");
         assert_eq!(begun.elapsed(), LIMIT);
     }
@@ -66,7 +66,7 @@ mod tests {
     async fn a_process_that_fails_is_not_waited_for() {
         let lost = || Error::LeaseLost { lease: "sluice/sluice".into() };
         let stop = CancellationToken::new();
-        let error = until_told(ready(Err(lost())), pending(), stop.clone(), LIMIT).await;
+        let error = run_until_shutdown(ready(Err(lost())), pending(), stop.clone(), LIMIT).await;
         assert_eq!(error.unwrap_err().to_string(), lost().to_string());
         assert!(!stop.is_cancelled());
     }

@@ -70,9 +70,9 @@ fn key_of(raw: &Value) -> cluster::Key {
 }
 
 /// Namespace, kind and name of a workload.
-type WorkloadKey = (String, Option<Kind>, String);
+type LookupKey = (String, Option<Kind>, String);
 
-fn key(raw: &Value, reference: &WorkloadRef) -> WorkloadKey {
+fn key(raw: &Value, reference: &WorkloadRef) -> LookupKey {
     let namespace = raw["metadata"]["namespace"].as_str().unwrap_or_default().to_owned();
     (namespace, kind::of(reference), reference.name.clone())
 }
@@ -82,7 +82,7 @@ async fn workloads(
     session: &Session,
     rollouts: &[&Value],
     namespace: Option<&str>,
-) -> Result<BTreeMap<WorkloadKey, Value>, VerbError> {
+) -> Result<BTreeMap<LookupKey, Value>, VerbError> {
     let mut found = BTreeMap::new();
     for kind in Kind::ALL {
         let manages_kind = |raw: &&Value| {

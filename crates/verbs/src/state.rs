@@ -1,6 +1,6 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
-use api::batches::{Condition, Rollout, StepPause};
+use api::batches::{Rollout, StatusCondition, StepPause};
 use engine::front::rollout::{Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
@@ -129,16 +129,16 @@ impl RolloutState {
 }
 
 /// The condition Blocked.
-fn blocked(rollout: &Rollout) -> Option<&Condition> {
+fn blocked(rollout: &Rollout) -> Option<&StatusCondition> {
     condition(rollout, "Blocked").filter(|it| it.status == "True")
 }
 
 /// The condition Blocked, if it is about the Pods of the current step.
-pub fn held(rollout: &Rollout) -> Option<&Condition> {
+pub fn held(rollout: &Rollout) -> Option<&StatusCondition> {
     blocked(rollout).filter(|it| is_of_release(it))
 }
 
-fn is_of_release(blocked: &Condition) -> bool {
+fn is_of_release(blocked: &StatusCondition) -> bool {
     Reason::of(&blocked.reason).is_some_and(Reason::blocks)
 }
 

@@ -1,9 +1,9 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use api::batches::Condition;
+use api::batches::StatusCondition;
 use cluster::elector;
-use cluster::lease::{Durations, LeaseFacts};
+use cluster::lease::{Durations, LeaseRecord};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
@@ -40,14 +40,14 @@ impl Warning {
 }
 
 /// The warnings among the conditions of a Rollout or BatchRelease.
-pub(crate) fn from_conditions(conditions: &[Condition]) -> Vec<Warning> {
-    let warns = |it: &&Condition| {
+pub(crate) fn from_conditions(conditions: &[StatusCondition]) -> Vec<Warning> {
+    let warns = |it: &&StatusCondition| {
         matches!(
             (it.type_.as_str(), it.status.as_str()),
             ("ChangesHeld", "False") | ("Surplus", "True")
         )
     };
-    let warning = |it: &Condition| Warning {
+    let warning = |it: &StatusCondition| Warning {
         reason: it.reason.clone(),
         message: it.message.clone(),
         silent_since: None,
@@ -58,7 +58,7 @@ pub(crate) fn from_conditions(conditions: &[Condition]) -> Vec<Warning> {
 /// The warnings of a Rollout's BatchRelease.
 pub(crate) fn from_release(release: &Value) -> Vec<Warning> {
     let conditions =
-        serde_json::from_value::<Vec<Condition>>(release["status"]["conditions"].clone());
+        serde_json::from_value::<Vec<StatusCondition>>(release["status"]["conditions"].clone());
     from_conditions(&conditions.unwrap_or_default())
 }
 
@@ -95,7 +95,7 @@ impl OperatorLeases {
     /// A warning if the Lease of this namespace's operator has expired. Without a Lease nothing is known.
     pub(crate) fn silence(&self, namespace: &str) -> Option<Warning> {
         let leases = self.leases.iter().filter_map(|raw| {
-            let (home, lease) = (raw["metadata"]["namespace"].as_str()?, LeaseFacts::read(raw));
+            let (home, lease) = (raw["metadata"]["namespace"].as_str()?, LeaseRecord::read(raw));
             // A Lease does not say what its holder serves; one elsewhere may be another team's.
             let usual = [namespace, DEFAULT_NAMESPACE].contains(&home);
             Some((usual, lease.renewed.parse::<Timestamp>().ok()?, lease.seconds, home))

@@ -40,7 +40,7 @@ async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
     if !admission && scenario.theme != "kruise" {
         serve_only_v1alpha1(&harness).await;
     }
-    let mut settings = controller::Settings::default();
+    let mut settings = controller::ControllerSettings::default();
     settings.rollout.webhook = admission;
     let (router, refused) = rights::of_the_account(&harness).await;
     let operator = harness.operator(router, "operator", settings);

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use controller::Settings;
+use controller::ControllerSettings;
 use kube::Client;
 use scenarios::env::Kind;
 use scenarios::kinds;
@@ -120,7 +120,7 @@ fn a_rollout_waits_for_kruise_and_says_so() {
             let stage = Stage::set().await;
             let definition = stage.take_away(kind).await;
             let harness = &stage.harness;
-            let operator = harness.operator(harness.router(), "one", Settings::default());
+            let operator = harness.operator(harness.router(), "one", ControllerSettings::default());
             harness.admit_by(operator.admission.clone()).await;
             stage.roll_out(kind).await;
             stage.until(&format!("{ROLLOUTS}/web"), "it says what is missing", says_so).await;
@@ -138,7 +138,7 @@ fn kruise_may_go_and_come_again_under_an_operator() {
         in_virtual_time(async {
             let stage = Stage::set().await;
             let harness = &stage.harness;
-            let operator = harness.operator(harness.router(), "one", Settings::default());
+            let operator = harness.operator(harness.router(), "one", ControllerSettings::default());
             harness.admit_by(operator.admission.clone()).await;
             let workload = kind.manifest("web", 2);
             stage.user("POST", &kind.path("default"), &workload).await;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
-use controller::Settings;
+use controller::ControllerSettings;
 use kube::Client;
 use scenarios::env::Kind;
 use scenarios::kinds;
@@ -94,7 +94,7 @@ async fn raced_to_its_end(kind: Kind, steps: Value, answer: Value) -> usize {
     let client = harness.client();
     let answered = Answered::default();
     let router = raced(&harness, &answer, &answered);
-    let operator = harness.operator(router, "one", Settings::default());
+    let operator = harness.operator(router, "one", ControllerSettings::default());
     harness.admit_by(operator.admission.clone()).await;
     at_rest(&client, kind, &steps).await;
     let image = json!({"spec": {"template": {"spec": {"containers": [

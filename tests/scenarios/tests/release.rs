@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
-use controller::Settings;
+use controller::ControllerSettings;
 use kube::Client;
 use scenarios::env::{
     ADVANCED_DAEMONSETS, ADVANCED_SETS, CLONESETS, DAEMONSETS, DEPLOYMENTS, Kind, SETS,
@@ -210,7 +210,8 @@ impl Play {
             for number in 0.. {
                 let router = self.count.layer(self.harness.router());
                 let identity = format!("operator-{number}");
-                let operator = self.harness.operator(router, &identity, Settings::default());
+                let operator =
+                    self.harness.operator(router, &identity, ControllerSettings::default());
                 self.count.dead.notified().await;
                 operator.kill().await;
             }
@@ -301,7 +302,7 @@ fn a_statefulset_of_a_hundred_takes_a_tenth_of_what_the_original_asks() {
 fn with_the_gate_a_release_that_is_deleted_leaves_its_workload_held() {
     in_virtual_time(async {
         let play = Play::begin(DEPLOYMENTS, 4).await;
-        let mut settings = Settings::default();
+        let mut settings = ControllerSettings::default();
         settings.gates.keep_workload_paused_on_rollout_deletion = true;
         let operator = play.harness.operator(play.harness.router(), "operator", settings);
         let path = play.path();
@@ -328,7 +329,7 @@ fn with_the_gate_a_release_that_is_deleted_leaves_its_workload_held() {
 fn without_the_gate_no_deployment_is_taken_over() {
     in_virtual_time(async {
         let play = Play::begin(DEPLOYMENTS, 4).await;
-        let mut settings = Settings::default();
+        let mut settings = ControllerSettings::default();
         settings.gates.advanced_deployment = false;
         let operator = play.harness.operator(play.harness.router(), "operator", settings);
         let path = play.path();

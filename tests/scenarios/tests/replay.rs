@@ -11,7 +11,7 @@ use std::iter::Peekable;
 use std::path::Path;
 use std::time::Duration;
 
-use controller::Settings;
+use controller::ControllerSettings;
 use kube::Client;
 use scenarios::env::{
     ADVANCED_DAEMONSETS, ADVANCED_SETS, CLONESETS, DAEMONSETS, DEPLOYMENTS, Kind, SETS,
@@ -295,7 +295,7 @@ fn expected<'a>(words: &[&str], lines: &mut Peekable<impl Iterator<Item = &'a st
 /// Plays one recording.
 async fn play(kind: Kind, case: &str, text: &str) -> Differences {
     let harness = Harness::with_kruise(1).await;
-    let operator = harness.operator(harness.router(), "one", Settings::default());
+    let operator = harness.operator(harness.router(), "one", ControllerSettings::default());
     harness.admit_by(operator.admission.clone()).await;
     let play = Play { client: harness.client(), kind };
     let mut differences = Differences::default();

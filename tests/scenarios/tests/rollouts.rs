@@ -9,7 +9,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
-use controller::Settings;
+use controller::ControllerSettings;
 use kube::Client;
 use scenarios::env::{DEPLOYMENTS, Kind};
 use scenarios::kinds::{self, meant};
@@ -130,7 +130,7 @@ impl Stage {
         pods.map(|pod| pod["metadata"]["uid"].as_str().unwrap().to_owned()).collect()
     }
 
-    fn operator(&self, settings: Settings) -> Operator {
+    fn operator(&self, settings: ControllerSettings) -> Operator {
         self.harness.operator(self.harness.router(), "one", settings)
     }
 
@@ -144,7 +144,7 @@ impl Stage {
 fn behind_the_gate_a_release_leaves_a_history_of_its_steps() {
     in_virtual_time(async {
         let stage = Stage::set().await;
-        let mut settings = Settings::default();
+        let mut settings = ControllerSettings::default();
         settings.gates.rollout_history = true;
         let operator = stage.operator(settings);
         stage.at_rest().await;
@@ -172,7 +172,7 @@ fn behind_the_gate_a_release_leaves_a_history_of_its_steps() {
 fn a_rollout_with_a_long_name_leaves_a_history() {
     in_virtual_time(async {
         let stage = Stage::set().await;
-        let mut settings = Settings::default();
+        let mut settings = ControllerSettings::default();
         settings.gates.rollout_history = true;
         let operator = stage.operator(settings);
         let name = "payments".repeat(9);
@@ -191,7 +191,7 @@ fn an_approval_during_a_crash_loop_takes_effect_a_minute_after_the_pod_recovers(
     for kind in kinds::all() {
         in_virtual_time(async move {
             let stage = Stage::of(kind).await;
-            let operator = stage.operator(Settings::default());
+            let operator = stage.operator(ControllerSettings::default());
             stage.at_rest().await;
             stage.healthy().await;
             stage.change().await;
@@ -228,7 +228,7 @@ fn an_approval_during_a_crash_loop_takes_effect_a_minute_after_the_pod_recovers(
 fn behind_the_gate_a_deleted_rollout_leaves_its_workload_where_it_stands() {
     in_virtual_time(async {
         let stage = Stage::set().await;
-        let mut settings = Settings::default();
+        let mut settings = ControllerSettings::default();
         settings.gates.keep_workload_paused_on_rollout_deletion = true;
         let operator = stage.operator(settings);
         stage.at_rest().await;
@@ -258,7 +258,7 @@ fn while_the_originals_manager_runs_nothing_is_done_and_then_it_goes_on() {
                     "renewTime": renewed},
             })
         };
-        let operator = stage.operator(Settings::default());
+        let operator = stage.operator(ControllerSettings::default());
         stage.at_rest().await;
         stage.healthy().await;
         stage.user("POST", LEASES, &lease("2026-01-01T00:00:00.000000Z")).await;
@@ -298,7 +298,7 @@ fn a_finished_rollout_asks_for_nothing_any_more() {
                 heard.lock().unwrap().push(format!("{} {}", request.method(), request.uri()));
                 next.run(request)
             }));
-        let operator = stage.harness.operator(router, "one", Settings::default());
+        let operator = stage.harness.operator(router, "one", ControllerSettings::default());
         stage.at_rest().await;
         stage.healthy().await;
         stage.change().await;
@@ -357,7 +357,7 @@ impl Grave {
 async fn lived_through(kind: Kind, at: Option<u32>, after: bool) -> (u32, Value) {
     let stage = Stage::of(kind).await;
     let grave = Grave { writes: Arc::default(), died: Arc::default() };
-    let mut settings = Settings::default();
+    let mut settings = ControllerSettings::default();
     settings.gates.rollout_history = true;
     let router = grave.router(stage.harness.router(), at, after);
     let first = stage.harness.operator(router, "one", settings.clone());

@@ -13,7 +13,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
 use cluster::Caches;
-use controller::Settings;
+use controller::ControllerSettings;
 use futures::future::join_all;
 use kube::Client;
 use simcluster::json::json;
@@ -77,7 +77,7 @@ struct Left {
 /// Rolls one set to its end.
 async fn play(pods: u32) -> Left {
     let harness = Harness::with(1, |options| options.nodes = 10).await;
-    let operator = harness.operator(harness.router(), "caches", Settings::default());
+    let operator = harness.operator(harness.router(), "caches", ControllerSettings::default());
     let client = harness.client();
     let start = Start {
         replicas: pods,

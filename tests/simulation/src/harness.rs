@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use axum::Router;
 use cluster::{Clock, Durations, Elector};
-use controller::admission::{Admission, hooks};
-use controller::{Context, Controller, Lost, Metrics, Settings, Triggers};
+use controller::admission::{Webhook, hooks};
+use controller::{Context, Controller, ControllerSettings, LeaseLost, Metrics, Triggers};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -87,7 +87,12 @@ impl Harness {
     }
 
     /// An operator on `router`, with an election of its own under `identity`.
-    pub fn operator(&self, router: Router, identity: &str, settings: Settings) -> Operator {
+    pub fn operator(
+        &self,
+        router: Router,
+        identity: &str,
+        settings: ControllerSettings,
+    ) -> Operator {
         self.operator_with(router, identity, settings, |_| {})
     }
 
@@ -96,7 +101,7 @@ impl Harness {
         &self,
         router: Router,
         identity: &str,
-        settings: Settings,
+        settings: ControllerSettings,
         prepare: impl FnOnce(&mut Controller),
     ) -> Operator {
         let client = Client::new(router, "default");
@@ -111,18 +116,18 @@ impl Harness {
         );
         let triggers = Triggers::new();
         let metrics = Metrics::default();
-        let admission = Admission {
+        let admission = Webhook {
             triggers: triggers.clone(),
             clock: self.clock.clone(),
             settings: settings.engine,
-            rules: api::batches::Rules::default(),
+            rules: api::batches::ValidationOptions::default(),
             gates: settings.gates,
             metrics: metrics.clone(),
         };
         let context = Context {
             client,
             clock: self.clock.clone(),
-            settings: Settings { identity: identity.to_owned(), ..settings },
+            settings: ControllerSettings { identity: identity.to_owned(), ..settings },
             leadership,
             metrics,
             triggers,
@@ -140,7 +145,7 @@ impl Harness {
             let out = tokio::select! {
                 biased;
                 out = run => out,
-                () = &mut election => Err(Lost),
+                () = &mut election => Err(LeaseLost),
             };
             if out.is_ok() {
                 ended.notify_one();
@@ -153,7 +158,7 @@ impl Harness {
 
     /// Lets an operator's admission service judge what clients write, and convert what they read, in
     /// process.
-    pub async fn admit_by(&self, admission: Admission) {
+    pub async fn admit_by(&self, admission: Webhook) {
         self.cluster.register_webhook_service(Arc::new(move |call| {
             let path = call.url.as_deref().and_then(|url| url.strip_prefix(DOOR));
             let answer = admission.answer(path.unwrap_or(&call.path), &(&call.review).into());
@@ -179,10 +184,10 @@ impl Drop for Harness {
 
 /// A running operator.
 pub struct Operator {
-    loop_: JoinHandle<Result<(), Lost>>,
+    loop_: JoinHandle<Result<(), LeaseLost>>,
     stop: Arc<Notify>,
     /// Its admission service.
-    pub admission: Admission,
+    pub admission: Webhook,
 }
 
 impl Operator {
@@ -193,9 +198,9 @@ impl Operator {
     }
 
     /// Asks it to stop, and waits until it has.
-    pub async fn stop(self) -> Result<(), Lost> {
+    pub async fn stop(self) -> Result<(), LeaseLost> {
         self.stop.notify_one();
-        self.loop_.await.unwrap_or(Err(Lost))
+        self.loop_.await.unwrap_or(Err(LeaseLost))
     }
 
     /// Whether it has ended by itself: it lost its lease.

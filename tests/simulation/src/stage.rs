@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::Settings;
-use controller::admission::Admission;
+use controller::ControllerSettings;
+use controller::admission::Webhook;
 use simcluster::fault::{FaultPlan, Faults, Rates, When};
 use simcluster::json::Value;
 
@@ -127,7 +127,8 @@ impl Stage {
     fn live(&mut self, who: &str, faults: &Faults) -> Operator {
         self.lives += 1;
         let router = faults.wrap(self.witness.before(self.harness.router()));
-        let settings = Settings { seed: self.harness.seed, ..Settings::default() };
+        let settings =
+            ControllerSettings { seed: self.harness.seed, ..ControllerSettings::default() };
         self.harness.operator(router, &format!("{who}-{}", self.lives), settings)
     }
 
@@ -189,7 +190,7 @@ impl Stage {
     }
 
     /// The admission service of the operator that lives now.
-    pub fn admission(&self) -> Option<Admission> {
+    pub fn admission(&self) -> Option<Webhook> {
         self.operator.as_ref().map(|operator| operator.admission.clone())
     }
 

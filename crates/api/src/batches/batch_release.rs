@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::replicas::IntOrString;
 use super::rollout::WorkloadRef;
-use super::rollout_status::{Condition, is_zero};
+use super::rollout_status::{StatusCondition, is_zero};
 use super::schema;
 
 /// The workload to release, and how far the release may go.
@@ -46,7 +46,7 @@ pub struct BatchReleaseSpec {
 
     /// The batches.
     #[serde(default)]
-    pub release_plan: ReleasePlan,
+    pub release_plan: ReleasePlanSpec,
 
     #[serde(flatten)]
     #[schemars(skip)]
@@ -59,7 +59,7 @@ pub struct BatchReleaseSpec {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain)]
-pub struct ReleasePlan {
+pub struct ReleasePlanSpec {
     /// The batches, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub batches: Option<Vec<Batch>>,
@@ -122,7 +122,7 @@ pub struct Batch {
 pub struct BatchReleaseStatus {
     /// Conditions that report progress and problems.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub conditions: Vec<Condition>,
+    pub conditions: Vec<StatusCondition>,
 
     /// The current batch.
     pub canary_status: BatchStatus,

@@ -99,4 +99,4 @@ pub const POD_TEMPLATE_HASH: &str = "pod-template-hash";
 
 /// The Lease of the OpenKruise Rollouts manager. While it is renewed, that manager drives the
 /// workloads.
-pub const ORIGINAL_LEASE: &str = "71ddec2c.kruise.io";
+pub const KRUISE_LEASE: &str = "71ddec2c.kruise.io";

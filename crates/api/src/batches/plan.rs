@@ -4,14 +4,14 @@ use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use thiserror::Error;
 
-use super::batch_release::ReleasePlan;
+use super::batch_release::ReleasePlanSpec;
 use super::replicas::{IntOrString, NotACount};
-use super::rollout::{Canary, Pause, Strategy};
+use super::rollout::{CanaryStrategy, PauseSpec, RolloutStrategy};
 use crate::canonical::fingerprint;
 
 /// The steps of a Rollout or the batches of a BatchRelease, in order; at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub struct StepPlan {
     pub steps: Vec<PlanStep>,
     /// Unready updated Pods that a batch may have; `None` for the workload's maxUnavailable.
     pub failure_threshold: Option<IntOrPercent>,
@@ -55,9 +55,9 @@ pub enum PlanError {
     Threshold(NotACount),
 }
 
-impl Plan {
+impl StepPlan {
     /// The steps of a Rollout.
-    pub fn of_canary(canary: &Canary) -> Result<Self, PlanError> {
+    pub fn of_canary(canary: &CanaryStrategy) -> Result<Self, PlanError> {
         let steps = canary.steps.as_deref().unwrap_or_default().iter();
         Self::new(
             steps.map(|step| (step.common.replicas.as_ref(), pause(step.common.pause.as_ref()))),
@@ -66,7 +66,7 @@ impl Plan {
     }
 
     /// The batches of a BatchRelease.
-    pub fn of_release(plan: &ReleasePlan) -> Result<Self, PlanError> {
+    pub fn of_release(plan: &ReleasePlanSpec) -> Result<Self, PlanError> {
         let batches = plan.batches.as_deref().unwrap_or_default().iter();
         Self::new(
             batches.map(|batch| (Some(&batch.canary_replicas), StepPause::Seconds(0))),
@@ -124,7 +124,7 @@ impl Plan {
 }
 
 /// A negative duration counts as zero, as in OpenKruise Rollouts.
-fn pause(pause: Option<&Pause>) -> StepPause {
+fn pause(pause: Option<&PauseSpec>) -> StepPause {
     match pause.and_then(|pause| pause.duration) {
         None => StepPause::Approval,
         Some(seconds) => StepPause::Seconds(u32::try_from(seconds.max(0)).unwrap_or(u32::MAX)),
@@ -133,7 +133,7 @@ fn pause(pause: Option<&Pause>) -> StepPause {
 
 /// Hashes a Rollout's strategy without `paused`, the threshold and the pauses. Editing those during
 /// a release does not count as a new plan.
-pub fn plan_hash(strategy: &Strategy) -> String {
+pub fn plan_hash(strategy: &RolloutStrategy) -> String {
     let mut strategy = serde_json::to_value(strategy).unwrap_or_default();
     if let Some(map) = strategy.as_object_mut() {
         map.remove("paused");
@@ -150,7 +150,7 @@ pub fn plan_hash(strategy: &Strategy) -> String {
 }
 
 /// Hashes a BatchRelease's whole plan, including `batchPartition`.
-pub fn release_plan_hash(plan: &ReleasePlan) -> String {
+pub fn release_plan_hash(plan: &ReleasePlanSpec) -> String {
     fingerprint(&serde_json::to_value(plan).unwrap_or_default())
 }
 
@@ -159,15 +159,15 @@ mod tests {
     use proptest::prelude::*;
     use serde_json::json;
 
-    use super::super::rollout::Strategy;
+    use super::super::rollout::RolloutStrategy;
     use super::*;
 
-    fn strategy(steps: &Value) -> Strategy {
+    fn strategy(steps: &Value) -> RolloutStrategy {
         serde_json::from_value(json!({"canary": {"steps": steps}})).unwrap()
     }
 
-    fn plan(steps: &Value) -> Result<Plan, PlanError> {
-        Plan::of_canary(&strategy(steps).canary.unwrap())
+    fn plan(steps: &Value) -> Result<StepPlan, PlanError> {
+        StepPlan::of_canary(&strategy(steps).canary.unwrap())
     }
 
     fn check(sizes: &Value, replicas: u32, expect: &[u32]) {
@@ -235,12 +235,12 @@ mod tests {
 
     #[test]
     fn a_release_plan_is_read_as_well() {
-        let plan: ReleasePlan = serde_json::from_value(json!({
+        let plan: ReleasePlanSpec = serde_json::from_value(json!({
             "batches": [{"canaryReplicas": 1}, {"canaryReplicas": "50%"}],
             "failureThreshold": "10%",
         }))
         .unwrap();
-        let read = Plan::of_release(&plan).unwrap();
+        let read = StepPlan::of_release(&plan).unwrap();
         assert_eq!(read.targets(10), [1, 5]);
         assert_eq!(read.failure_threshold, Some(IntOrPercent::Percent(10)));
         let mut further = plan.clone();

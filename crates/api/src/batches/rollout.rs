@@ -50,7 +50,7 @@ pub struct RolloutSpec {
 
     /// The release strategy.
     #[serde(default)]
-    pub strategy: Strategy,
+    pub strategy: RolloutStrategy,
 
     /// If true, changes of the workload are no longer held. During a release, the remaining Pods
     /// are updated.
@@ -94,14 +94,14 @@ impl WorkloadRef {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = one_strategy)]
-pub struct Strategy {
+pub struct RolloutStrategy {
     /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
     /// Release in batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub canary: Option<Canary>,
+    pub canary: Option<CanaryStrategy>,
 
     /// Blue-green release settings. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -117,11 +117,11 @@ pub struct Strategy {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_steps)]
-pub struct Canary {
+pub struct CanaryStrategy {
     /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 50))]
-    pub steps: Option<Vec<Step>>,
+    pub steps: Option<Vec<CanaryStep>>,
 
     /// Requests a canary Deployment, which is not supported. Ignored for other workload kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -167,7 +167,7 @@ pub struct CanaryFields {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_replicas)]
-pub struct Step {
+pub struct CanaryStep {
     /// Share of the traffic. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
@@ -191,7 +191,7 @@ pub struct StepFields {
 
     /// The pause at the end of this step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pause: Option<Pause>,
+    pub pause: Option<PauseSpec>,
 
     /// Requests to route to the new Pods. Stored, but has no effect on batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -208,7 +208,7 @@ pub struct StepFields {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain)]
-pub struct Pause {
+pub struct PauseSpec {
     /// Seconds to wait before the release continues. If unset, it waits for approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::seconds")]

@@ -33,7 +33,7 @@ pub struct RolloutStatus {
 
     /// Conditions such as Progressing, Succeeded and Terminating.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub conditions: Vec<Condition>,
+    pub conditions: Vec<StatusCondition>,
 
     /// Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -130,7 +130,7 @@ pub struct CanaryStatus {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["message", "reason", "status", "type"]))]
-pub struct Condition {
+pub struct StatusCondition {
     /// Type of the condition.
     #[serde(rename = "type")]
     pub type_: String,

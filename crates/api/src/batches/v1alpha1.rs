@@ -43,7 +43,7 @@ pub struct RolloutSpec {
     pub object_ref: ObjectRef,
 
     /// The release strategy.
-    pub strategy: Strategy,
+    pub strategy: RolloutStrategy,
 
     /// Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the workload instead.
     #[serde(default, rename = "rolloutID", skip_serializing_if = "Option::is_none")]
@@ -71,14 +71,14 @@ pub struct ObjectRef {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = one_strategy)]
-pub struct Strategy {
+pub struct RolloutStrategy {
     /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
     /// Release in batches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub canary: Option<Canary>,
+    pub canary: Option<CanaryStrategy>,
 
     /// Blue-green release settings. Stored, but not supported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -90,10 +90,10 @@ pub struct Strategy {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_steps)]
-pub struct Canary {
+pub struct CanaryStrategy {
     /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub steps: Option<Vec<Step>>,
+    pub steps: Option<Vec<CanaryStep>>,
 
     /// The fields shared with v1beta1.
     #[serde(flatten)]
@@ -105,7 +105,7 @@ pub struct Canary {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_size)]
-pub struct Step {
+pub struct CanaryStep {
     /// Percent of the traffic; without replicas, percent of the Pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]
@@ -174,5 +174,5 @@ pub struct BatchReleaseSpec {
     /// A reference to the workload.
     pub target_reference: ObjectRef,
     /// The batches.
-    pub release_plan: super::batch_release::ReleasePlan,
+    pub release_plan: super::batch_release::ReleasePlanSpec,
 }

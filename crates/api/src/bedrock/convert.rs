@@ -13,9 +13,10 @@ use kube::ResourceExt;
 use serde_json::Value;
 
 use super::desired::{Desired, DesiredError, desired};
-use super::spec::{StatefulsetRollout, UnhealthyPods, VersionLeak};
+use super::spec::{StatefulsetRollout, UnhealthyPodPolicy, VersionLeakPolicy};
 use super::status::{
-    BuildMetadata, Condition, Phase, Pod, StatefulsetApplied, StatefulsetRolloutStatus,
+    BuildMetadata, PodEntry, RolloutPhase, StatefulsetApplied, StatefulsetRolloutStatus,
+    StatusCondition,
 };
 use super::version::pod_version;
 
@@ -39,14 +40,14 @@ pub fn engine_rollout(resource: &StatefulsetRollout) -> Result<(Rollout, Desired
         min_eviction_interval: SignedDuration::from_secs(spec.min_pod_eviction_interval_seconds()),
         progress_deadline: SignedDuration::from_secs(spec.progress_deadline_seconds()),
         unhealthy_pods: match spec.unhealthy_pods.unwrap_or_default() {
-            UnhealthyPods::Report => engine::world::UnhealthyPods::Report,
-            UnhealthyPods::Replace => engine::world::UnhealthyPods::Replace,
+            UnhealthyPodPolicy::Report => engine::world::UnhealthyPods::Report,
+            UnhealthyPodPolicy::Replace => engine::world::UnhealthyPods::Replace,
         },
         version_leak: match spec.version_leak.unwrap_or_default() {
-            VersionLeak::Ignore => engine::front::statefulset_rollout::VersionLeak::Ignore,
-            VersionLeak::Report => engine::front::statefulset_rollout::VersionLeak::Report,
-            VersionLeak::Pause => engine::front::statefulset_rollout::VersionLeak::Pause,
-            VersionLeak::Prevent => engine::front::statefulset_rollout::VersionLeak::Prevent,
+            VersionLeakPolicy::Ignore => engine::front::statefulset_rollout::VersionLeak::Ignore,
+            VersionLeakPolicy::Report => engine::front::statefulset_rollout::VersionLeak::Report,
+            VersionLeakPolicy::Pause => engine::front::statefulset_rollout::VersionLeak::Pause,
+            VersionLeakPolicy::Prevent => engine::front::statefulset_rollout::VersionLeak::Prevent,
         },
         desired_hash: desired.hash().to_owned(),
         replicas: spec.statefulset.replicas().map(narrow),
@@ -81,11 +82,11 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
     };
     inner::Status {
         phase: status.phase.map(|phase| match phase {
-            Phase::RolloutPending => inner::Phase::Pending,
-            Phase::RolloutInProgress => inner::Phase::InProgress,
-            Phase::RolloutPaused => inner::Phase::Paused,
-            Phase::RolloutDone => inner::Phase::Done,
-            Phase::RolloutFailed => inner::Phase::Failed,
+            RolloutPhase::RolloutPending => inner::Phase::Pending,
+            RolloutPhase::RolloutInProgress => inner::Phase::InProgress,
+            RolloutPhase::RolloutPaused => inner::Phase::Paused,
+            RolloutPhase::RolloutDone => inner::Phase::Done,
+            RolloutPhase::RolloutFailed => inner::Phase::Failed,
         }),
         percent_requested: status.percent_requested.and_then(|percent| u8::try_from(percent).ok()),
         reason: status.reason.clone(),
@@ -136,11 +137,11 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         (status.updated_replicas, status.target_replicas, status.replicas);
     StatefulsetRolloutStatus {
         phase: status.phase.map(|phase| match phase {
-            inner::Phase::Pending => Phase::RolloutPending,
-            inner::Phase::InProgress => Phase::RolloutInProgress,
-            inner::Phase::Paused => Phase::RolloutPaused,
-            inner::Phase::Done => Phase::RolloutDone,
-            inner::Phase::Failed => Phase::RolloutFailed,
+            inner::Phase::Pending => RolloutPhase::RolloutPending,
+            inner::Phase::InProgress => RolloutPhase::RolloutInProgress,
+            inner::Phase::Paused => RolloutPhase::RolloutPaused,
+            inner::Phase::Done => RolloutPhase::RolloutDone,
+            inner::Phase::Failed => RolloutPhase::RolloutFailed,
         }),
         percent_requested: status.percent_requested.map(i64::from),
         reason: status.reason.clone(),
@@ -205,8 +206,8 @@ fn at_rest<'a>(
     }
 }
 
-fn row_out(row: &PodRow, status: &inner::Status) -> Pod {
-    let mut pod = Pod {
+fn row_out(row: &PodRow, status: &inner::Status) -> PodEntry {
+    let mut pod = PodEntry {
         name: row.name.clone(),
         uid: row.uid.0.clone(),
         node: row.node.clone(),
@@ -235,7 +236,7 @@ fn row_out(row: &PodRow, status: &inner::Status) -> Pod {
     pod
 }
 
-fn row_in(pod: &Pod, status: &StatefulsetRolloutStatus) -> PodRow {
+fn row_in(pod: &PodEntry, status: &StatefulsetRolloutStatus) -> PodRow {
     let state = PodState::of(&pod.state).unwrap_or(PodState::Missing);
     let (mut revision, mut version) = (pod.revision.clone(), pod.version.clone());
     if status.pods.len() >= SHORT_ROWS_FROM && revision.is_empty() {
@@ -264,8 +265,8 @@ fn row_in(pod: &Pod, status: &StatefulsetRolloutStatus) -> PodRow {
     }
 }
 
-fn condition_out(condition: &inner::Condition) -> Condition {
-    Condition {
+fn condition_out(condition: &inner::Condition) -> StatusCondition {
+    StatusCondition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         reason: condition.reason.name().to_owned(),
@@ -275,7 +276,7 @@ fn condition_out(condition: &inner::Condition) -> Condition {
     }
 }
 
-fn condition_in(condition: &Condition) -> Option<inner::Condition> {
+fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
         holds: condition.status == "True",

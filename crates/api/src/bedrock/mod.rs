@@ -23,13 +23,13 @@ pub use matches::{drift, matches};
 pub use quantity::amount;
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use spec::{
-    Bapi, NotifyLevel, ServiceDiscovery, StatefulsetRollout, StatefulsetRolloutSpec, UnhealthyPods,
-    VersionLeak,
+    Bapi, NotifyLevel, ServiceDiscovery, StatefulsetRollout, StatefulsetRolloutSpec,
+    UnhealthyPodPolicy, VersionLeakPolicy,
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{
-    BuildMetadata, Condition, Phase, Pod, SlackMessage, StatefulsetApplied,
-    StatefulsetRolloutStatus,
+    BuildMetadata, PodEntry, RolloutPhase, SlackMessage, StatefulsetApplied,
+    StatefulsetRolloutStatus, StatusCondition,
 };
 pub use validate::{Capabilities, denies, immutable_changes, validate};
 pub use version::{PodVersion, image_version, pod_version};

@@ -96,12 +96,12 @@ pub struct StatefulsetRolloutSpec {
     /// What to do with an unready Pod whose eviction the budget refuses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::unhealthy_pods")]
-    pub unhealthy_pods: Option<UnhealthyPods>,
+    pub unhealthy_pods: Option<UnhealthyPodPolicy>,
 
     /// What to do about Pods that come back at a revision that no step released.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::version_leak")]
-    pub version_leak: Option<VersionLeak>,
+    pub version_leak: Option<VersionLeakPolicy>,
 }
 
 /// The Bedrock API callback. It needs both fields.
@@ -140,7 +140,7 @@ pub enum NotifyLevel {
 
 /// How to handle an unready Pod whose eviction the budget refuses.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
-pub enum UnhealthyPods {
+pub enum UnhealthyPodPolicy {
     /// Name the budget and its `unhealthyPodEvictionPolicy`.
     #[default]
     Report,
@@ -150,7 +150,7 @@ pub enum UnhealthyPods {
 
 /// What to do about a Pod that was lost for another reason and came back at the new revision.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
-pub enum VersionLeak {
+pub enum VersionLeakPolicy {
     Ignore,
     #[default]
     Report,

@@ -15,7 +15,7 @@ use crate::history::HistoryStatus;
 pub struct StatefulsetRolloutStatus {
     /// The phase of the rollout.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub phase: Option<Phase>,
+    pub phase: Option<RolloutPhase>,
 
     /// The percentage that this status describes; equals spec.percent at the end of a rollout.
     #[serde(rename = "percentDeployed", skip_serializing_if = "Option::is_none")]
@@ -42,7 +42,7 @@ pub struct StatefulsetRolloutStatus {
 
     /// The Pods of the StatefulSet. In a large set, entries of settled Pods are abbreviated.
     #[serde(rename = "Pods", skip_serializing_if = "Vec::is_empty")]
-    pub pods: Vec<Pod>,
+    pub pods: Vec<PodEntry>,
 
     /// When the next reconcile is due, if one is.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -88,7 +88,7 @@ pub struct StatefulsetRolloutStatus {
     /// Progressing, Available, Blocked, Leaked, NotGated.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
-    pub conditions: Vec<Condition>,
+    pub conditions: Vec<StatusCondition>,
 
     /// The revision that is rolled out.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -168,7 +168,7 @@ pub struct StatefulsetRolloutStatus {
 
 /// The phase of a rollout. RolloutDone and RolloutFailed are final.
 #[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
-pub enum Phase {
+pub enum RolloutPhase {
     RolloutPending,
     RolloutInProgress,
     RolloutPaused,
@@ -180,7 +180,7 @@ pub enum Phase {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::without_defaults)]
-pub struct Pod {
+pub struct PodEntry {
     /// Name of the Pod.
     pub name: String,
     /// UID of the Pod.
@@ -217,7 +217,7 @@ pub struct Pod {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::without_defaults)]
-pub struct Condition {
+pub struct StatusCondition {
     /// Progressing, Available, Blocked, Leaked or NotGated.
     #[serde(rename = "type")]
     pub type_: String,

@@ -39,7 +39,7 @@ pub fn validate(rollout: &Value, capabilities: &Capabilities) -> Vec<Finding> {
     names(rollout, &mut findings);
     strategy(rollout, &mut findings);
     pods(rollout, &mut findings);
-    twins(rollout, &mut findings);
+    duplicates(rollout, &mut findings);
     selector(rollout, &mut findings);
     pace(rollout, &mut findings);
     outside(rollout, *capabilities, &mut findings);
@@ -234,11 +234,11 @@ fn pods(rollout: &Value, out: &mut Vec<Finding>) {
 
 /// Rejects duplicate merge keys in lists. A plain update only warns about them, but server-side
 /// apply fails.
-fn twins(rollout: &Value, out: &mut Vec<Finding>) {
+fn duplicates(rollout: &Value, out: &mut Vec<Finding>) {
     let path = format!("{TEMPLATE}.spec");
     let Some(spec) = at(rollout, &path) else { return };
     for (list, keys) in [("volumes", &["name"][..]), ("imagePullSecrets", &["name"])] {
-        twins_of(&spec[list], keys, &format!("{path}.{list}"), out);
+        duplicates_in(&spec[list], keys, &format!("{path}.{list}"), out);
     }
     for kind in ["containers", "initContainers"] {
         let containers = spec[kind].as_array().into_iter().flatten().enumerate();
@@ -250,13 +250,13 @@ fn twins(rollout: &Value, out: &mut Vec<Finding>) {
                 ("volumeDevices", &["devicePath"]),
             ] {
                 let path = format!("{path}.{kind}[{index}].{list}");
-                twins_of(&container[list], keys, &path, out);
+                duplicates_in(&container[list], keys, &path, out);
             }
         }
     }
 }
 
-fn twins_of(list: &Value, keys: &[&str], path: &str, out: &mut Vec<Finding>) {
+fn duplicates_in(list: &Value, keys: &[&str], path: &str, out: &mut Vec<Finding>) {
     let mut seen = BTreeSet::new();
     for (index, item) in list.as_array().into_iter().flatten().enumerate() {
         let part = |key: &&str| match &item[*key] {

@@ -1,6 +1,6 @@
 //! Whatever the schemas let through can be read, converted and comes back.
 
-use api::batches::{self, BatchRelease, Plan, Rollout, Version, convert};
+use api::batches::{self, BatchRelease, Rollout, StepPlan, Version, convert};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -81,10 +81,10 @@ proptest! {
         let stored = if from == Version::V1beta1 { object } else { there };
         if stored["kind"] == "Rollout" {
             let typed: Rollout = serde_json::from_value(stored).unwrap();
-            let _ = typed.spec.strategy.canary.map(|canary| Plan::of_canary(&canary));
+            let _ = typed.spec.strategy.canary.map(|canary| StepPlan::of_canary(&canary));
         } else {
             let typed: BatchRelease = serde_json::from_value(stored).unwrap();
-            let _ = Plan::of_release(&typed.spec.release_plan);
+            let _ = StepPlan::of_release(&typed.spec.release_plan);
         }
     }
 }

@@ -323,7 +323,7 @@ fn a_conversion_makes_nothing_that_the_other_schema_drops() {
         object["metadata"] = json!({"name": "web"});
         let to = batches::Version::of(&format!("rollouts.kruise.io/{other}")).unwrap();
         let made = batches::convert(&object, to).unwrap();
-        let found = batches::validate(&made, &batches::Context::default());
+        let found = batches::validate(&made, &batches::ValidationContext::default());
         let lost: Vec<_> =
             found.iter().filter(|finding| finding.message.contains("not a field")).collect();
         assert!(lost.is_empty(), "{name}: {lost:?}");

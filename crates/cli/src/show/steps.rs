@@ -35,19 +35,19 @@ mod tests {
 
     use super::*;
 
-    use api::batches::Plan;
+    use api::batches::StepPlan;
     use cluster::Kind;
     use verbs::state::RolloutState;
     use verbs::view::plan::{steps, targets};
 
-    fn plan(sizes: &serde_json::Value) -> Plan {
+    fn plan(sizes: &serde_json::Value) -> StepPlan {
         let steps: Vec<_> = sizes
             .as_array()
             .unwrap()
             .iter()
             .map(|size| json!({"replicas": size, "pause": {"duration": 30}}))
             .collect();
-        Plan::of_canary(&serde_json::from_value(json!({"steps": steps})).unwrap()).unwrap()
+        StepPlan::of_canary(&serde_json::from_value(json!({"steps": steps})).unwrap()).unwrap()
     }
 
     #[test]

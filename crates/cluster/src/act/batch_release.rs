@@ -22,12 +22,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tracing::warn;
 
-use super::work::{Object, Work, managed, patch};
-use super::{ActReport, ApiClient, GoOn};
+use super::work::{ActionRun, Object, managed, patch};
+use super::{ActReport, ApiClient, Proceed};
+use crate::cached::{CachedPod, CachedReplicaSet};
 use crate::disrupt::Removal;
 use crate::error::Error;
-use crate::observe::batch_release::{Live, Observed};
-use crate::seen::{PodSeen, ReplicaSetSeen};
+use crate::observe::batch_release::{LiveWorkload, Observed};
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::replica_sets::{self, NAMES};
@@ -36,16 +36,16 @@ use crate::workload::{Take, extra_status_patch};
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 8;
 
-/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
 pub async fn act(
     api_client: &ApiClient,
-    seen: &Observed,
+    observed: &Observed,
     action: &Action,
-    go_on: &(dyn Fn() -> GoOn + Send + Sync),
+    proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> ActReport {
-    let subject = Subject::new(Front::BatchRelease, seen.key.clone());
-    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen };
+    let subject = Subject::new(Front::BatchRelease, observed.key.clone());
+    let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
     match action {
         Action::AddFinalizer => writer.finalizers(true).await,
         Action::RemoveFinalizer => writer.finalizers(false).await,
@@ -77,28 +77,29 @@ pub async fn act(
 }
 
 struct Writer<'a> {
-    work: Work<'a>,
-    seen: &'a Observed,
+    work: ActionRun<'a>,
+    observed: &'a Observed,
 }
 
 impl Writer<'_> {
     async fn finalizers(&mut self, stands: bool) {
-        let seen = self.seen;
-        let others = seen.release.finalizers().iter().filter(|one| *one != BATCH_RELEASE_FINALIZER);
+        let observed = self.observed;
+        let others =
+            observed.release.finalizers().iter().filter(|one| *one != BATCH_RELEASE_FINALIZER);
         let mut finalizers: Vec<&str> = others.map(String::as_str).collect();
         finalizers.extend(stands.then_some(BATCH_RELEASE_FINALIZER));
-        let object = Object::of(&self.work.subject, &seen.uid.0, &seen.resource_version);
+        let object = Object::of(&self.work.subject, &observed.uid.0, &observed.resource_version);
         self.patch(&object, json!({"metadata": {"finalizers": finalizers}})).await;
     }
 
     async fn take(&mut self, keep: Option<Original>, held: HoldBy) {
-        let seen = self.seen;
-        let (Some(live), Target::Found(body)) = (&seen.workload, &seen.world.target) else {
+        let observed = self.observed;
+        let (Some(live), Target::Found(body)) = (&observed.workload, &observed.world.target) else {
             return;
         };
         let control = json!({
             "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "BatchRelease",
-            "name": seen.key.name, "uid": seen.uid.0,
+            "name": observed.key.name, "uid": observed.uid.0,
             "controller": true, "blockOwnerDeletion": true,
         });
         let take = Take {
@@ -113,35 +114,35 @@ impl Writer<'_> {
     }
 
     async fn release(&mut self, restore: Option<Original>) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         let patch = live.workload.kind.adapter(&live.object).patcher.release(&live.object, restore);
         self.patch(&object(live), patch).await;
     }
 
     async fn strategy(&mut self, strategy: Strategy, percent: Option<u32>) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         let patcher = live.workload.kind.adapter(&live.object).patcher;
         let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
         self.patch(&object(live), patch).await;
     }
 
     async fn publish(&mut self, counts: ExtraStatus) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         self.patch(&object(live), extra_status_patch(counts)).await;
     }
 
     async fn restore_revision(&mut self, revision: &str) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         let status = Object { path: format!("{}/status", live.path), ..object(live) };
         self.patch(&status, json!({"status": {"currentRevision": revision}})).await;
     }
 
     async fn size(&mut self, name: &str, patch: impl FnOnce(&Value) -> Value) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         let Some(set) = live.sets.get(name) else { return };
         let object = Object {
-            title: ReplicaSetSeen::SOURCE.title,
-            words: format!("ReplicaSet {}/{name}", self.seen.key.namespace),
+            title: CachedReplicaSet::SOURCE.title,
+            words: format!("ReplicaSet {}/{name}", self.observed.key.namespace),
             path: format!("{}/{name}", self.replica_sets()),
             uid: &set.meta.uid,
             resource_version: &set.meta.resource_version,
@@ -154,11 +155,11 @@ impl Writer<'_> {
     /// It lists the ReplicaSets first, once per release. The Deployment controller may have created
     /// one just before the hold that the caches don't show yet, and we must not create a duplicate.
     async fn create(&mut self, size: u32) {
-        let Some(live) = &self.seen.workload else { return };
+        let Some(live) = &self.observed.workload else { return };
         if !self.work.may() {
             return;
         }
-        match twin(&self.work.api_client.client, self.replica_sets(), live).await {
+        match existing_set(&self.work.api_client.client, self.replica_sets(), live).await {
             Ok(None) => {}
             Ok(Some(name)) => {
                 let message = format!("ReplicaSet {name} already exists");
@@ -172,7 +173,7 @@ impl Writer<'_> {
             }
             let set = live.new_set(size, nth);
             let name = set["metadata"]["name"].as_str().unwrap_or_default();
-            let object = format!("ReplicaSet {}/{name}", self.seen.key.namespace);
+            let object = format!("ReplicaSet {}/{name}", self.observed.key.namespace);
             let ask = ApiRequest {
                 verb: "create",
                 object: &object,
@@ -184,26 +185,26 @@ impl Writer<'_> {
             let made = wire::ask(&self.work.api_client.client, &ask).await;
             let taken = matches!(&made, Err(Error::Conflict { .. })) && nth + 1 < NAMES;
             if !taken {
-                return self.note(ReplicaSetSeen::SOURCE.title, made);
+                return self.note(CachedReplicaSet::SOURCE.title, made);
             }
         }
     }
 
     fn replica_sets(&self) -> String {
-        let source = ReplicaSetSeen::SOURCE;
+        let source = CachedReplicaSet::SOURCE;
         let served = source.served.first().copied().unwrap_or_default();
-        source.collection(served, Some(&self.seen.key.namespace))
+        source.collection(served, Some(&self.observed.key.namespace))
     }
 
     /// Labels Pods in concurrent chunks, and stops after a chunk with a failure.
     async fn label(&mut self, pods: &[Label]) {
-        let namespace = &self.seen.key.namespace;
+        let namespace = &self.observed.key.namespace;
         for some in pods.chunks(AT_ONCE) {
             let some: Vec<&Label> = some.iter().take_while(|_| self.work.may()).collect();
             let client = &self.work.api_client.client;
             let writes = some.iter().map(async |label| {
                 let object = Object {
-                    title: PodSeen::SOURCE.title,
+                    title: CachedPod::SOURCE.title,
                     words: format!("Pod {namespace}/{}", label.name),
                     path: format!("/api/v1/namespaces/{namespace}/pods/{}", label.name),
                     uid: &label.uid.0,
@@ -215,7 +216,7 @@ impl Writer<'_> {
                 match written {
                     // The Pod was replaced or deleted.
                     Err(Error::Conflict { .. } | Error::Gone { .. }) => {}
-                    written => self.note(PodSeen::SOURCE.title, written),
+                    written => self.note(CachedPod::SOURCE.title, written),
                 }
             }
             if self.work.report.stopped.is_some() || self.work.report.error.is_some() {
@@ -241,13 +242,13 @@ impl Writer<'_> {
     fn failed(&mut self, error: &Error) {
         self.work.report.error = Some(error.name());
         let words = |message: &str, invalid| ApplyRefused {
-            hash: self.seen.world.release.plan_hash.clone(),
+            hash: self.observed.world.release.plan_hash.clone(),
             invalid,
             message: message.to_owned(),
         };
         match error {
             Error::Refused { message, code, .. } => {
-                warn!(release = %self.seen.key, message, "the API server rejected a write");
+                warn!(release = %self.observed.key, message, "the API server rejected a write");
                 self.work.report.apply_refused = Some(words(message, matches!(code, 400 | 422)));
             }
             Error::Unknown { message, retry_after, .. } => {
@@ -264,7 +265,7 @@ impl Writer<'_> {
     }
 }
 
-fn object(live: &Live) -> Object<'_> {
+fn object(live: &LiveWorkload) -> Object<'_> {
     let uid = live.object["metadata"]["uid"].as_str().unwrap_or_default();
     Object::workload(&live.workload, &live.path, uid, &live.resource_version)
 }
@@ -281,7 +282,11 @@ fn labels(mark: &Mark) -> Value {
 }
 
 /// Asks the API server for a ReplicaSet of the Deployment that already has its template.
-async fn twin(client: &Client, path: String, live: &Live) -> Result<Option<String>, Error> {
+async fn existing_set(
+    client: &Client,
+    path: String,
+    live: &LiveWorkload,
+) -> Result<Option<String>, Error> {
     let object = format!("ReplicaSets of {}", live.workload);
     let (verb, method, content) = ("list", Method::GET, Content::Json);
     // Use only `matchLabels`, which needs no escaping. Expressions would merely narrow the list.
@@ -291,12 +296,12 @@ async fn twin(client: &Client, path: String, live: &Live) -> Result<Option<Strin
     let path = format!("{path}?labelSelector={}", labels.collect::<Vec<_>>().join(","));
     let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
     let list = wire::ask(client, &ask).await?;
-    let template = crate::seen::replica_set::fingerprint(&live.object["spec"]["template"]);
+    let template = crate::cached::replica_set::fingerprint(&live.object["spec"]["template"]);
     let uid = live.object["metadata"]["uid"].as_str().unwrap_or_default();
     let sets = list["items"].as_array().into_iter().flatten();
-    let twin = sets.filter_map(|set| ReplicaSetSeen::deserialize(set).ok()).find(|set| {
+    let existing_set = sets.filter_map(|set| CachedReplicaSet::deserialize(set).ok()).find(|set| {
         let ours = set.meta.owner.as_ref().is_some_and(|owner| owner.uid == uid);
         ours && set.template == template
     });
-    Ok(twin.map(|set| set.meta.name))
+    Ok(existing_set.map(|set| set.meta.name))
 }

@@ -23,29 +23,29 @@ const LETTERS: usize = 6;
 ///
 /// # Errors
 /// The request failed or timed out.
-pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
-    let named = &seen.rollout.spec.workload_ref;
-    let name = name(seen, id);
+pub async fn begin(api_client: &ApiClient, observed: &Observed, id: &str) -> Result<(), Error> {
+    let named = &observed.rollout.spec.workload_ref;
+    let name = name(observed, id);
     let body = json!({
         "apiVersion": VERSION,
         "kind": "RolloutHistory",
         "metadata": {
-            "namespace": seen.key.namespace,
+            "namespace": observed.key.namespace,
             "name": name,
-            "labels": { ROLLOUT_ID: label::value(id), ROLLOUT_NAME: label::value(&seen.key.name) },
+            "labels": { ROLLOUT_ID: label::value(id), ROLLOUT_NAME: label::value(&observed.key.name) },
         },
         "spec": {
-            "rollout": { "rolloutID": id, "name": seen.key.name, "data": seen.rollout.spec },
+            "rollout": { "rolloutID": id, "name": observed.key.name, "data": observed.rollout.spec },
             "workload": {
                 "apiVersion": named.api_version,
                 "kind": named.kind,
                 "name": named.name,
-                "data": seen.live.as_ref().map(|live| &live.object["spec"]),
+                "data": observed.live.as_ref().map(|live| &live.object["spec"]),
             },
         },
     });
-    let path = managed(&collection(seen));
-    match ask(api_client, seen, "create", Method::POST, path, Some(&body)).await {
+    let path = managed(&collection(observed));
+    match ask(api_client, observed, "create", Method::POST, path, Some(&body)).await {
         // It is there already.
         Err(Error::Conflict { .. }) => Ok(()),
         other => other.map(drop),
@@ -56,9 +56,9 @@ pub async fn begin(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<
 ///
 /// # Errors
 /// A request failed or timed out.
-pub async fn complete(api_client: &ApiClient, seen: &Observed, id: &str) -> Result<(), Error> {
-    let path = format!("{}/{}", collection(seen), name(seen, id));
-    let history = match ask(api_client, seen, "get", Method::GET, path.clone(), None).await {
+pub async fn complete(api_client: &ApiClient, observed: &Observed, id: &str) -> Result<(), Error> {
+    let path = format!("{}/{}", collection(observed), name(observed, id));
+    let history = match ask(api_client, observed, "get", Method::GET, path.clone(), None).await {
         Ok(history) => history,
         // The gate was turned on after the release began.
         Err(Error::Gone { .. }) => return Ok(()),
@@ -69,13 +69,13 @@ pub async fn complete(api_client: &ApiClient, seen: &Observed, id: &str) -> Resu
     }
     let pods = format!(
         "/api/v1/namespaces/{}/pods?labelSelector={}",
-        seen.key.namespace,
+        observed.key.namespace,
         format_args!("{}%3D{}", ROLLOUT_ID.replace('/', "%2F"), label::value(id)),
     );
-    let pods = ask(api_client, seen, "list the Pods of", Method::GET, pods, None).await?;
+    let pods = ask(api_client, observed, "list the Pods of", Method::GET, pods, None).await?;
     let status = json!({ "status": { "phase": "completed", "canarySteps": steps(&pods) } });
     let path = managed(&format!("{path}/status"));
-    ask(api_client, seen, "patch", Method::PATCH, path, Some(&status)).await.map(drop)
+    ask(api_client, observed, "patch", Method::PATCH, path, Some(&status)).await.map(drop)
 }
 
 /// The Pods by step.
@@ -95,29 +95,29 @@ fn steps(pods: &Value) -> Vec<Value> {
 }
 
 /// The Rollout's name plus six letters, as in OpenKruise Rollouts, but deterministic for a release.
-fn name(seen: &Observed, id: &str) -> String {
-    let hash = fingerprint(&json!([seen.uid.0, id]));
+fn name(observed: &Observed, id: &str) -> String {
+    let hash = fingerprint(&json!([observed.uid.0, id]));
     let letter =
         |digit: u8| char::from(b'a' + (digit - if digit > b'9' { b'a' - 10 } else { b'0' }));
     let letters: String = hash.bytes().take(LETTERS).map(letter).collect();
     // A name has at most 253 characters.
-    let head: String = seen.key.name.chars().take(252 - LETTERS).collect();
+    let head: String = observed.key.name.chars().take(252 - LETTERS).collect();
     format!("{}-{letters}", head.trim_end_matches('.'))
 }
 
-fn collection(seen: &Observed) -> String {
-    format!("/apis/{VERSION}/namespaces/{}/rollouthistories", seen.key.namespace)
+fn collection(observed: &Observed) -> String {
+    format!("/apis/{VERSION}/namespaces/{}/rollouthistories", observed.key.namespace)
 }
 
 async fn ask(
     api_client: &ApiClient,
-    seen: &Observed,
+    observed: &Observed,
     verb: &'static str,
     method: Method,
     path: String,
     body: Option<&Value>,
 ) -> Result<Value, Error> {
-    let object = format!("RolloutHistory of Rollout {}", seen.key);
+    let object = format!("RolloutHistory of Rollout {}", observed.key);
     let content = match method {
         Method::PATCH => Content::MergePatch,
         _ => Content::Json,

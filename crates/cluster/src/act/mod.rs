@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 
 use crate::clock::Clock;
-use crate::unseen::Unseen;
+use crate::pending::PendingWrites;
 
 pub mod batch_release;
 pub mod history;
@@ -29,7 +29,7 @@ pub struct ApiClient {
 
 /// Whether an action may continue; checked before each request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum GoOn {
+pub enum Proceed {
     /// Continue.
     Yes,
     /// The rollout was paused, edited or deleted since it was observed.
@@ -57,14 +57,14 @@ pub struct ActReport {
     pub refused: BTreeMap<Uid, Refusal>,
     /// Until when to back off from the API server.
     pub hold_until: Option<Timestamp>,
-    /// The result of `go_on` that stopped the action.
-    pub stopped: Option<GoOn>,
+    /// The result of `proceed` that stopped the action.
+    pub stopped: Option<Proceed>,
     /// The message of a request that timed out, conflicted or hit a server error.
     pub failed: Option<String>,
     /// The metric label for that failure; `None` for a failed eviction or deletion.
     pub error: Option<&'static str>,
     /// Writes that the caches do not show yet.
-    pub unseen: Unseen,
+    pub unseen: PendingWrites,
     /// How many requests were made.
     pub requests: u32,
 }

@@ -6,23 +6,23 @@ use engine::action::Action;
 use engine::world::{Applied, ApplyRefused, Strategy};
 use tracing::warn;
 
-use super::work::Work;
-use super::{ActReport, ApiClient, GoOn};
+use super::work::ActionRun;
+use super::{ActReport, ApiClient, Proceed};
 use crate::apply::{self, ApplyResult};
 use crate::disrupt::Removal;
 use crate::observe::statefulset_rollout::Observed;
 use crate::subject::{Front, Subject};
 
-/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
 pub async fn act(
     api_client: &ApiClient,
-    seen: &Observed,
+    observed: &Observed,
     action: &Action,
-    go_on: &(dyn Fn() -> GoOn + Send + Sync),
+    proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> ActReport {
-    let subject = Subject::new(Front::StatefulsetRollout, seen.key.clone());
-    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen };
+    let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
+    let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
     match action {
         Action::Apply { strategy } => {
             writer.write(*strategy, Part::Whole).await;
@@ -47,8 +47,8 @@ enum Part {
 }
 
 struct Writer<'a> {
-    work: Work<'a>,
-    seen: &'a Observed,
+    work: ActionRun<'a>,
+    observed: &'a Observed,
 }
 
 impl Writer<'_> {
@@ -59,19 +59,19 @@ impl Writer<'_> {
         }
         let client = &self.work.api_client.client;
         let write = match part {
-            Part::Whole => apply::apply(client, self.seen, strategy).await,
-            Part::Strategy => apply::set_strategy(client, self.seen, strategy).await,
+            Part::Whole => apply::apply(client, self.observed, strategy).await,
+            Part::Strategy => apply::set_strategy(client, self.observed, strategy).await,
         };
         match write {
             ApplyResult::Done { uid, generation } => {
                 let hash = match part {
-                    Part::Whole => Some(self.seen.world.rollout.desired_hash.clone()),
-                    Part::Strategy => self.standing_hash(),
+                    Part::Whole => Some(self.observed.world.rollout.desired_hash.clone()),
+                    Part::Strategy => self.applied_hash(),
                 };
                 self.work.report.applied = hash.map(|hash| Applied { uid, hash, generation });
             }
             ApplyResult::Refused(refused) => {
-                warn!(rollout = %self.seen.key, message = refused.message, "cannot write the StatefulSet");
+                warn!(rollout = %self.observed.key, message = refused.message, "cannot write the StatefulSet");
                 self.work.report.apply_refused = Some(refused);
             }
             ApplyResult::Failed(error) => {
@@ -80,7 +80,7 @@ impl Writer<'_> {
                         self.work.hold(*retry_after);
                     }
                     self.work.report.apply_failed = Some(ApplyRefused {
-                        hash: self.seen.world.rollout.desired_hash.clone(),
+                        hash: self.observed.world.rollout.desired_hash.clone(),
                         invalid: false,
                         message: message.clone(),
                     });
@@ -92,8 +92,8 @@ impl Writer<'_> {
 
     /// The last applied hash, if the set still matches it. A strategy patch carries it over to the
     /// new generation, but must not hide someone else's edit.
-    fn standing_hash(&self) -> Option<String> {
-        let world = &self.seen.world;
+    fn applied_hash(&self) -> Option<String> {
+        let world = &self.observed.world;
         let workload = world.workload.as_ref()?;
         let applied = [&world.outcome.applied, &world.status.applied];
         let applied = applied.into_iter().flatten().find(|applied| applied.uid == workload.uid)?;

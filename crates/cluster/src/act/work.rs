@@ -9,10 +9,10 @@ use kube::Client;
 use serde_json::{Value, json};
 use tracing::{debug, info, warn};
 
-use super::{ActReport, ApiClient, BUSY, GoOn};
+use super::{ActReport, ApiClient, BUSY, Proceed};
 use crate::disrupt::{Disruption, Removal, disrupt};
 use crate::error::Error;
-use crate::subject::{Subject, Workload};
+use crate::subject::{Subject, WorkloadKey};
 use crate::wire::{self, ApiRequest, Content, FIELD_MANAGER};
 
 /// The object to patch, with its preconditions.
@@ -36,7 +36,7 @@ impl<'a> Object<'a> {
 
     /// A workload.
     pub(super) fn workload(
-        workload: &Workload,
+        workload: &WorkloadKey,
         path: &str,
         uid: &'a str,
         resource_version: &'a str,
@@ -73,27 +73,27 @@ pub(super) fn managed(path: &str) -> String {
 }
 
 /// An action in progress.
-pub(super) struct Work<'a> {
+pub(super) struct ActionRun<'a> {
     pub(super) api_client: &'a ApiClient,
     /// Whose action it is.
     pub(super) subject: Subject,
-    go_on: &'a (dyn Fn() -> GoOn + Send + Sync),
+    proceed: &'a (dyn Fn() -> Proceed + Send + Sync),
     pub(super) report: ActReport,
 }
 
-impl<'a> Work<'a> {
+impl<'a> ActionRun<'a> {
     pub(super) fn new(
         api_client: &'a ApiClient,
         subject: Subject,
-        go_on: &'a (dyn Fn() -> GoOn + Send + Sync),
+        proceed: &'a (dyn Fn() -> Proceed + Send + Sync),
     ) -> Self {
-        Self { api_client, subject, go_on, report: ActReport::default() }
+        Self { api_client, subject, proceed, report: ActReport::default() }
     }
 
     /// Checks whether the next request may be made, and counts it if so.
     pub(super) fn may(&mut self) -> bool {
-        match (self.go_on)() {
-            GoOn::Yes => {
+        match (self.proceed)() {
+            Proceed::Yes => {
                 self.report.acted_at = Some(self.api_client.clock.now());
                 self.report.requests += 1;
                 true

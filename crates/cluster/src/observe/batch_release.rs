@@ -11,12 +11,12 @@ use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::Value;
 
+use crate::cached::meta::Meta;
+use crate::cached::{CachedPod, CachedReplicaSet, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
-use crate::seen::meta::Meta;
-use crate::seen::{PodSeen, ReplicaSetSeen, Resource};
-use crate::subject::Workload;
-use crate::unseen::Unseen;
+use crate::pending::PendingWrites;
+use crate::subject::WorkloadKey;
 use crate::workload::{Ownership, Snapshot, annotation, hand_back, replica_sets};
 
 /// The progress deadline in seconds, for workloads that don't set one.
@@ -41,16 +41,16 @@ pub struct Observed {
     /// Whether the Rollout that wrote it is paused.
     pub paused_by_rollout: bool,
     /// The workload, if it exists.
-    pub workload: Option<Live>,
+    pub workload: Option<LiveWorkload>,
     /// The engine's input.
     pub world: World,
 }
 
 /// The workload as observed.
 #[derive(Clone, Debug)]
-pub struct Live {
+pub struct LiveWorkload {
     /// Kind and key.
-    pub workload: Workload,
+    pub workload: WorkloadKey,
     /// Its API path.
     pub path: String,
     /// Its resourceVersion.
@@ -58,14 +58,14 @@ pub struct Live {
     /// The cached metadata and spec.
     pub object: Value,
     /// The ReplicaSets of a Deployment, by name.
-    pub sets: BTreeMap<String, ReplicaSetSeen>,
+    pub sets: BTreeMap<String, CachedReplicaSet>,
     /// Names of its ControllerRevisions.
     pub revisions: Vec<String>,
 }
 
 /// The operator settings that affect a release.
 #[derive(Clone, Copy, Debug)]
-pub struct Terms<'a> {
+pub struct ReleaseSettings<'a> {
     /// The engine's settings.
     pub settings: &'a Settings,
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`.
@@ -79,11 +79,11 @@ pub struct Terms<'a> {
 pub fn observe(
     caches: &Caches,
     key: &Key,
-    terms: Terms<'_>,
+    release_settings: ReleaseSettings<'_>,
     mut outcome: Outcome,
-    unseen: &mut Unseen,
+    unseen: &mut PendingWrites,
 ) -> Option<Observed> {
-    caches.forget_seen(unseen);
+    caches.prune_pending(unseen);
     let stores = caches.lock();
     if !stores.waiting_for().is_empty() {
         return None;
@@ -130,10 +130,10 @@ pub fn observe(
         pods: pods.into_iter().map(|seen| seen.pod.clone()).collect(),
         outcome,
         unseen: !unseen.is_empty(),
-        keep_paused: terms.keep_paused,
+        keep_paused: release_settings.keep_paused,
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
-        settings: *terms.settings,
+        settings: *release_settings.settings,
     };
     Some(Observed {
         key: key.clone(),
@@ -149,15 +149,15 @@ pub fn observe(
 
 /// A workload with its Pods.
 struct Found<'a> {
-    live: Live,
+    live: LiveWorkload,
     body: Body,
-    pods: Vec<&'a PodSeen>,
+    pods: Vec<&'a CachedPod>,
 }
 
 fn find<'a>(
     stores: &'a Stores,
     seen: &Resource<BatchRelease>,
-    workload: &Workload,
+    workload: &WorkloadKey,
 ) -> Option<Found<'a>> {
     let snapshot = Snapshot::of(stores, workload)?;
     let claimed = Ownership {
@@ -166,8 +166,8 @@ fn find<'a>(
     };
     let mut body = workload.kind.adapter(&snapshot.object).reader.body(&snapshot, claimed);
     body.stable_revision = stable_of_rollout(stores, seen, &snapshot).or(body.stable_revision);
-    let by_name = |set: &&ReplicaSetSeen| (set.meta.name.clone(), (*set).clone());
-    let live = Live {
+    let by_name = |set: &&CachedReplicaSet| (set.meta.name.clone(), (*set).clone());
+    let live = LiveWorkload {
         workload: workload.clone(),
         path: stores.path(workload),
         resource_version: snapshot.seen.meta.resource_version.clone(),
@@ -226,10 +226,10 @@ fn deadline(spec: Option<&Value>) -> SignedDuration {
     SignedDuration::from_secs(own.unwrap_or(DEADLINE).into())
 }
 
-impl Live {
+impl LiveWorkload {
     /// Builds the new ReplicaSet with this size and its `nth` candidate name.
     pub(crate) fn new_set(&self, size: u32, nth: u32) -> Value {
-        let sets: Vec<&ReplicaSetSeen> = self.sets.values().collect();
+        let sets: Vec<&CachedReplicaSet> = self.sets.values().collect();
         replica_sets::build(&self.object, &sets, size, nth)
     }
 }

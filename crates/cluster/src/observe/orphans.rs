@@ -5,16 +5,16 @@ use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{BatchRelease, Rollout};
 use engine::world::Uid;
 
+use crate::cached::meta::Meta;
 use crate::caches::{Caches, Stores};
 use crate::kind::Kind;
-use crate::seen::meta::Meta;
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 
 /// A held workload that no resource manages any more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Orphan {
     /// Kind and key.
-    pub workload: Workload,
+    pub workload: WorkloadKey,
     /// Its UID.
     pub uid: Uid,
 }
@@ -48,7 +48,7 @@ fn orphan(stores: &Stores, kind: Kind, meta: &Meta) -> Option<Orphan> {
     if !marked || meta.deletion_timestamp.is_some() {
         return None;
     }
-    let workload = Workload::new(kind, meta.key());
+    let workload = WorkloadKey::new(kind, meta.key());
     let led = stores.named_by::<Rollout>(&workload).next().is_some()
         || stores.named_by::<BatchRelease>(&workload).next().is_some();
     (!led).then(|| Orphan { workload, uid: Uid(meta.uid.clone()) })

@@ -12,11 +12,11 @@ use serde::Deserialize;
 use serde_json::Value;
 use tracing::warn;
 
+use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::kind::Kind;
-use crate::seen::{Resource, WorkloadSeen};
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 use crate::workload::{Snapshot, rolled_out};
 
 /// An observed rollout: the engine's input, and the data needed to act on its decision.
@@ -75,12 +75,12 @@ pub fn observe(
     if new_receipts {
         Arc::make_mut(&mut rollout).status = with_receipts;
     }
-    let scene = scene(&stores, seen, &rollout)?;
-    let set = scene.set.as_ref();
+    let related = related(&stores, seen, &rollout)?;
+    let set = related.set.as_ref();
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
-    let desired = scene.desired.clone();
-    let drift = scene.drift.clone();
-    let world = scene.world(rival(&stores, seen), settings, outcome);
+    let desired = related.desired.clone();
+    let drift = related.drift.clone();
+    let world = related.world(rival(&stores, seen), settings, outcome);
     Some(Observed {
         key: key.clone(),
         uid,
@@ -97,7 +97,7 @@ pub fn observe(
 /// The rollout that manages the StatefulSet `set`, and the StatefulSet that it asks for.
 pub fn manager(caches: &Caches, set: Key) -> Option<(Rollout, Desired)> {
     let stores = caches.lock();
-    let set = Workload::new(Kind::StatefulSet, set);
+    let set = WorkloadKey::new(Kind::StatefulSet, set);
     let owner = stores.workload(&set)?.meta.annotations.get(OWNER_ANNOTATION)?;
     let mut rollouts = stores.named_by::<StatefulsetRollout>(&set);
     let seen = rollouts.find(|it| it.meta.uid == *owner && it.meta.deletion_timestamp.is_none())?;
@@ -133,15 +133,15 @@ pub fn candidate(
     if !waiting.is_empty() {
         return Err(format!("not yet listed: {}", waiting.join(", ")));
     }
-    let scene = scene(&stores, &seen, &rollout).ok_or("it cannot be rolled out")?;
-    let live = scene.set.as_ref().map(|set| set.object.clone());
-    let desired = scene.desired.clone();
+    let related = related(&stores, &seen, &rollout).ok_or("it cannot be rolled out")?;
+    let live = related.set.as_ref().map(|set| set.object.clone());
+    let desired = related.desired.clone();
     let rival = others(&stores, &seen).min_by_key(|other| age(other)).map(title);
-    Ok(Candidate { live, desired, world: scene.world(rival, settings, Outcome::default()) })
+    Ok(Candidate { live, desired, world: related.world(rival, settings, Outcome::default()) })
 }
 
 /// A rollout and its related objects.
-struct Scene<'a> {
+struct Related<'a> {
     stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
@@ -151,11 +151,11 @@ struct Scene<'a> {
     drift: Vec<String>,
 }
 
-fn scene<'a>(
+fn related<'a>(
     stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
-) -> Option<Scene<'a>> {
+) -> Option<Related<'a>> {
     let (asked, desired) = asked(&seen.meta.key(), rollout)?;
     let set = Snapshot::of(stores, seen.workload.as_ref()?);
     let drift = match (&set, &desired) {
@@ -164,10 +164,10 @@ fn scene<'a>(
         (Some(_), Err(_)) => vec!["spec.template".to_owned()],
         (None, _) => Vec::new(),
     };
-    Some(Scene { stores, seen, rollout, asked, desired, set, drift })
+    Some(Related { stores, seen, rollout, asked, desired, set, drift })
 }
 
-impl Scene<'_> {
+impl Related<'_> {
     fn world(self, rival: Option<String>, settings: &Settings, mut outcome: Outcome) -> World {
         let Self { stores, seen, rollout, asked, desired, set, drift } = self;
         let pods = set.iter().flat_map(|set| &set.pods).map(|seen| seen.pod.clone());
@@ -236,7 +236,7 @@ fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Des
 }
 
 /// Which resource owns the set, by its annotation. A claim by a deleted rollout is ignored.
-fn claim(stores: &Stores, seen: &Resource<StatefulsetRollout>, set: &WorkloadSeen) -> Claim {
+fn claim(stores: &Stores, seen: &Resource<StatefulsetRollout>, set: &CachedWorkload) -> Claim {
     let owner = set.meta.annotations.get(OWNER_ANNOTATION).map(String::as_str).unwrap_or_default();
     if owner.is_empty() {
         // A running batch release would revert our writes.
@@ -260,7 +260,7 @@ fn claim(stores: &Stores, seen: &Resource<StatefulsetRollout>, set: &WorkloadSee
 /// The Advanced StatefulSet of the same name, whose Pod names would collide.
 fn namesake(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<String> {
     let key = seen.workload.as_ref()?.key.clone();
-    let other = Workload::new(Kind::AdvancedStatefulSet, key);
+    let other = WorkloadKey::new(Kind::AdvancedStatefulSet, key);
     stores.workload(&other).map(|_| format!("{} {}", other.kind.word(), other.key.name))
 }
 
@@ -269,7 +269,7 @@ fn namesake(stores: &Stores, seen: &Resource<StatefulsetRollout>) -> Option<Stri
 fn held_by(
     stores: &Stores,
     seen: &Resource<StatefulsetRollout>,
-    set: &WorkloadSeen,
+    set: &CachedWorkload,
 ) -> Option<String> {
     let bears = |mark: &str| set.meta.annotations.contains_key(mark);
     let workload = seen.workload.as_ref()?;

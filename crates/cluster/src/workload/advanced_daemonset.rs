@@ -40,7 +40,7 @@ impl Reader for AdvancedDaemonSets {
         let traits = KindTraits { partitioned_scaling, ..KindTraits::ADVANCED_DAEMON_SET };
         let mechanism = Mechanism::Pods { traits, saved };
         let (strategy, most) = (PATCHER.strategy(object), PATCHER.max_unavailable(object));
-        let spoilt = PATCHER.spoilt(&snapshot.object);
+        let spoilt = PATCHER.corrupt_annotation(&snapshot.object);
         let body = revisions::body(snapshot, strategy, most, mechanism, claimed, spoilt);
         Body { stopped: PATCHER.stopped(&snapshot.object), ..body }
     }

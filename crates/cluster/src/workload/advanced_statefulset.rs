@@ -10,7 +10,7 @@ use jiff::SignedDuration;
 use serde_json::Value;
 
 use super::partition::ByPartition;
-use super::status::{self, Named};
+use super::status::{self, StatusRevisions};
 use super::units::Units;
 use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number, statefulset};
 
@@ -39,14 +39,14 @@ impl Reader for AdvancedStatefulSets {
             &PATCHER,
             snapshot,
             workload(snapshot),
-            &Named::of(snapshot),
+            &StatusRevisions::of(snapshot),
             mechanism,
             claimed,
         )
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
-        let named = Named::of(snapshot);
+        let named = StatusRevisions::of(snapshot);
         let keeps = match unordered(snapshot.spec()) {
             true => status::as_many_as_unmoved(snapshot, &named.update),
             false => {

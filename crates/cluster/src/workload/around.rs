@@ -1,16 +1,16 @@
 //! Who has a release of a workload, as the caches show it: what a webhook asks about.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
-use api::batches::{BatchRelease, Claim, Context, Rollout, validate};
+use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
 use engine::admit::workload::{Around, Leader, Release};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{OwnedReplicaSets, annotation};
+use crate::cached::{CachedReplicaSet, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
-use crate::seen::{ReplicaSetSeen, Resource};
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 
 /// What the caches show around a workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,41 +26,45 @@ pub struct Surroundings {
 /// Looks around a workload that is about to become `new` instead of `old`.
 pub fn surroundings(
     caches: &Caches,
-    workload: &Workload,
+    workload: &WorkloadKey,
     old: &Value,
     new: &Value,
 ) -> Surroundings {
-    let held = caches.lock();
-    let waiting = held.waiting_for();
+    let stores = caches.lock();
+    let waiting = stores.waiting_for();
     if !waiting.is_empty() {
         let why = format!("not yet listed: {}", waiting.join(", "));
         return Surroundings { around: Around::Unknown(why), running: None, stable_revision: None };
     }
-    let leader = leader(&held, workload, annotation(old, IN_PROGRESSING));
-    let release = release(&held, workload, annotation(old, CONTROL_INFO));
+    let leader = leader(&stores, workload, annotation(old, IN_PROGRESSING));
+    let release = release(&stores, workload, annotation(old, CONTROL_INFO));
     let around = Around::Known { leader: leader.map(described), release };
     let uid = old["metadata"]["uid"].as_str().unwrap_or_default();
-    let sets: Vec<&ReplicaSetSeen> = held.replica_sets.owned_by(uid).collect();
+    let sets: Vec<&CachedReplicaSet> = stores.replica_sets.owned_by(uid).collect();
     let OwnedReplicaSets { running, stable } = workload.kind.adapter(old).reader.before(&sets, new);
     Surroundings { around, running, stable_revision: stable }
 }
 
 /// The workloads that the Rollouts of a namespace name; none where that cannot be said yet.
-pub fn claims(caches: &Caches, namespace: &str) -> Vec<Claim> {
-    let held = caches.lock();
+pub fn claims(caches: &Caches, namespace: &str) -> Vec<WorkloadClaim> {
+    let stores = caches.lock();
     let read = |seen: &Resource<Rollout>| {
         let workload = seen.object.as_ref().ok()?.spec.workload_ref.clone();
         let Key { namespace, name } = seen.meta.key();
-        seen.meta.deletion_timestamp.is_none().then_some(Claim { namespace, name, workload })
+        seen.meta.deletion_timestamp.is_none().then_some(WorkloadClaim {
+            namespace,
+            name,
+            workload,
+        })
     };
-    held.rollouts.in_namespace(namespace).filter_map(read).collect()
+    stores.rollouts.in_namespace(namespace).filter_map(read).collect()
 }
 
 /// The Rollout that leads a workload: whose mark it bears, or whose release is under way; else the oldest
 /// that holds changes.
 pub(crate) fn leader<'a>(
-    held: &'a Stores,
-    workload: &Workload,
+    stores: &'a Stores,
+    workload: &WorkloadKey,
     mark: Option<&str>,
 ) -> Option<&'a Resource<Rollout>> {
     let mark: Value = mark.and_then(|mark| serde_json::from_str(mark).ok()).unwrap_or_default();
@@ -72,7 +76,7 @@ pub(crate) fn leader<'a>(
             (seen.meta.creation_timestamp, seen.meta.name.clone());
         (!marked, !under_way, is_idle(seen), age)
     };
-    held.named_by::<Rollout>(workload).min_by_key(rank)
+    stores.named_by::<Rollout>(workload).min_by_key(rank)
 }
 
 fn described(seen: &Resource<Rollout>) -> Leader {
@@ -106,25 +110,25 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
         Ok(rollout) => rollout,
         Err(why) => return Some(why.clone()),
     };
-    let errors = validate(&json!(**rollout), &Context::default());
+    let errors = validate(&json!(**rollout), &ValidationContext::default());
     let first = errors.into_iter().find(|finding| finding.severity == api::Severity::Error)?;
     Some(format!("{}: {}", first.path, first.message))
 }
 
 /// The BatchRelease that control-info names.
-fn release(held: &Stores, workload: &Workload, control: Option<&str>) -> Release {
+fn release(stores: &Stores, workload: &WorkloadKey, control: Option<&str>) -> Release {
     let owner: Value =
         control.and_then(|owner| serde_json::from_str(owner).ok()).unwrap_or_default();
     let key = Key::new(&*workload.key.namespace, owner["name"].as_str().unwrap_or_default());
-    let Some(seen) = held.releases.get(&key) else { return Release::None };
+    let Some(seen) = stores.releases.get(&key) else { return Release::None };
     if owner["uid"] != seen.meta.uid.as_str() {
         return Release::None;
     }
-    let lets_go = |release: &BatchRelease| {
+    let hands_back = |release: &BatchRelease| {
         let phase = release.status.as_ref().map(|status| status.phase.as_str());
         release.spec.release_plan.batch_partition.is_none() || phase == Some("Completed")
     };
-    let ending = seen.object.as_ref().is_ok_and(|release| lets_go(release));
+    let ending = seen.object.as_ref().is_ok_and(|release| hands_back(release));
     match ending || seen.meta.deletion_timestamp.is_some() {
         true => Release::Ending,
         false => Release::GoesOn,
@@ -136,41 +140,41 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::concern::{Cached, Woken};
+    use crate::cached::{CachedBudget, CachedPod, CachedRevision, CachedWorkload};
     use crate::kind::Kind;
-    use crate::seen::{BudgetSeen, PodSeen, RevisionSeen, WorkloadSeen};
+    use crate::triggers::{Cached, Woken};
     use crate::watch::WatchUpdate;
 
     /// Annotation of a ReplicaSet, by Kubernetes: a later template has a larger number.
     const REVISION: &str = "deployment.kubernetes.io/revision";
 
-    fn fill<K: Cached<StoreKey = ()>>(held: &mut Stores, items: &[Value]) {
-        put::<K>(held, (), items);
+    fn fill<K: Cached<StoreKey = ()>>(stores: &mut Stores, items: &[Value]) {
+        put::<K>(stores, (), items);
     }
 
-    fn put<K: Cached>(held: &mut Stores, store_key: K::StoreKey, items: &[Value]) {
+    fn put<K: Cached>(stores: &mut Stores, store_key: K::StoreKey, items: &[Value]) {
         let rows = items.iter().map(|item| K::deserialize(item).unwrap()).collect();
-        let changes = K::table_mut(held, store_key).take(WatchUpdate::All(rows, "1".to_owned()));
+        let changes = K::table_mut(stores, store_key).take(WatchUpdate::All(rows, "1".to_owned()));
         for change in &changes {
-            K::concerned(held, store_key, change, &mut Woken::new());
+            K::on_change(stores, store_key, change, &mut Woken::new());
         }
     }
 
     /// Caches that hold these, and have listed everything.
     fn caches(rollouts: &[Value], releases: &[Value], sets: &[Value]) -> Arc<Caches> {
         let caches = Caches::new(Box::new(|_, _| {}));
-        let mut held = caches.lock();
-        fill::<Resource<api::bedrock::StatefulsetRollout>>(&mut held, &[]);
-        fill::<Resource<Rollout>>(&mut held, rollouts);
-        fill::<Resource<BatchRelease>>(&mut held, releases);
+        let mut stores = caches.lock();
+        fill::<Resource<api::bedrock::StatefulsetRollout>>(&mut stores, &[]);
+        fill::<Resource<Rollout>>(&mut stores, rollouts);
+        fill::<Resource<BatchRelease>>(&mut stores, releases);
         for kind in Kind::ALL {
-            put::<WorkloadSeen>(&mut held, kind, &[]);
+            put::<CachedWorkload>(&mut stores, kind, &[]);
         }
-        fill::<ReplicaSetSeen>(&mut held, sets);
-        fill::<RevisionSeen>(&mut held, &[]);
-        fill::<PodSeen>(&mut held, &[]);
-        fill::<BudgetSeen>(&mut held, &[]);
-        drop(held);
+        fill::<CachedReplicaSet>(&mut stores, sets);
+        fill::<CachedRevision>(&mut stores, &[]);
+        fill::<CachedPod>(&mut stores, &[]);
+        fill::<CachedBudget>(&mut stores, &[]);
+        drop(stores);
         caches
     }
 
@@ -191,8 +195,8 @@ mod tests {
         })
     }
 
-    fn web() -> Workload {
-        Workload::new(Kind::Deployment, Key::new("shop", "web"))
+    fn web() -> WorkloadKey {
+        WorkloadKey::new(Kind::Deployment, Key::new("shop", "web"))
     }
 
     fn around(caches: &Caches, annotations: &Value) -> (Option<Leader>, Release) {

@@ -10,7 +10,7 @@ use engine::world::Workload;
 use serde_json::{Value, json};
 
 use super::partition::ByPartition;
-use super::status::{self, Named};
+use super::status::{self, StatusRevisions};
 use super::units::Units;
 use super::{Adapter, Ownership, Reader, Snapshot, Variant, WorkloadCounts, engine, number};
 
@@ -112,12 +112,12 @@ fn traits(spec: &Value) -> KindTraits {
 
 /// Its revisions as its Pods are labelled with them: whole, or with Kruise's gate `CloneSetShortHash` what is
 /// behind the name.
-fn named(snapshot: &Snapshot<'_>) -> Named {
-    let named = Named::of(snapshot);
+fn named(snapshot: &Snapshot<'_>) -> StatusRevisions {
+    let named = StatusRevisions::of(snapshot);
     let shortened = [&named.update, &named.current].map(|it| short(snapshot, it).to_owned());
     let [update, current] = shortened;
     match snapshot.ran().any(|ran| ran == update || ran == current) {
-        true => Named { update, current },
+        true => StatusRevisions { update, current },
         false => named,
     }
 }

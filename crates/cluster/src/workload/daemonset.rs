@@ -10,8 +10,8 @@ use engine::world::Strategy;
 use serde_json::{Value, json};
 
 use super::{
-    Adapter, Draft, ExtraMetadata, Hold, KeepHeld, Ownership, Patcher, Reader, Snapshot, Take,
-    WorkloadCounts,
+    Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, Ownership, Patcher, Reader, Snapshot,
+    Take, WorkloadCounts,
 };
 use super::{annotated, annotation, count, mark, number, revisions};
 
@@ -27,7 +27,7 @@ impl Reader for DaemonSets {
         let max_unavailable =
             count(&snapshot.spec()["updateStrategy"]["rollingUpdate"]["maxUnavailable"]);
         let mechanism = Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved };
-        let spoilt = self.spoilt(&snapshot.object);
+        let spoilt = self.corrupt_annotation(&snapshot.object);
         revisions::body(snapshot, strategy, max_unavailable, mechanism, claimed, spoilt)
     }
 
@@ -44,7 +44,7 @@ impl Reader for DaemonSets {
 impl Patcher for DaemonSets {
     /// `rollingUpdate` stays beside OnDelete, which has no use for it: the user's `maxUnavailable` is read
     /// there.
-    fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
+    fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
         if annotation(object, DAEMONSET_ORIGINAL_STRATEGY).is_none() {
@@ -105,7 +105,7 @@ impl Patcher for DaemonSets {
         annotated(object, &[DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_ADVANCED_CONTROL])
     }
 
-    fn spoilt(&self, object: &Value) -> Option<String> {
+    fn corrupt_annotation(&self, object: &Value) -> Option<String> {
         let kept = annotation(object, DAEMONSET_ORIGINAL_STRATEGY)?;
         let lost = !["RollingUpdate", "OnDelete"].contains(&kept);
         lost.then(|| DAEMONSET_ORIGINAL_STRATEGY.to_owned())

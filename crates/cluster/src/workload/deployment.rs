@@ -16,12 +16,12 @@ use serde_json::{Value, json};
 
 use super::replica_sets::{self, NAMES, revision};
 use super::{
-    Adapter, Draft, ExtraMetadata, Hold, KeepHeld, OwnedReplicaSets, Ownership, Patcher, Reader,
-    Snapshot, Take, WorkloadCounts,
+    Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership, Patcher,
+    Reader, Snapshot, Take, WorkloadCounts,
 };
 use super::{annotated, annotation, count, engine, label, mark, marked, number};
-use crate::seen::replica_set::fingerprint;
-use crate::seen::{PodSeen, ReplicaSetSeen};
+use crate::cached::replica_set::fingerprint;
+use crate::cached::{CachedPod, CachedReplicaSet};
 
 /// Deployments.
 pub(super) const ADAPTER: Adapter = Adapter { reader: &Deployments, patcher: &Deployments };
@@ -40,7 +40,7 @@ impl Reader for Deployments {
         let stable = stable(live, &old);
         let rolling = rolling(spec);
         let saved = saved(live).as_ref().and_then(bounds);
-        let facts = |set: &ReplicaSetSeen| replica_sets::facts(set, replicas);
+        let facts = |set: &CachedReplicaSet| replica_sets::facts(set, replicas);
         let stable_set = stable.as_ref().and_then(|hash| old.iter().find(|set| set.hash() == hash));
         Body {
             workload: engine(snapshot, replicas, Strategy::RollingUpdate { partition: 0 }, &update),
@@ -49,7 +49,7 @@ impl Reader for Deployments {
             in_progressing: claimed.in_progressing,
             max_unavailable: saved.or(rolling).map(|rolling| rolling.max_unavailable),
             stopped: false,
-            spoilt: self.spoilt(live),
+            spoilt: self.corrupt_annotation(live),
             mechanism: Mechanism::Deployment(Deployment {
                 paused: spec["paused"] == true,
                 recreate: recreates(live),
@@ -68,7 +68,7 @@ impl Reader for Deployments {
     /// stable one is the label `pod-template-hash` of its Pods.
     fn read(&self, snapshot: &Snapshot<'_>, _: Option<&str>) -> WorkloadCounts {
         let update = fingerprint(&snapshot.spec()["template"]);
-        let (new, others): (Vec<&ReplicaSetSeen>, Vec<&ReplicaSetSeen>) =
+        let (new, others): (Vec<&CachedReplicaSet>, Vec<&CachedReplicaSet>) =
             snapshot.sets.iter().partition(|set| set.template == update);
         let new = new.first();
         let hash = new.map(|set| set.hash().to_owned()).unwrap_or_default();
@@ -90,7 +90,7 @@ impl Reader for Deployments {
         if recreates(object) { Carried::Recreate } else { Carried::Rolling }
     }
 
-    fn before(&self, sets: &[&ReplicaSetSeen], new: &Value) -> OwnedReplicaSets {
+    fn before(&self, sets: &[&CachedReplicaSet], new: &Value) -> OwnedReplicaSets {
         let template = fingerprint(&new["spec"]["template"]);
         let others: Vec<_> = sets.iter().copied().filter(|set| set.template != template).collect();
         let active = sets.iter().any(|set| has_pods(set));
@@ -99,7 +99,7 @@ impl Reader for Deployments {
 }
 
 impl Patcher for Deployments {
-    fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
+    fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
         if let (Some(stable), None) = (hold.stable_revision, label(object, STABLE_REVISION)) {
@@ -193,7 +193,7 @@ impl Patcher for Deployments {
             || (marked(object) && object["spec"]["paused"] == true)
     }
 
-    fn spoilt(&self, object: &Value) -> Option<String> {
+    fn corrupt_annotation(&self, object: &Value) -> Option<String> {
         let lost = annotation(object, DEPLOYMENT_STRATEGY).is_some() && saved(object).is_none();
         lost.then(|| DEPLOYMENT_STRATEGY.to_owned())
     }
@@ -221,7 +221,7 @@ impl Patcher for Deployments {
 
 /// The hash of the ReplicaSet to go back to: as the label says, else of the earliest one that has Pods
 /// and another template.
-fn stable(live: &Value, old: &[&ReplicaSetSeen]) -> Option<String> {
+fn stable(live: &Value, old: &[&CachedReplicaSet]) -> Option<String> {
     if let Some(marked) = label(live, STABLE_REVISION).filter(|marked| !marked.is_empty()) {
         return Some(marked.to_owned());
     }
@@ -229,19 +229,19 @@ fn stable(live: &Value, old: &[&ReplicaSetSeen]) -> Option<String> {
 }
 
 /// The hash of the earliest of these that has Pods; one without a number is the latest.
-fn running(sets: &[&ReplicaSetSeen]) -> Option<String> {
+fn running(sets: &[&CachedReplicaSet]) -> Option<String> {
     let active = sets.iter().filter(|set| has_pods(set) && !set.hash().is_empty());
-    let age = |set: &&&ReplicaSetSeen| (revision(set).wrapping_sub(1), set.meta.name.clone());
+    let age = |set: &&&CachedReplicaSet| (revision(set).wrapping_sub(1), set.meta.name.clone());
     active.min_by_key(age).map(|set| set.hash().to_owned())
 }
 
-fn has_pods(set: &ReplicaSetSeen) -> bool {
+fn has_pods(set: &CachedReplicaSet) -> bool {
     set.size > 0 || set.pods > 0
 }
 
 /// Other words for the revision: what it would be called before its ReplicaSet is made, and what another
 /// manager has labelled its Pods with.
-fn also_called(template: &str, update: &str, pods: &[&PodSeen]) -> Vec<String> {
+fn also_called(template: &str, update: &str, pods: &[&CachedPod]) -> Vec<String> {
     let planned = (0..NAMES).map(|nth| replica_sets::hash(template, nth));
     let of_it = pods.iter().filter(|pod| pod.pod.revision == update);
     let labelled = of_it.map(|pod| pod.also_called.clone()).filter(|label| !label.is_empty());

@@ -6,8 +6,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{ExtraMetadata, Ownership, Snapshot, annotated, annotation, label, marked};
+use crate::cached::CachedWorkload;
 use crate::kind::Kind;
-use crate::seen::WorkloadSeen;
 
 /// The operator's patch. `freeze` removes only the marks, so the Pods stay held.
 pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freeze: bool) -> Value {
@@ -36,7 +36,7 @@ pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freez
 /// # Errors
 /// `object` cannot be read as a workload.
 pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serde_json::Error> {
-    let seen = WorkloadSeen::deserialize(object)?;
+    let seen = CachedWorkload::deserialize(object)?;
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();
     let snapshot = Snapshot { seen: &seen, object: object.clone(), pods, sets, revisions };

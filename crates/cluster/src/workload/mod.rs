@@ -46,15 +46,15 @@ use engine::world::{Claim, PodManagement, Strategy, Uid, Workload};
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
+use crate::cached::CachedReplicaSet;
 use crate::kind::Kind;
-use crate::seen::ReplicaSetSeen;
 
 /// A partition above every ordinal that a set can be scaled to.
 pub const ABOVE_ALL: u32 = 32767;
 
 /// The parameters of a hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Hold<'a> {
+pub struct HoldRequest<'a> {
     /// Name of the Rollout that releases it.
     pub rollout: &'a str,
     /// Deployments: pod-template-hash of the ReplicaSet to go back to; `None` where it is not known, and
@@ -64,7 +64,7 @@ pub struct Hold<'a> {
     pub partition: u32,
 }
 
-impl<'a> Hold<'a> {
+impl<'a> HoldRequest<'a> {
     /// Before anything has moved.
     pub fn before(rollout: &'a str) -> Self {
         Self { rollout, stable_revision: None, partition: ABOVE_ALL }
@@ -163,7 +163,7 @@ pub(crate) trait Reader: Sync {
     }
 
     /// The workload's ReplicaSets before it becomes `new`.
-    fn before(&self, _sets: &[&ReplicaSetSeen], _new: &Value) -> OwnedReplicaSets {
+    fn before(&self, _sets: &[&CachedReplicaSet], _new: &Value) -> OwnedReplicaSets {
         OwnedReplicaSets::default()
     }
 }
@@ -171,7 +171,7 @@ pub(crate) trait Reader: Sync {
 /// The half of an adapter that writes. Patches are JSON merge patches.
 pub(crate) trait Patcher: Sync {
     /// Holds a change: sets the mark and keeps every Pod where it is.
-    fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value;
+    fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value;
 
     /// Restores the hold that an update from `old` to `new` would lift. A strategy that the update asks for is
     /// saved for the hand back.
@@ -198,7 +198,7 @@ pub(crate) trait Patcher: Sync {
     fn holds(&self, object: &Value) -> bool;
 
     /// The name of the annotation with the saved strategy, if that cannot be parsed.
-    fn spoilt(&self, object: &Value) -> Option<String>;
+    fn corrupt_annotation(&self, object: &Value) -> Option<String>;
 
     /// A patch of the spec that lifts the hold, for users to apply by hand. It ignores the saved strategy.
     fn unheld_spec(&self) -> Value;
@@ -263,7 +263,7 @@ impl Kind {
     }
 
     /// The patch that holds a change.
-    pub fn hold(self, object: &Value, by: &Hold<'_>) -> Value {
+    pub fn hold(self, object: &Value, by: &HoldRequest<'_>) -> Value {
         let mut patch = self.adapter(object).patcher.hold(object, by);
         // Without the label, the next write could remove the hold and the webhook would not see it.
         if label(object, WORKLOAD_TYPE).is_none() {

@@ -11,7 +11,7 @@ use engine::world::Strategy;
 use serde_json::{Map, Value, json};
 
 use super::units::Units;
-use super::{ABOVE_ALL, Draft, ExtraMetadata, Hold, KeepHeld, Patcher, Take};
+use super::{ABOVE_ALL, Draft, ExtraMetadata, HoldRequest, KeepHeld, Patcher, Take};
 use super::{annotated, annotation, count, mark, marked};
 
 /// A kind that is held by a partition.
@@ -32,7 +32,7 @@ pub(crate) struct ByPartition {
 }
 
 impl Patcher for ByPartition {
-    fn hold(&self, object: &Value, hold: &Hold<'_>) -> Value {
+    fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
         if !self.rolls(object) {
@@ -158,7 +158,7 @@ impl Patcher for ByPartition {
             || (marked(object) && self.partition(object) >= ABOVE_ALL)
     }
 
-    fn spoilt(&self, object: &Value) -> Option<String> {
+    fn corrupt_annotation(&self, object: &Value) -> Option<String> {
         let lost = annotation(object, ORIGINAL_STRATEGY).is_some() && self.noted(object).is_none();
         lost.then(|| ORIGINAL_STRATEGY.to_owned())
     }

@@ -7,8 +7,8 @@ use serde_json::{Map, Value, json};
 
 use super::deployment::own_bounds;
 use super::number;
-use crate::seen::ReplicaSetSeen;
-use crate::seen::replica_set::fingerprint;
+use crate::cached::CachedReplicaSet;
+use crate::cached::replica_set::fingerprint;
 
 /// Sixteen of those that Kubernetes writes hashes in.
 const LETTERS: &[u8; 16] = b"bcdfghjklmnpqrst";
@@ -32,9 +32,9 @@ const NOT_COPIED: [&str; 6] = [
 /// The ReplicaSet of a template, and the others by age. Of several of one template its own controller
 /// takes the oldest.
 pub(crate) fn sort<'a>(
-    sets: &[&'a ReplicaSetSeen],
+    sets: &[&'a CachedReplicaSet],
     template: &str,
-) -> (Option<&'a ReplicaSetSeen>, Vec<&'a ReplicaSetSeen>) {
+) -> (Option<&'a CachedReplicaSet>, Vec<&'a CachedReplicaSet>) {
     let mut sets = sets.to_vec();
     sets.sort_by_key(|set| (set.meta.creation_timestamp, set.meta.name.as_str()));
     let new = sets.iter().position(|set| set.template == template).map(|at| sets.remove(at));
@@ -42,7 +42,7 @@ pub(crate) fn sort<'a>(
 }
 
 /// What its size is decided by; `replicas` are those of the Deployment.
-pub(crate) fn facts(set: &ReplicaSetSeen, replicas: u32) -> ReplicaSet {
+pub(crate) fn facts(set: &CachedReplicaSet, replicas: u32) -> ReplicaSet {
     ReplicaSet {
         name: set.meta.name.clone(),
         revision: revision(set),
@@ -54,11 +54,11 @@ pub(crate) fn facts(set: &ReplicaSetSeen, replicas: u32) -> ReplicaSet {
 }
 
 /// The annotation `deployment.kubernetes.io/revision`, 0 where there is none.
-pub(crate) fn revision(set: &ReplicaSetSeen) -> u64 {
+pub(crate) fn revision(set: &CachedReplicaSet) -> u64 {
     set.meta.annotations.get(REVISION).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-fn noted(set: &ReplicaSetSeen, name: &str) -> Option<u32> {
+fn noted(set: &CachedReplicaSet, name: &str) -> Option<u32> {
     set.meta.annotations.get(name)?.parse().ok()
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn hash(template: &str, nth: u32) -> String {
 
 /// The new ReplicaSet, as its own controller would make it but for the hash; the `nth` of its names that
 /// may be free.
-pub(crate) fn build(live: &Value, sets: &[&ReplicaSetSeen], size: u32, nth: u32) -> Value {
+pub(crate) fn build(live: &Value, sets: &[&CachedReplicaSet], size: u32, nth: u32) -> Value {
     let (spec, metadata) = (&live["spec"], &live["metadata"]);
     let hash = hash(&fingerprint(&spec["template"]), nth);
     let text = |field: &str| metadata[field].as_str().unwrap_or_default();

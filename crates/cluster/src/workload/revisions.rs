@@ -8,8 +8,8 @@ use engine::world::Strategy;
 use serde_json::Value;
 
 use super::{Ownership, Snapshot, WorkloadCounts, annotated, annotation, engine};
-use crate::seen::RevisionSeen;
-use crate::seen::replica_set::fingerprint;
+use crate::cached::CachedRevision;
+use crate::cached::replica_set::fingerprint;
 
 /// What a decision about its release looks at.
 pub(super) fn body(
@@ -102,6 +102,6 @@ fn noted(object: &Value) -> Option<String> {
     noted["stable-revision"].as_str().filter(|it| !it.is_empty()).map(str::to_owned)
 }
 
-fn runs(snapshot: &Snapshot<'_>, revision: &RevisionSeen) -> bool {
+fn runs(snapshot: &Snapshot<'_>, revision: &CachedRevision) -> bool {
     snapshot.ran().any(|it| it == revision.hash())
 }

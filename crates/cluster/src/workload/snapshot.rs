@@ -2,28 +2,28 @@
 
 use serde_json::Value;
 
+use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload};
 use crate::caches::Stores;
 use crate::kind::Owns;
-use crate::seen::{PodSeen, ReplicaSetSeen, RevisionSeen, WorkloadSeen};
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 
 /// A workload and what it owns.
 pub(crate) struct Snapshot<'a> {
     /// As the watch showed it.
-    pub(crate) seen: &'a WorkloadSeen,
+    pub(crate) seen: &'a CachedWorkload,
     /// As a tree.
     pub(crate) object: Value,
     /// Its Pods, by name; those of ReplicaSets by that first.
-    pub(crate) pods: Vec<&'a PodSeen>,
+    pub(crate) pods: Vec<&'a CachedPod>,
     /// Its ReplicaSets, by name.
-    pub(crate) sets: Vec<&'a ReplicaSetSeen>,
+    pub(crate) sets: Vec<&'a CachedReplicaSet>,
     /// Its ControllerRevisions, by name.
-    pub(crate) revisions: Vec<&'a RevisionSeen>,
+    pub(crate) revisions: Vec<&'a CachedRevision>,
 }
 
 impl<'a> Snapshot<'a> {
     /// Looks at one, if it is there.
-    pub(crate) fn of(stores: &'a Stores, workload: &Workload) -> Option<Self> {
+    pub(crate) fn of(stores: &'a Stores, workload: &WorkloadKey) -> Option<Self> {
         let seen = stores.workload(workload)?;
         let uid = seen.meta.uid.as_str();
         let sets: Vec<_> = stores.replica_sets.owned_by(uid).collect();

@@ -6,7 +6,7 @@ use engine::world::{Claim, PodManagement, Workload};
 use serde_json::Value;
 
 use super::partition::ByPartition;
-use super::status::{self, Named};
+use super::status::{self, StatusRevisions};
 use super::units::Units;
 use super::{Adapter, Ownership, Reader, Snapshot, WorkloadCounts, engine, number};
 
@@ -32,14 +32,14 @@ impl Reader for StatefulSets {
             &PATCHER,
             snapshot,
             workload(snapshot),
-            &Named::of(snapshot),
+            &StatusRevisions::of(snapshot),
             mechanism,
             claimed,
         )
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {
-        let named = Named::of(snapshot);
+        let named = StatusRevisions::of(snapshot);
         let first = first_ordinal(snapshot.spec());
         // The partition counts from the first ordinal.
         let above = |ordinal: u32| (ordinal + 1).saturating_sub(first);

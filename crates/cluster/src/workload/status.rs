@@ -9,14 +9,14 @@ use super::partition::ByPartition;
 use super::{ABOVE_ALL, Ownership, Patcher, Snapshot, WorkloadCounts, number};
 
 /// Revisions, as the Pods are labelled with them.
-pub(super) struct Named {
+pub(super) struct StatusRevisions {
     /// That of the template.
     pub(super) update: String,
     /// That of the status, before it.
     pub(super) current: String,
 }
 
-impl Named {
+impl StatusRevisions {
     /// As the status has them.
     pub(super) fn of(snapshot: &Snapshot<'_>) -> Self {
         let status = &snapshot.seen.status;
@@ -29,7 +29,7 @@ pub(super) fn body(
     by: &ByPartition,
     snapshot: &Snapshot<'_>,
     workload: Workload,
-    named: &Named,
+    named: &StatusRevisions,
     mechanism: Mechanism,
     claimed: Ownership,
 ) -> Body {
@@ -43,7 +43,7 @@ pub(super) fn body(
         in_progressing: claimed.in_progressing,
         max_unavailable: by.max_unavailable(&snapshot.object),
         stopped: by.stopped(&snapshot.object),
-        spoilt: by.spoilt(&snapshot.object),
+        spoilt: by.corrupt_annotation(&snapshot.object),
         mechanism,
     }
 }
@@ -52,7 +52,7 @@ pub(super) fn body(
 pub(super) fn read(
     by: &ByPartition,
     snapshot: &Snapshot<'_>,
-    named: Named,
+    named: StatusRevisions,
     stable_before: Option<&str>,
     keeps: u32,
 ) -> WorkloadCounts {
@@ -74,7 +74,7 @@ pub(super) fn read(
 fn stable(
     by: &ByPartition,
     snapshot: &Snapshot<'_>,
-    named: &Named,
+    named: &StatusRevisions,
     before: Option<&str>,
 ) -> String {
     if by.rolls(&snapshot.object) {

@@ -68,7 +68,7 @@ fn daemonset() -> Value {
 #[test]
 fn a_change_is_held_by_one_patch_and_the_users_strategy_is_kept() {
     fn check(kind: Kind, spec: Value, expect: Value) {
-        let by = Hold { stable_revision: Some("s1"), ..Hold::before("web") };
+        let by = HoldRequest { stable_revision: Some("s1"), ..HoldRequest::before("web") };
         let object = object(spec);
         let held = with(&object, kind.hold(&object, &by));
         let expect = with(&object, expect);
@@ -220,12 +220,16 @@ fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is
     fn check(kind: Kind, name: &str, object: &Value, asked: Value) {
         let spoilt = with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
         let patcher = kind.adapter(object).patcher;
-        assert_eq!(patcher.spoilt(&spoilt).as_deref(), Some(name), "{kind:?}");
+        assert_eq!(patcher.corrupt_annotation(&spoilt).as_deref(), Some(name), "{kind:?}");
         let new = with(&spoilt, json!({ "spec": asked }));
         let found = with(&new, kind.keep_held(&spoilt, &new, KeepHeld::default()));
-        assert_eq!(patcher.spoilt(&found), None, "{kind:?}: {found}");
+        assert_eq!(patcher.corrupt_annotation(&found), None, "{kind:?}: {found}");
         let gone = with(&spoilt, json!({"metadata": {"annotations": {name: null}}}));
-        assert_eq!(patcher.spoilt(&gone), None, "{kind:?}: nothing is there that could be");
+        assert_eq!(
+            patcher.corrupt_annotation(&gone),
+            None,
+            "{kind:?}: nothing is there that could be"
+        );
     }
     let rolling = json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 2}});
     let held = object(json!({"paused": true, "strategy": {"type": "Recreate"}}));
@@ -270,7 +274,7 @@ fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own()
         );
         assert_eq!(back["spec"]["updateStrategy"]["rollingUpdate"]["partition"], 0);
         // Nor by a change on top of it.
-        let held = with(&held, Kind::StatefulSet.hold(&held, &Hold::before("web")));
+        let held = with(&held, Kind::StatefulSet.hold(&held, &HoldRequest::before("web")));
         assert_eq!(own_of(&held), Some(own));
     }
 }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 
 use cluster::act::statefulset_rollout::act;
-use cluster::{ActReport, GoOn};
+use cluster::{ActReport, Proceed};
 use engine::action::{Action, Victim};
 use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
 use serde_json::json;
@@ -46,12 +46,12 @@ async fn acted(action: &Action, replies: Vec<Reply>, stop_at: usize) -> (Vec<Ask
         Played::start(usual(), move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
     let seen = played.look("web").unwrap();
     let asked = Mutex::new(0);
-    let go_on = || {
+    let proceed = || {
         let mut asked = asked.lock().unwrap();
         *asked += 1;
-        if *asked > stop_at { GoOn::Changed } else { GoOn::Yes }
+        if *asked > stop_at { Proceed::Changed } else { Proceed::Yes }
     };
-    let report = act(&played.api_client, &seen, action, &go_on).await;
+    let report = act(&played.api_client, &seen, action, &proceed).await;
     (played.far.take(), report)
 }
 
@@ -88,7 +88,7 @@ async fn a_pod_that_is_gone_does_not_stop_the_others() {
 async fn a_pause_between_two_evictions_stops_the_second() {
     let (asked, report) = acted(&evict(&[3, 2]), vec![accepted(), accepted()], 1).await;
     assert_eq!(asked.len(), 1);
-    assert_eq!(report.stopped, Some(GoOn::Changed));
+    assert_eq!(report.stopped, Some(Proceed::Changed));
     assert_eq!(report.accepted, [uid(3)].into());
     assert_eq!(report.refused, [(uid(2), Refusal::NotTried)].into());
 }
@@ -178,7 +178,7 @@ async fn a_strategy_alone_leaves_standing_what_was_applied_but_covers_no_foreign
             |generation| Applied { uid: "uid-of-set".into(), hash: "h".into(), generation };
         seen.world.status.applied = applied_at.map(applied);
         let action = Action::SetStrategy { strategy: Strategy::OnDelete };
-        let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
+        let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(
             played.far.take()[0].body["spec"],
             json!({"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}})
@@ -234,7 +234,7 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
         Played::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
     let seen = played.look("web").unwrap();
     let action = Action::Apply { strategy: Strategy::OnDelete };
-    let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
     let message = report.apply_refused.unwrap().message;
     assert!(message.contains("spec.statefulset.spec.serviceName differs"), "{message}");
 }
@@ -259,7 +259,7 @@ async fn replicas_that_are_no_longer_asked_for_are_handed_over_before_the_apply(
         .await;
         let seen = played.look("web").unwrap();
         let action = Action::Apply { strategy: Strategy::OnDelete };
-        let report = act(&played.api_client, &seen, &action, &|| GoOn::Yes).await;
+        let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(report.applied.unwrap().generation, 9);
         let asked = played.far.take();
         let path = "/apis/apps/v1/namespaces/exch/statefulsets/web";
@@ -296,7 +296,7 @@ fn a_report_replaces_refusals_and_adds_to_what_was_accepted() {
         applied: Some(applied.clone()),
         ..Outcome::default()
     };
-    let nothing = ActReport { stopped: Some(GoOn::NotLeading), ..ActReport::default() };
+    let nothing = ActReport { stopped: Some(Proceed::NotLeading), ..ActReport::default() };
     let before = outcome.clone();
     nothing.add_to(&mut outcome);
     assert_eq!(outcome, before);

@@ -368,14 +368,14 @@ async fn a_pause_is_seen_before_the_next_single_disruption() {
     let played = Played::start(usual(), nothing).await;
     let web = Subject::new(Front::StatefulsetRollout, Key::new("exch", "web"));
     let uid = Uid::from("uid-of-web");
-    assert!(played.caches.still_asks(&web, &uid, 1));
+    assert!(played.caches.is_unchanged(&web, &uid, 1));
     let mut paused = rollout("web", 101);
     paused["metadata"]["generation"] = json!(2);
     paused["spec"]["pauseRequested"] = json!(true);
     played.push("statefulsetrollouts", "MODIFIED", paused).await;
-    assert!(!played.caches.still_asks(&web, &uid, 1));
-    assert!(played.caches.still_asks(&web, &uid, 2));
-    assert!(!played.caches.still_asks(&web, &Uid::from("another"), 2));
+    assert!(!played.caches.is_unchanged(&web, &uid, 1));
+    assert!(played.caches.is_unchanged(&web, &uid, 2));
+    assert!(!played.caches.is_unchanged(&web, &Uid::from("another"), 2));
 }
 
 #[tokio::test(start_paused = true)]

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::observe::rollout::{Observed, observe};
-use cluster::{Caches, Clock, Key, Kind, Subject, Workload};
+use cluster::{Caches, Clock, Key, Kind, Subject, WorkloadKey};
 use http::{Method, Request};
 use kube::Client;
 use serde_json::{Value, json};
@@ -101,7 +101,7 @@ impl Stage {
     fn path(&self) -> Option<String> {
         let live = self.look().live?;
         let key = Key::new("shop", "web");
-        assert_eq!(live.workload, Workload::new(Kind::CloneSet, key));
+        assert_eq!(live.workload, WorkloadKey::new(Kind::CloneSet, key));
         Some(live.path)
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::elector::Leadership;
-use cluster::lease::{Judgement, LeaseFacts, evaluate};
+use cluster::lease::{LeaseAction, LeaseRecord, evaluate};
 use cluster::{Clock, Durations, Elector};
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
@@ -19,20 +19,20 @@ fn at(seconds: i64) -> Timestamp {
     Timestamp::from_second(1_767_225_600 + seconds).unwrap()
 }
 
-fn lease(holder: &str) -> LeaseFacts {
-    LeaseFacts { holder: holder.into(), seconds: 15, ..LeaseFacts::default() }
+fn lease(holder: &str) -> LeaseRecord {
+    LeaseRecord { holder: holder.into(), seconds: 15, ..LeaseRecord::default() }
 }
 
 #[test]
 fn a_lease_is_judged_by_how_long_it_has_been_seen_unchanged() {
-    fn check(lease: Option<&LeaseFacts>, now: i64, expect: Judgement) {
+    fn check(lease: Option<&LeaseRecord>, now: i64, expect: LeaseAction) {
         assert_eq!(evaluate(lease, at(0), "me", at(now)), expect);
     }
-    check(None, 0, Judgement::Acquire);
-    check(Some(&lease("")), 0, Judgement::Acquire);
-    check(Some(&lease("me")), 100, Judgement::Renew);
-    check(Some(&lease("other")), 14, Judgement::Yield { until: at(15) });
-    check(Some(&lease("other")), 15, Judgement::Acquire);
+    check(None, 0, LeaseAction::Acquire);
+    check(Some(&lease("")), 0, LeaseAction::Acquire);
+    check(Some(&lease("me")), 100, LeaseAction::Renew);
+    check(Some(&lease("other")), 14, LeaseAction::Yield { until: at(15) });
+    check(Some(&lease("other")), 15, LeaseAction::Acquire);
 }
 
 /// A server with one Lease in it.
@@ -82,7 +82,7 @@ impl Server {
 
     fn holder(&self) -> String {
         let stored = self.0.lock().unwrap();
-        LeaseFacts::read(stored.lease.as_ref().unwrap()).holder
+        LeaseRecord::read(stored.lease.as_ref().unwrap()).holder
     }
 }
 

@@ -8,7 +8,7 @@ use cluster::disrupt::{Disruption, Removal, disrupt};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::status;
 use cluster::{
-    ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, GoOn, Key, Subject,
+    ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, Key, Proceed, Subject,
 };
 use engine::action::{Action, Victim};
 use engine::front::statefulset_rollout::{Phase, Status};
@@ -67,7 +67,7 @@ impl Embedded {
     }
 
     async fn act(&self, action: &Action) -> cluster::ActReport {
-        let report = act(&self.api_client, &self.look(), action, &|| GoOn::Yes).await;
+        let report = act(&self.api_client, &self.look(), action, &|| Proceed::Yes).await;
         assert_eq!((&report.failed, &report.apply_refused), (&None, &None));
         report
     }
@@ -228,7 +228,7 @@ async fn a_pause_reaches_the_caches_as_a_new_generation() {
     let path = format!("{ROLLOUTS}/web");
     embedded.ask(Method::PATCH, &path, &json!({"spec": {"pauseRequested": true}})).await;
     pass(1).await;
-    assert!(!embedded.caches.still_asks(&subject(&seen), &seen.uid, 1));
+    assert!(!embedded.caches.is_unchanged(&subject(&seen), &seen.uid, 1));
     assert!(embedded.look().world.rollout.pause_requested);
 }
 

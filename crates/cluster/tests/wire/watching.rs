@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::seen::BudgetSeen;
+use cluster::cached::CachedBudget;
 use cluster::watch::{WatchUpdate, watch};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -59,7 +59,7 @@ async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, Far) {
     let (client, asked) = far(move |_| replies.next().unwrap_or(Reply::Silence));
     let (log, start) = (Log::default(), Instant::now());
     let heard = log.clone();
-    let tell = move |seen: WatchUpdate<BudgetSeen>| {
+    let tell = move |seen: WatchUpdate<CachedBudget>| {
         let words = match seen {
             WatchUpdate::Served(_) => return,
             WatchUpdate::All(all, _) => {
@@ -73,7 +73,7 @@ async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, Far) {
         };
         heard.0.lock().unwrap().push((start.elapsed(), words));
     };
-    let _ = tokio::time::timeout(time, watch(client, BudgetSeen::SOURCE, None, 1, tell)).await;
+    let _ = tokio::time::timeout(time, watch(client, CachedBudget::SOURCE, None, 1, tell)).await;
     (log, asked)
 }
 

@@ -97,14 +97,14 @@ async fn a_conflict_and_a_rollout_that_is_gone_are_told_apart() {
             .unwrap_err()
     }
     let conflict = written(|| Reply::failure(409, "the object has been modified")).await;
-    assert!(conflict.is_conflict() && conflict.may_pass());
+    assert!(conflict.is_conflict() && conflict.is_transient());
     assert_eq!(
         conflict.to_string(),
         "statefulsetrollout exch/web has changed since it was read: the object has been modified"
     );
     assert!(written(|| Reply::failure(404, "not found")).await.is_gone());
     let forbidden = written(|| Reply::failure(403, "no")).await;
-    assert!(!forbidden.may_pass());
+    assert!(!forbidden.is_transient());
     let lost = written(|| Reply::Silence).await;
     assert_eq!(
         lost.to_string(),

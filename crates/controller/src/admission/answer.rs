@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 /// The webhook's result for one request.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Judgement {
+pub(super) struct ReviewResult {
     /// `None` allows the request.
     pub(super) denied: Option<Denial>,
     /// Warnings that the client shows to the user.
@@ -25,7 +25,7 @@ pub(super) struct Denial {
     message: String,
 }
 
-impl Judgement {
+impl ReviewResult {
     pub(super) fn warned(warnings: Vec<String>) -> Self {
         Self { warnings, ..Self::default() }
     }

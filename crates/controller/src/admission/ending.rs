@@ -1,31 +1,37 @@
 //! Looks up the release that a delete or `disabled: true` would end, and warns about it. Never denies.
 
 use cluster::observe::{batch_release, rollout, statefulset_rollout};
-use cluster::{Front, Key, Unseen};
+use cluster::{Front, Key, PendingWrites};
 use engine::admit::ending;
 use engine::front::rollout::{Settings, World};
 use engine::world::Outcome;
 use serde_json::Value;
 
-use super::Admission;
+use super::Webhook;
 
 /// Warnings for the deletion of `object`, which is one of the served resources.
-pub(super) fn deleted(admission: &Admission, object: &Value) -> Vec<String> {
+pub(super) fn deleted(admission: &Webhook, object: &Value) -> Vec<String> {
     let (caches, settings, key) = (&admission.triggers.caches, &admission.settings, key(object));
     let warnings = match Front::ALL.into_iter().find(|front| object["kind"] == front.kind()) {
         Some(Front::StatefulsetRollout) => {
             let observed = statefulset_rollout::observe(caches, &key, settings, Outcome::default());
             observed.map(|it| ending::statefulset_rollout_deleted(&it.world))
         }
-        _ if admission.stands_aside() => None,
+        _ if admission.defers_to_kruise() => None,
         Some(Front::Rollout) => {
             rollout_world(admission, &key).as_ref().map(ending::rollout_deleted)
         }
         Some(Front::BatchRelease) => {
             let keep_paused = admission.gates.keep_workload_paused_on_rollout_deletion;
-            let terms = batch_release::Terms { settings, keep_paused };
-            batch_release::observe(caches, &key, terms, Outcome::default(), &mut Unseen::default())
-                .map(|it| ending::batch_release_deleted(&it.world))
+            let release_settings = batch_release::ReleaseSettings { settings, keep_paused };
+            batch_release::observe(
+                caches,
+                &key,
+                release_settings,
+                Outcome::default(),
+                &mut PendingWrites::default(),
+            )
+            .map(|it| ending::batch_release_deleted(&it.world))
         }
         None => None,
     };
@@ -33,14 +39,14 @@ pub(super) fn deleted(admission: &Admission, object: &Value) -> Vec<String> {
 }
 
 /// Warnings for disabling the Rollout `object`.
-pub(super) fn disabled(admission: &Admission, object: &Value) -> Vec<String> {
+pub(super) fn disabled(admission: &Webhook, object: &Value) -> Vec<String> {
     rollout_world(admission, &key(object))
         .as_ref()
         .map(ending::rollout_disabled)
         .unwrap_or_default()
 }
 
-fn rollout_world(admission: &Admission, key: &Key) -> Option<World> {
+fn rollout_world(admission: &Webhook, key: &Key) -> Option<World> {
     let freeze_on_deletion = admission.gates.keep_workload_paused_on_rollout_deletion;
     let settings = Settings { freeze_on_deletion, ..Settings::default() };
     rollout::observe(&admission.triggers.caches, key, &settings).map(|it| it.world)

@@ -3,13 +3,13 @@
 use super::*;
 use jiff::Timestamp;
 
-pub(super) fn admission() -> Admission {
+pub(super) fn admission() -> Webhook {
     let noon: Timestamp = "2026-01-01T12:00:00Z".parse().unwrap();
-    Admission {
+    Webhook {
         triggers: Triggers::new(),
         clock: Clock::starting_at(noon),
         settings: Settings::default(),
-        rules: Rules::default(),
+        rules: ValidationOptions::default(),
         gates: Gates::default(),
         metrics: Metrics::default(),
     }

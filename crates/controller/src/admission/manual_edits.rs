@@ -6,10 +6,10 @@ use cluster::observe::statefulset_rollout::manager;
 use engine::front::statefulset_rollout::{VersionLeak, manual_edit};
 use serde_json::Value;
 
-use super::Admission;
+use super::Webhook;
 
 /// The warning for an update of a StatefulSet or its scale, if the operator is going to revert it.
-pub(super) fn warning(admission: &Admission, request: &Value) -> Option<String> {
+pub(super) fn warning(admission: &Webhook, request: &Value) -> Option<String> {
     let key = Key::new(request["namespace"].as_str()?, request["name"].as_str()?);
     let (rollout, desired) = manager(&admission.triggers.caches, key)?;
     let (old, new) = (&request["oldObject"], &request["object"]);

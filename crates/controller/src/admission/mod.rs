@@ -1,6 +1,6 @@
 //! The admission and conversion webhook. It uses the same engine and caches as the control loop.
 //!
-//! [`Admission`] is a plain tower service: the embedded cluster calls it in process, and the
+//! [`Webhook`] is a plain tower service: the embedded cluster calls it in process, and the
 //! operator serves it over HTTPS. Each path has its own file; [`hooks`] builds the configurations.
 //!
 //! For our own resources, the webhook only denies what the loop would reject in the status anyway.
@@ -19,7 +19,7 @@ mod workloads;
 use std::convert::Infallible;
 use std::task::{Context as Poller, Poll};
 
-use api::batches::{CONVERT_PATH, Rules, convert_review};
+use api::batches::{CONVERT_PATH, ValidationOptions, convert_review};
 use bytes::Bytes;
 use cluster::Clock;
 use engine::world::Settings;
@@ -29,7 +29,7 @@ use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
 use serde_json::Value;
 
-use self::answer::Judgement;
+use self::answer::ReviewResult;
 use crate::context::Triggers;
 use crate::gates::Gates;
 use crate::metrics::Metrics;
@@ -50,7 +50,7 @@ const LARGEST_LIST: usize = 256 << 20;
 
 /// The webhook service. Clones share the caches.
 #[derive(Clone)]
-pub struct Admission {
+pub struct Webhook {
     /// Gives access to the controller's caches.
     pub triggers: Triggers,
     /// The time source.
@@ -58,42 +58,42 @@ pub struct Admission {
     /// The engine's settings.
     pub settings: Settings,
     /// Options for validating Rollouts.
-    pub rules: Rules,
+    pub rules: ValidationOptions,
     /// The feature gates.
     pub gates: Gates,
     /// Counts the reviews.
     pub metrics: Metrics,
 }
 
-impl Admission {
+impl Webhook {
     /// Whether OpenKruise Rollouts is running, in which case we leave its resources alone.
-    fn stands_aside(&self) -> bool {
-        self.triggers.original_runs(self.clock.now())
+    fn defers_to_kruise(&self) -> bool {
+        self.triggers.kruise_manager_runs(self.clock.now())
     }
 
     /// Answers a review that was posted to a path: an `AdmissionReview` (v1), or a `ConversionReview`
     /// at [`CONVERT_PATH`]; `None` at any other path.
     pub fn answer(&self, path: &str, review: &Value) -> Option<Value> {
         let request = &review["request"];
-        let judgement = match path {
+        let result = match path {
             CONVERT_PATH => return Some(convert_review(review)),
             STATEFULSET_ROLLOUTS | ROLLOUTS if request["operation"] == "DELETE" => {
-                Judgement::warned(ending::deleted(self, &request["oldObject"]))
+                ReviewResult::warned(ending::deleted(self, &request["oldObject"]))
             }
             STATEFULSETS => {
-                Judgement::warned(manual_edits::warning(self, request).into_iter().collect())
+                ReviewResult::warned(manual_edits::warning(self, request).into_iter().collect())
             }
-            STATEFULSET_ROLLOUTS => statefulset_rollouts::judge(self, request),
-            ROLLOUTS => rollouts::judge(self, request),
-            WORKLOADS => workloads::judge(self, request),
+            STATEFULSET_ROLLOUTS => statefulset_rollouts::review_request(self, request),
+            ROLLOUTS => rollouts::review_request(self, request),
+            WORKLOADS => workloads::review_request(self, request),
             _ => return None,
         };
-        self.metrics.admission(judgement.word());
-        Some(judgement.answer(request))
+        self.metrics.admission(result.word());
+        Some(result.answer(request))
     }
 }
 
-impl<B> tower::Service<Request<B>> for Admission
+impl<B> tower::Service<Request<B>> for Webhook
 where
     B: http_body::Body + Send + 'static,
     B::Data: Send,

@@ -3,24 +3,24 @@
 //! An object is validated in the API version of the request, so that messages name the fields that
 //! the user wrote.
 
-use api::batches::{Context, Rules, validate};
+use api::batches::{ValidationContext, ValidationOptions, validate};
 use api::{Finding, Severity};
 use serde_json::Value;
 
-use super::answer::{Judgement, denial, is_subresource, words};
-use super::{Admission, ending};
+use super::answer::{ReviewResult, denial, is_subresource, words};
+use super::{Webhook, ending};
 
 /// Reviews a create or update.
-pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
+pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResult {
     let (object, old) = (&request["object"], &request["oldObject"]);
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {
         // Removing a finalizer must work even on an invalid object.
-        return Judgement::default();
+        return ReviewResult::default();
     }
-    if admission.stands_aside() {
+    if admission.defers_to_kruise() {
         // OpenKruise Rollouts supports features that we would reject.
-        return Judgement::default();
+        return ReviewResult::default();
     }
     let namespace = request["namespace"].as_str().unwrap_or_default();
     let others = cluster::workload::claims(&admission.triggers.caches, namespace);
@@ -28,7 +28,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let kind = object["kind"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     if let Some(message) = denial(kind, name, &findings) {
-        return Judgement::invalid(message);
+        return ReviewResult::invalid(message);
     }
     let mut warnings = words(&findings);
     if object["spec"]["disabled"] == true {
@@ -37,17 +37,17 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     if !admission.triggers.caches.ready() {
         warnings.push(format!("only the {kind} itself was checked: the operator has just started"));
     }
-    Judgement::warned(warnings)
+    ReviewResult::warned(warnings)
 }
 
 fn found(
     object: &Value,
     old: &Value,
-    others: &[api::batches::Claim],
-    rules: Rules,
+    others: &[api::batches::WorkloadClaim],
+    rules: ValidationOptions,
 ) -> Vec<Finding> {
     let before = old.is_object().then_some(old);
-    let mut findings = validate(object, &Context { before, others, rules });
+    let mut findings = validate(object, &ValidationContext { before, others, rules });
     // Two Rollouts for one workload may have been created while the webhook was down. Allow
     // disabling one to resolve the conflict.
     let disabled = object["spec"]["disabled"] == true;

@@ -3,18 +3,18 @@
 use api::bedrock::validate::{Capabilities, immutable_changes, validate};
 use api::{Finding, Severity};
 use cluster::observe::statefulset_rollout::{Candidate, candidate};
-use engine::admit::statefulset_rollout::{Admission as Asked, Verdict, admit};
+use engine::admit::statefulset_rollout::{Admission, Verdict, admit};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::Admission;
-use super::answer::{Judgement, demote, denial, is_subresource, words};
+use super::Webhook;
+use super::answer::{ReviewResult, demote, denial, is_subresource, words};
 
 /// The kind, in messages.
 const KIND: &str = "StatefulsetRollout";
 
 /// Reviews a create or update.
-pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
+pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResult {
     let object = &request["object"];
     let capabilities = Capabilities {
         channel: admission.settings.channel_configured,
@@ -24,7 +24,7 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {
         // Removing a finalizer must work even on an invalid object.
-        return Judgement::default();
+        return ReviewResult::default();
     }
     let mut findings = validate(object, &capabilities);
     let old = &request["oldObject"];
@@ -34,32 +34,32 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
     }
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     if let Some(message) = denial(KIND, name, &findings) {
-        return Judgement::invalid(message);
+        return ReviewResult::invalid(message);
     }
     match candidate(&admission.triggers.caches, object, &admission.settings) {
-        Ok(candidate) => weigh(admission, name, request, &candidate, findings),
+        Ok(candidate) => check_against_cluster(admission, name, request, &candidate, findings),
         Err(why) => {
             findings.retain(|finding| finding.severity == Severity::Warning);
             let mut warnings = words(&findings);
             warnings.push(format!("only the rollout itself was checked: {why}"));
-            Judgement::warned(warnings)
+            ReviewResult::warned(warnings)
         }
     }
 }
 
 /// Checks a valid rollout against the state of the cluster.
-fn weigh(
-    admission: &Admission,
+fn check_against_cluster(
+    admission: &Webhook,
     name: &str,
     request: &Value,
     candidate: &Candidate,
     mut findings: Vec<Finding>,
-) -> Judgement {
+) -> ReviewResult {
     let before = api::bedrock::StatefulsetRollout::deserialize(&request["oldObject"])
         .ok()
         .and_then(|old| api::bedrock::engine_rollout(&old).ok())
         .map(|(old, _)| old);
-    match admit(&Asked { before }, &candidate.world, admission.clock.now()) {
+    match admit(&Admission { before }, &candidate.world, admission.clock.now()) {
         Verdict::Allow { warnings } => {
             // Checked last: an ownership conflict matters more than a changed field.
             if let (Some(live), Ok(desired)) = (&candidate.live, &candidate.desired) {
@@ -70,14 +70,14 @@ fn weigh(
                 findings.extend(changes);
             }
             if let Some(message) = denial(KIND, name, &findings) {
-                return Judgement::invalid(message);
+                return ReviewResult::invalid(message);
             }
             let mut all = words(&findings);
             all.extend(warnings);
-            Judgement::warned(all)
+            ReviewResult::warned(all)
         }
         Verdict::Deny { field, message } => {
-            Judgement::invalid(format!("{KIND} {name} is invalid: {field}: {message}"))
+            ReviewResult::invalid(format!("{KIND} {name} is invalid: {field}: {message}"))
         }
     }
 }

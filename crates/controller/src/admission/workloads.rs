@@ -3,42 +3,42 @@
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID};
 use cluster::kind::Owns;
-use cluster::workload::{Hold, KeepHeld, annotation, surroundings, template_differs};
-use cluster::{Key, Kind, Workload};
+use cluster::workload::{HoldRequest, KeepHeld, annotation, surroundings, template_differs};
+use cluster::{Key, Kind, WorkloadKey};
 use engine::admit::workload::{Marks, Update, Verdict, judge as decide};
 use serde_json::Value;
 
-use super::Admission;
-use super::answer::{Judgement, is_subresource};
+use super::Webhook;
+use super::answer::{ReviewResult, is_subresource};
 
 /// Reviews an update.
-pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
+pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResult {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let kind = Kind::of(&text(&request["kind"]["group"]), &text(&request["kind"]["kind"]));
     let (old, new) = (&request["oldObject"], &request["object"]);
     let update = request["operation"] == "UPDATE" && old.is_object() && new.is_object();
     let Some(kind) = kind.filter(|_| update && !is_subresource(request)) else {
-        return Judgement::default();
+        return ReviewResult::default();
     };
-    if admission.stands_aside() {
+    if admission.defers_to_kruise() {
         // OpenKruise Rollouts holds the workload through its own webhook.
-        return Judgement::default();
+        return ReviewResult::default();
     }
     let key = Key::new(text(&request["namespace"]), text(&request["name"]));
-    let workload = Workload::new(kind, key);
+    let workload = WorkloadKey::new(kind, key);
     let around = surroundings(&admission.triggers.caches, &workload, old, new);
     let asked = asked(&workload, old, new, around.running);
     let sized = kind.facts().owns == Owns::ReplicaSets;
     let served = !sized || admission.gates.advanced_deployment;
     if !served && !marks(old).in_progressing && !marks(old).control {
         // With the gate off, nothing would lift a new hold. A running release keeps its hold.
-        return Judgement::default();
+        return ReviewResult::default();
     }
     match decide(&asked, &around.around) {
-        Verdict::Pass => Judgement::default(),
+        Verdict::Pass => ReviewResult::default(),
         Verdict::Hold { rollout } => {
             let stable_revision = around.stable_revision.as_deref();
-            let by = Hold { stable_revision, ..Hold::before(&rollout) };
+            let by = HoldRequest { stable_revision, ..HoldRequest::before(&rollout) };
             changed(kind.hold(new, &by), "held")
         }
         Verdict::KeepHeld { restart, mark, control } => {
@@ -48,20 +48,20 @@ pub(super) fn judge(admission: &Admission, request: &Value) -> Judgement {
             // vain.
             let taken_back = !restart && change["spec"].is_object();
             let warnings = taken_back.then(|| stays_held(&workload, old)).into_iter().collect();
-            Judgement { warnings, ..changed(change, "kept-held") }
+            ReviewResult { warnings, ..changed(change, "kept-held") }
         }
-        Verdict::Deny { later: true, message } => Judgement::unavailable(message),
-        Verdict::Deny { later: false, message } => Judgement::invalid(message),
+        Verdict::Deny { later: true, message } => ReviewResult::unavailable(message),
+        Verdict::Deny { later: false, message } => ReviewResult::invalid(message),
     }
 }
 
-fn changed(change: Value, word: &'static str) -> Judgement {
+fn changed(change: Value, word: &'static str) -> ReviewResult {
     let nothing = change.as_object().is_none_or(serde_json::Map::is_empty);
     let word = (!nothing).then_some(word);
-    Judgement { change: Some(change), word, ..Judgement::default() }
+    ReviewResult { change: Some(change), word, ..ReviewResult::default() }
 }
 
-fn stays_held(workload: &Workload, object: &Value) -> String {
+fn stays_held(workload: &WorkloadKey, object: &Value) -> String {
     let mark = annotation(object, IN_PROGRESSING).unwrap_or_default();
     let mark: Value = serde_json::from_str(mark).unwrap_or_default();
     let namespace = &workload.key.namespace;
@@ -74,7 +74,7 @@ fn stays_held(workload: &Workload, object: &Value) -> String {
     }
 }
 
-fn asked(workload: &Workload, old: &Value, new: &Value, running: Option<bool>) -> Update {
+fn asked(workload: &WorkloadKey, old: &Value, new: &Value, running: Option<bool>) -> Update {
     let id = |object| annotation(object, ROLLOUT_ID).unwrap_or_default();
     Update {
         name: workload.to_string(),

@@ -1,88 +1,89 @@
 //! Reconciles a `BatchRelease`.
 
 use cluster::act::batch_release::act;
-use cluster::observe::batch_release::{Observed, Terms, observe};
-use cluster::{ActReport, GoOn, Key, Subject, status};
+use cluster::observe::batch_release::{Observed, ReleaseSettings, observe};
+use cluster::{ActReport, Key, Proceed, Subject, status};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, Decision, Phase, Status, decide, news};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
-use super::failing::{disrupted, later, unwritten};
-use super::{NO_DEPLOYMENTS, Reconciled, StatusWrite, due, earlier, told, wrote};
+use super::failing::{disrupted, later, status_failed};
+use super::{NO_DEPLOYMENTS, Reconciled, StatusWrite, due, earlier, to_event, wrote};
 use crate::context::Reconciler;
-use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
+use crate::state::ReconcileState;
 
 /// The minimum time between status writes that only change counts. Only people read those, so the
 /// delay blocks nothing.
-const NUMBERS: SignedDuration = SignedDuration::from_secs(5);
+const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 
 /// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
-    mut memory: ReconcileState,
+    mut state: ReconcileState,
 ) -> Reconciled {
     let key = subject.key.clone();
     let context = &reconciler.context;
     let caches = &*context.triggers.caches;
-    let terms = Terms {
+    let release_settings = ReleaseSettings {
         settings: &context.settings.engine,
         keep_paused: context.settings.gates.keep_workload_paused_on_rollout_deletion,
     };
-    let outcome = memory.outcome.clone();
-    let Some(mut observed) = observe(caches, &key, terms, outcome, &mut memory.unseen) else {
+    let outcome = state.outcome.clone();
+    let Some(mut observed) = observe(caches, &key, release_settings, outcome, &mut state.unseen)
+    else {
         debug!(release = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
     let stored = observed.release.status.as_ref().map_or(&[][..], |status| &status.notices);
-    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
+    state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     if !context.settings.gates.advanced_deployment {
         leave_deployments(&mut observed);
     }
     let now = context.clock.now();
     let decision = decide(&observed.world, now);
-    memory.outcome = observed.world.outcome.clone();
+    state.outcome = observed.world.outcome.clone();
     let gauges = Some(Gauges::of_release(&decision.status));
     let mut wake = decision.wake;
     // While the action is in backoff, skip the status write that would announce it too.
     let action = decision.action.as_ref();
-    let held = action.and_then(|action| memory.held_back(action, now));
+    let held = action.and_then(|action| state.backoff_until(action, now));
     if let Some(at) = held {
-        return Reconciled { subject, memory: Some(memory), wake: Some(at), gauges };
+        return Reconciled { subject, state: Some(state), wake: Some(at), gauges };
     }
-    match due(decision.status.change(&observed.world.status), &memory, NUMBERS, now) {
+    match due(decision.status.change(&observed.world.status), &state, COUNTS_INTERVAL, now) {
         StatusWrite::No => {}
         StatusWrite::At(at) => wake = earlier(wake, Some(at)),
         StatusWrite::Now => {
-            match write(reconciler, &subject, &observed, &decision, &mut memory, now).await {
+            match write(reconciler, &subject, &observed, &decision, &mut state, now).await {
                 // The action's write must be based on the new resourceVersion.
                 Ok(version) => observed.resource_version = version,
                 Err(error) => {
-                    let wake = unwritten(reconciler, &subject, &error, &mut memory);
-                    return Reconciled { subject, memory: Some(memory), wake, gauges };
+                    let wake = status_failed(reconciler, &subject, &error, &mut state);
+                    return Reconciled { subject, state: Some(state), wake, gauges };
                 }
             }
         }
     }
     if let Some(action) = action {
         if *action == Action::RemoveFinalizer {
-            memory.notices.flush().await;
+            state.notices.flush().await;
         }
         let report = carry_out(reconciler, &subject, &observed, action).await;
         let now = context.clock.now();
         if report.failed.is_some() {
-            let pause = memory.failed();
-            memory.hold_back(action, later(now, pause));
+            let pause = state.failed();
+            state.start_backoff(action, later(now, pause));
             wake = wake.max(later(now, pause));
         } else if report.requests > 0 {
-            memory.done(action, now);
+            state.done(action, now);
         }
-        memory.unseen.add(&report.unseen);
-        memory.learn(report);
+        state.unseen.add(&report.unseen);
+        state.record(report);
     }
-    Reconciled { subject, memory: Some(memory), wake, gauges }
+    Reconciled { subject, state: Some(state), wake, gauges }
 }
 
 /// With the `AdvancedDeployment` gate off, no Deployment is taken over. One that is already held is
@@ -99,19 +100,19 @@ async fn write(
     subject: &Subject,
     observed: &Observed,
     decision: &Decision,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
     now: Timestamp,
 ) -> Result<String, cluster::Error> {
     let context = &reconciler.context;
     let caches = &context.triggers.caches;
     let (before, after) = (&observed.world.status, &decision.status);
-    let events = news(before, after).into_iter().map(told);
-    let notices = memory.notices.with(&reconciler.outbox, subject, &observed.uid, events);
+    let events = news(before, after).into_iter().map(to_event);
+    let notices = state.notices.with(&reconciler.outbox, subject, &observed.uid, events);
     let version =
         status::batch_release(&reconciler.api_client, caches, observed, after, &notices).await?;
-    wrote(reconciler, memory, now);
+    wrote(reconciler, state, now);
     log(&observed.key, before, after);
-    memory.notices.send(&reconciler.outbox, subject, &observed.uid, &notices);
+    state.notices.send(&reconciler.outbox, subject, &observed.uid, &notices);
     Ok(version)
 }
 
@@ -122,16 +123,16 @@ async fn carry_out(
     action: &Action,
 ) -> ActReport {
     let context = &reconciler.context;
-    let go_on = || {
-        if !context.leads() {
-            GoOn::NotLeading
-        } else if !context.triggers.caches.still_asks_as(subject, &observed.meta)
+    let proceed = || {
+        if !context.is_leader() {
+            Proceed::NotLeading
+        } else if !context.triggers.caches.is_unchanged_with_annotations(subject, &observed.meta)
             || context.triggers.caches.is_paused_by_rollout(&subject.key)
                 != observed.paused_by_rollout
         {
-            GoOn::Changed
+            Proceed::Changed
         } else {
-            GoOn::Yes
+            Proceed::Yes
         }
     };
     let pods = match action {
@@ -141,7 +142,7 @@ async fn carry_out(
     };
     context.metrics.action(action.name());
     info!(release = %subject.key, action = action.name(), pods, "acting");
-    let report = act(&reconciler.api_client, observed, action, &go_on).await;
+    let report = act(&reconciler.api_client, observed, action, &proceed).await;
     disrupted(reconciler, subject, &report);
     report
 }

@@ -7,28 +7,28 @@ use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, warn};
 
 use crate::context::Reconciler;
-use crate::memory::ReconcileState;
+use crate::state::ReconcileState;
 
 /// Handles a failed status write. Returns when to retry, or `None` if the object is gone.
-pub(super) fn unwritten(
+pub(super) fn status_failed(
     reconciler: &Reconciler,
     subject: &Subject,
     error: &Error,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(reconciler, subject, error, "cannot write the status");
-    if error.is_gone() { None } else { again(reconciler, error, memory) }
+    log_failure(reconciler, subject, error, "cannot write the status");
+    if error.is_gone() { None } else { again(reconciler, error, state) }
 }
 
 /// Handles a failed request of an action. Returns when to retry.
-pub(super) fn undone(
+pub(super) fn action_failed(
     reconciler: &Reconciler,
     subject: &Subject,
     error: &Error,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
 ) -> Option<Timestamp> {
-    say(reconciler, subject, error, "the action did not complete");
-    again(reconciler, error, memory)
+    log_failure(reconciler, subject, error, "the action did not complete");
+    again(reconciler, error, state)
 }
 
 /// Counts an action's disruptions and errors, and logs a failure.
@@ -44,7 +44,7 @@ pub(super) fn disrupted(reconciler: &Reconciler, subject: &Subject, report: &Act
     }
 }
 
-fn say(reconciler: &Reconciler, subject: &Subject, error: &Error, what: &str) {
+fn log_failure(reconciler: &Reconciler, subject: &Subject, error: &Error, what: &str) {
     reconciler.context.metrics.error(error.name());
     if error.is_conflict() || error.is_gone() {
         debug!(%subject, %error, "{what}");
@@ -56,12 +56,12 @@ fn say(reconciler: &Reconciler, subject: &Subject, error: &Error, what: &str) {
 
 /// When to retry. After a conflict the watch event triggers a reconcile anyway; the timer covers a
 /// lost event.
-fn again(reconciler: &Reconciler, error: &Error, memory: &mut ReconcileState) -> Option<Timestamp> {
+fn again(reconciler: &Reconciler, error: &Error, state: &mut ReconcileState) -> Option<Timestamp> {
     let asked = match error {
         Error::Unknown { retry_after: Some(seconds), .. } => u64::from(*seconds),
         _ => 0,
     };
-    later(reconciler.context.clock.now(), memory.failed().max(Duration::from_secs(asked)))
+    later(reconciler.context.clock.now(), state.failed().max(Duration::from_secs(asked)))
 }
 
 pub(super) fn later(now: Timestamp, pause: Duration) -> Option<Timestamp> {

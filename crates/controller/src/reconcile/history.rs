@@ -6,14 +6,14 @@ use engine::front::rollout::{ConditionKind, Finalising, Phase, Reason, Status};
 use tracing::{debug, warn};
 
 use crate::context::Reconciler;
-use crate::memory::{History, ReconcileState};
+use crate::state::{History, ReconcileState};
 
 /// Creates or completes the RolloutHistory. Returns `false` if a retry is needed.
 pub(super) async fn keep(
     reconciler: &Reconciler,
-    seen: &Observed,
+    observed: &Observed,
     status: &Status,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
 ) -> bool {
     let Some(canary) = &status.canary else { return true };
     let reason = status.condition(ConditionKind::Progressing).map(|it| it.reason);
@@ -21,26 +21,26 @@ pub(super) async fn keep(
     let rolls = matches!(reason, Some(Reason::InRolling | Reason::Paused | Reason::Finalising));
     let over = canary.finalising == Some(Finalising::End);
     match status.phase {
-        Some(Phase::Progressing) if rolls && memory.history.begun.as_deref() != Some(id) => {
+        Some(Phase::Progressing) if rolls && state.history.begun.as_deref() != Some(id) => {
             // The previous release was superseded, so close its record first.
-            if let Some(before) = memory.history.begun.take()
-                && !done(&history::complete(&reconciler.api_client, seen, &before).await)
+            if let Some(before) = state.history.begun.take()
+                && !done(&history::complete(&reconciler.api_client, observed, &before).await)
             {
-                memory.history.begun = Some(before);
+                state.history.begun = Some(before);
                 return false;
             }
-            if !done(&history::begin(&reconciler.api_client, seen, id).await) {
+            if !done(&history::begin(&reconciler.api_client, observed, id).await) {
                 return false;
             }
-            memory.history = History { begun: Some(id.to_owned()), settled: false };
+            state.history = History { begun: Some(id.to_owned()), settled: false };
             true
         }
-        Some(Phase::Healthy | Phase::Disabled) if over && !memory.history.settled => {
-            let id = memory.history.begun.as_deref().unwrap_or(id);
-            if !done(&history::complete(&reconciler.api_client, seen, id).await) {
+        Some(Phase::Healthy | Phase::Disabled) if over && !state.history.settled => {
+            let id = state.history.begun.as_deref().unwrap_or(id);
+            if !done(&history::complete(&reconciler.api_client, observed, id).await) {
                 return false;
             }
-            memory.history = History { begun: None, settled: true };
+            state.history = History { begun: None, settled: true };
             true
         }
         _ => true,
@@ -51,7 +51,7 @@ pub(super) async fn keep(
 fn done(written: &Result<(), cluster::Error>) -> bool {
     match written {
         Ok(()) => true,
-        Err(error) if error.may_pass() => {
+        Err(error) if error.is_transient() => {
             debug!(%error, "cannot write the RolloutHistory; will retry");
             false
         }

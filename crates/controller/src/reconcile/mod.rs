@@ -7,8 +7,8 @@ use engine::front::batch_release::Change;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::context::Reconciler;
-use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
+use crate::state::ReconcileState;
 
 mod batch_release;
 mod failing;
@@ -20,7 +20,7 @@ mod statefulset_rollout;
 pub(crate) struct Reconciled {
     pub(crate) subject: Subject,
     /// `None` once the subject is gone.
-    pub(crate) memory: Option<ReconcileState>,
+    pub(crate) state: Option<ReconcileState>,
     /// When to reconcile again even if no event arrives.
     pub(crate) wake: Option<Timestamp>,
     /// The subject's new contribution to the gauges.
@@ -30,7 +30,7 @@ pub(crate) struct Reconciled {
 impl Reconciled {
     /// The result for a subject that was deleted or cannot be parsed.
     fn gone(subject: Subject) -> Self {
-        Self { subject, memory: None, wake: None, gauges: None }
+        Self { subject, state: None, wake: None, gauges: None }
     }
 }
 
@@ -38,24 +38,26 @@ impl Reconciled {
 pub(crate) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
-    memory: ReconcileState,
+    state: ReconcileState,
 ) -> Reconciled {
     reconciler.context.metrics.reconcile();
     let now = reconciler.context.clock.now();
-    let original = reconciler.original.running(now);
-    reconciler.context.metrics.original_runs(original.is_some());
+    let kruise_manager = reconciler.kruise_manager.running(now);
+    reconciler.context.metrics.kruise_manager_runs(kruise_manager.is_some());
     match subject.front {
         Front::StatefulsetRollout => {
-            statefulset_rollout::reconcile(reconciler, subject, memory).await
+            statefulset_rollout::reconcile(reconciler, subject, state).await
         }
-        Front::Rollout => rollout::reconcile(reconciler, subject, memory, original.as_ref()).await,
+        Front::Rollout => {
+            rollout::reconcile(reconciler, subject, state, kruise_manager.as_ref()).await
+        }
         // Leave BatchReleases to OpenKruise Rollouts. The Rollouts report the conflict in their
         // status.
-        Front::BatchRelease if original.is_some() => {
-            let wake = original.map(|running| running.until);
-            Reconciled { subject, memory: Some(memory), wake, gauges: None }
+        Front::BatchRelease if kruise_manager.is_some() => {
+            let wake = kruise_manager.map(|running| running.until);
+            Reconciled { subject, state: Some(state), wake, gauges: None }
         }
-        Front::BatchRelease => batch_release::reconcile(reconciler, subject, memory).await,
+        Front::BatchRelease => batch_release::reconcile(reconciler, subject, state).await,
     }
 }
 
@@ -70,7 +72,7 @@ enum StatusWrite {
 /// `numbers` after the last write.
 fn due(
     change: Change,
-    memory: &ReconcileState,
+    state: &ReconcileState,
     numbers: SignedDuration,
     now: Timestamp,
 ) -> StatusWrite {
@@ -78,7 +80,7 @@ fn due(
         Change::None => StatusWrite::No,
         Change::State => StatusWrite::Now,
         Change::Numbers => {
-            let next = memory.wrote_at.and_then(|at| at.checked_add(numbers).ok());
+            let next = state.wrote_at.and_then(|at| at.checked_add(numbers).ok());
             match next.filter(|next| *next > now) {
                 Some(next) => StatusWrite::At(next),
                 None => StatusWrite::Now,
@@ -94,10 +96,10 @@ fn any_new(events: &[Event], stored: &[StoredNotice], now: Timestamp) -> bool {
 }
 
 /// Records a successful status write.
-fn wrote(reconciler: &Reconciler, memory: &mut ReconcileState, now: Timestamp) {
+fn wrote(reconciler: &Reconciler, state: &mut ReconcileState, now: Timestamp) {
     reconciler.context.metrics.status_write();
-    memory.wrote_at = Some(now);
-    memory.succeeded();
+    state.wrote_at = Some(now);
+    state.succeeded();
 }
 
 /// The earlier of two optional times.
@@ -106,7 +108,7 @@ fn earlier(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp
 }
 
 /// Converts a release's notice to an Event.
-fn told(Notice { reason, warning, text }: Notice) -> Event {
+fn to_event(Notice { reason, warning, text }: Notice) -> Event {
     Event { warning, reason, action: "Release".to_owned(), note: text }
 }
 

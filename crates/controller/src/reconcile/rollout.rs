@@ -2,36 +2,38 @@
 
 use cluster::act::rollout::{Report, act};
 use cluster::kind::Owns;
-use cluster::observe::rollout::{Live, Observed, observe};
-use cluster::original::Running;
-use cluster::{GoOn, Key, Subject, status};
+use cluster::kruise_manager::Running;
+use cluster::observe::rollout::{LiveWorkload, Observed, observe};
+use cluster::{Key, Proceed, Subject, status};
 use engine::front::rollout::{Action, Change, Phase, Settings, Status, decide};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
-use super::failing::{later, undone, unwritten};
-use super::{NO_DEPLOYMENTS, Reconciled, StatusWrite, any_new, due, earlier, history, told, wrote};
+use super::failing::{action_failed, later, status_failed};
+use super::{
+    NO_DEPLOYMENTS, Reconciled, StatusWrite, any_new, due, earlier, history, to_event, wrote,
+};
 use crate::context::Reconciler;
-use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
+use crate::state::ReconcileState;
 
 /// The minimum time between status writes that only change counts.
-const NUMBERS: SignedDuration = SignedDuration::from_secs(1);
+const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 
 /// The requeue delay after a write, or while the caches lag behind one, in case no event arrives.
-const AGAIN: SignedDuration = SignedDuration::from_secs(2);
+const REQUEUE: SignedDuration = SignedDuration::from_secs(2);
 
 /// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
-    mut memory: ReconcileState,
-    original: Option<&Running>,
+    mut state: ReconcileState,
+    kruise_manager: Option<&Running>,
 ) -> Reconciled {
     let key = subject.key.clone();
     let context = &reconciler.context;
     let caches = &*context.triggers.caches;
-    caches.forget_seen(&mut memory.unseen);
+    caches.prune_pending(&mut state.unseen);
     let gates = context.settings.gates;
     let settings = Settings {
         freeze_on_deletion: gates.keep_workload_paused_on_rollout_deletion,
@@ -42,65 +44,65 @@ pub(super) async fn reconcile(
         return Reconciled::gone(subject);
     };
     let now = context.clock.now();
-    if !memory.unseen.is_empty() {
+    if !state.unseen.is_empty() {
         // Deciding on stale caches would repeat the write.
         let (wake, gauges) =
-            (now.checked_add(AGAIN).ok(), Some(Gauges::of_rollout(&observed.world.status)));
-        return Reconciled { subject, memory: Some(memory), wake, gauges };
+            (now.checked_add(REQUEUE).ok(), Some(Gauges::of_rollout(&observed.world.status)));
+        return Reconciled { subject, state: Some(state), wake, gauges };
     }
     if !gates.advanced_deployment {
         leave_deployments(&mut observed);
     }
-    observed.world.other_manager = original.map(|running| running.holder.clone());
-    let contested_until = memory.labelled.contested_until(now);
+    observed.world.other_manager = kruise_manager.map(|running| running.holder.clone());
+    let contested_until = state.labelled.contested_until(now);
     observed.world.label_contested = contested_until.is_some();
     let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
-    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
+    state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     let decision = decide(&observed.world, now);
     let gauges = Some(Gauges::of_rollout(&decision.status));
-    let mut wake = earlier(decision.wake, original.map(|running| running.until));
+    let mut wake = earlier(decision.wake, kruise_manager.map(|running| running.until));
     wake = earlier(wake, contested_until);
-    let events: Vec<_> = decision.told.into_iter().map(told).collect();
+    let events: Vec<_> = decision.told.into_iter().map(to_event).collect();
     let change = if any_new(&events, stored, now) {
         Change::State
     } else {
         decision.status.change(&observed.world.status)
     };
-    match due(change, &memory, NUMBERS, now) {
+    match due(change, &state, COUNTS_INTERVAL, now) {
         StatusWrite::No => {}
         StatusWrite::At(at) => wake = earlier(wake, Some(at)),
         StatusWrite::Now => {
             let Reconciler { api_client, outbox, .. } = reconciler;
-            let notices = memory.notices.with(outbox, &subject, &observed.uid, events);
+            let notices = state.notices.with(outbox, &subject, &observed.uid, events);
             match status::rollout(api_client, caches, &observed, &decision.status, &notices).await {
                 Ok(version) => {
-                    wrote(reconciler, &mut memory, now);
-                    memory.notices.send(outbox, &subject, &observed.uid, &notices);
+                    wrote(reconciler, &mut state, now);
+                    state.notices.send(outbox, &subject, &observed.uid, &notices);
                     log(&key, &observed.world.status, &decision.status);
                     // The action's write must be based on the new resourceVersion.
                     observed.resource_version = version;
                 }
                 Err(error) => {
-                    let wake = unwritten(reconciler, &subject, &error, &mut memory);
+                    let wake = status_failed(reconciler, &subject, &error, &mut state);
                     // A hold disrupts nothing, so it need not be announced first, and Pods are moving meanwhile.
                     if decision.action == Some(Action::Hold) {
-                        memory.notices.send(outbox, &subject, &observed.uid, &notices);
-                        perform(reconciler, &subject, &observed, &Action::Hold, &mut memory, wake)
+                        state.notices.send(outbox, &subject, &observed.uid, &notices);
+                        perform(reconciler, &subject, &observed, &Action::Hold, &mut state, wake)
                             .await;
                     }
-                    return Reconciled { subject, memory: Some(memory), wake, gauges };
+                    return Reconciled { subject, state: Some(state), wake, gauges };
                 }
             }
         }
     }
-    let keeps = gates.rollout_history && original.is_none();
-    if keeps && !history::keep(reconciler, &observed, &decision.status, &mut memory).await {
-        wake = earlier(wake, context.clock.now().checked_add(AGAIN).ok());
+    let keeps = gates.rollout_history && kruise_manager.is_none();
+    if keeps && !history::keep(reconciler, &observed, &decision.status, &mut state).await {
+        wake = earlier(wake, context.clock.now().checked_add(REQUEUE).ok());
     }
     if let Some(action) = &decision.action {
-        wake = perform(reconciler, &subject, &observed, action, &mut memory, wake).await;
+        wake = perform(reconciler, &subject, &observed, action, &mut state, wake).await;
     }
-    Reconciled { subject, memory: Some(memory), wake, gauges }
+    Reconciled { subject, state: Some(state), wake, gauges }
 }
 
 /// Carries out `action` unless it is in backoff, and returns when to reconcile next.
@@ -109,17 +111,17 @@ async fn perform(
     subject: &Subject,
     observed: &Observed,
     action: &Action,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
     wake: Option<Timestamp>,
 ) -> Option<Timestamp> {
     let clock = &reconciler.context.clock;
     let write = identify(action, observed);
-    let repeats = if *action == Action::Label { &mut memory.labelled } else { &mut memory.undone };
+    let repeats = if *action == Action::Label { &mut state.labelled } else { &mut state.undone };
     if let Some(until) = repeats.until(&write, clock.now()) {
         return earlier(wake, Some(until));
     }
     if *action == Action::Forget {
-        memory.notices.flush().await;
+        state.notices.flush().await;
     }
     let report = carry_out(reconciler, subject, observed, action).await;
     // A conflict is common while the workload's controller is busy. It does not mean that anybody undid the write.
@@ -132,17 +134,17 @@ async fn perform(
     if counts {
         repeats.done(write, clock.now());
     }
-    memory.unseen.add(&report.unseen);
-    memory.outcome.acted_at = Some(clock.now());
+    state.unseen.add(&report.unseen);
+    state.outcome.acted_at = Some(clock.now());
     match report {
-        Report { failed: Some(error), .. } => undone(reconciler, subject, &error, memory),
+        Report { failed: Some(error), .. } => action_failed(reconciler, subject, &error, state),
         Report { waits: Some(why), .. } => {
             info!(rollout = %subject.key, why, "action postponed");
-            later(clock.now(), memory.failed())
+            later(clock.now(), state.failed())
         }
         _ => {
-            memory.succeeded();
-            earlier(wake, clock.now().checked_add(AGAIN).ok())
+            state.succeeded();
+            earlier(wake, clock.now().checked_add(REQUEUE).ok())
         }
     }
 }
@@ -156,7 +158,7 @@ fn identify(action: &Action, observed: &Observed) -> String {
 
 /// Marks Deployments as unsupported, for when the `AdvancedDeployment` gate is off.
 fn leave_deployments(observed: &mut Observed) {
-    let of_kind = |live: &Live| live.workload.kind.facts().owns == Owns::ReplicaSets;
+    let of_kind = |live: &LiveWorkload| live.workload.kind.facts().owns == Owns::ReplicaSets;
     if let Some(workload) = &mut observed.world.workload
         && observed.live.as_ref().is_some_and(of_kind)
     {
@@ -172,21 +174,21 @@ async fn carry_out(
 ) -> Report {
     let context = &reconciler.context;
     let rollout = &observed.world.rollout;
-    let go_on = || {
-        if !context.leads() {
-            return GoOn::NotLeading;
+    let proceed = || {
+        if !context.is_leader() {
+            return Proceed::NotLeading;
         }
         let caches = &context.triggers.caches;
         // Spec changes no longer matter once the Rollout is being deleted.
-        if rollout.deleted || caches.still_asks(subject, &observed.uid, rollout.generation) {
-            GoOn::Yes
+        if rollout.deleted || caches.is_unchanged(subject, &observed.uid, rollout.generation) {
+            Proceed::Yes
         } else {
-            GoOn::Changed
+            Proceed::Changed
         }
     };
     context.metrics.action(action.name());
     info!(rollout = %subject.key, action = action.name(), "acting");
-    act(&reconciler.api_client, observed, action, &go_on).await
+    act(&reconciler.api_client, observed, action, &proceed).await
 }
 
 fn log(key: &Key, before: &Status, after: &Status) {

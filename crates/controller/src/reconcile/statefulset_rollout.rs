@@ -2,78 +2,74 @@
 
 use cluster::act::statefulset_rollout::act;
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{ActReport, Event, Front, GoOn, Key, Subject, status};
+use cluster::{ActReport, Event, Front, Key, Proceed, Subject, status};
 use engine::action::Action;
 use engine::front::statefulset_rollout::notice::{self, Notice, Topic};
 use engine::front::statefulset_rollout::{Decision, Phase, Status, manual_edit};
 use jiff::Timestamp;
 use tracing::{debug, info};
 
-use super::failing::{disrupted, later, unwritten};
+use super::failing::{disrupted, later, status_failed};
 use super::{Reconciled, any_new, wrote};
 use crate::context::Reconciler;
-use crate::memory::ReconcileState;
 use crate::metrics::Gauges;
+use crate::state::ReconcileState;
 
 /// Reconciles `subject` once.
 pub(super) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
-    mut memory: ReconcileState,
+    mut state: ReconcileState,
 ) -> Reconciled {
     let key = subject.key.clone();
     let context = &reconciler.context;
     let caches = &*context.triggers.caches;
     let settings = &context.settings.engine;
-    let Some(observed) = observe(caches, &key, settings, memory.outcome.clone()) else {
+    let Some(observed) = observe(caches, &key, settings, state.outcome.clone()) else {
         debug!(rollout = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
     let now = context.clock.now();
     let decision = engine::front::statefulset_rollout::decide(&observed.world, now);
-    memory.outcome = observed.world.outcome.clone();
+    state.outcome = observed.world.outcome.clone();
     let gauges = Some(Gauges::of(&decision.status));
     let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
-    memory.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
-    let mut events = Vec::from_iter(reverted(&observed, &decision, &mut memory));
-    events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(told));
+    state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
+    let mut events = Vec::from_iter(reverted(&observed, &decision, &mut state));
+    events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(to_event));
     let changed = decision.status.says_more_than(&observed.world.status);
     if (changed || observed.new_receipts || any_new(&events, stored, now))
-        && let Err(error) = write(reconciler, &observed, &decision, events, &mut memory, now).await
+        && let Err(error) = write(reconciler, &observed, &decision, events, &mut state, now).await
     {
-        let wake = unwritten(reconciler, &subject, &error, &mut memory);
-        return Reconciled { subject, memory: Some(memory), wake, gauges };
+        let wake = status_failed(reconciler, &subject, &error, &mut state);
+        return Reconciled { subject, state: Some(state), wake, gauges };
     }
     let mut wake = decision.wake;
     if let Some(action) = &decision.action {
         let report = carry_out(reconciler, &subject, &observed, action).await;
         let failed = report.failed.is_some();
-        memory.learn(report);
+        state.record(report);
         let now = context.clock.now();
         if failed {
-            wake = wake.max(later(now, memory.failed()));
+            wake = wake.max(later(now, state.failed()));
         } else {
-            memory.succeeded();
+            state.succeeded();
             // The interval starts at the end of the action, which may have been slow.
             wake = wake.max(now.checked_add(settings.interval).ok());
         }
     }
-    Reconciled { subject, memory: Some(memory), wake, gauges }
+    Reconciled { subject, state: Some(state), wake, gauges }
 }
 
 /// The Event for a direct edit of the StatefulSet that this decision reverts.
-fn reverted(
-    observed: &Observed,
-    decision: &Decision,
-    memory: &mut ReconcileState,
-) -> Option<Event> {
+fn reverted(observed: &Observed, decision: &Decision, state: &mut ReconcileState) -> Option<Event> {
     // A field that the API server or a mutating webhook rewrites on every apply is nobody's edit.
     if manual_edit::untouched(&observed.world) {
-        memory.accepted_drift.clone_from(&observed.drift);
+        state.accepted_drift.clone_from(&observed.drift);
     }
-    let edited = observed.drift.iter().filter(|field| !memory.accepted_drift.contains(field));
+    let edited = observed.drift.iter().filter(|field| !state.accepted_drift.contains(field));
     let notice = manual_edit::reverted(&observed.world, decision, edited.cloned().collect())?;
-    Some(Event { action: "Apply".to_owned(), ..super::told(notice) })
+    Some(Event { action: "Apply".to_owned(), ..super::to_event(notice) })
 }
 
 async fn write(
@@ -81,17 +77,17 @@ async fn write(
     observed: &Observed,
     decision: &Decision,
     events: Vec<Event>,
-    memory: &mut ReconcileState,
+    state: &mut ReconcileState,
     now: Timestamp,
 ) -> Result<(), cluster::Error> {
     let Reconciler { context, api_client, outbox, .. } = reconciler;
     let caches = &context.triggers.caches;
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
-    let notices = memory.notices.with(outbox, &subject, &observed.uid, events);
+    let notices = state.notices.with(outbox, &subject, &observed.uid, events);
     status::statefulset_rollout(api_client, caches, observed, &decision.status, &notices).await?;
-    wrote(reconciler, memory, now);
+    wrote(reconciler, state, now);
     log(&observed.key, &observed.world.status, &decision.status);
-    memory.notices.send(outbox, &subject, &observed.uid, &notices);
+    state.notices.send(outbox, &subject, &observed.uid, &notices);
     Ok(())
 }
 
@@ -104,18 +100,18 @@ async fn carry_out(
     let key = &subject.key;
     let context = &reconciler.context;
     let rollout = &observed.world.rollout;
-    let go_on = || {
-        if !context.leads() {
-            GoOn::NotLeading
-        } else if !context.triggers.caches.still_asks(subject, &rollout.uid, rollout.generation) {
-            GoOn::Changed
+    let proceed = || {
+        if !context.is_leader() {
+            Proceed::NotLeading
+        } else if !context.triggers.caches.is_unchanged(subject, &rollout.uid, rollout.generation) {
+            Proceed::Changed
         } else {
-            GoOn::Yes
+            Proceed::Yes
         }
     };
     context.metrics.action(action.name());
     info!(rollout = %key, action = action.name(), pods = action.victims().len(), "acting");
-    let report = act(&reconciler.api_client, observed, action, &go_on).await;
+    let report = act(&reconciler.api_client, observed, action, &proceed).await;
     disrupted(reconciler, subject, &report);
     report
 }
@@ -130,7 +126,7 @@ fn log(key: &Key, before: &Status, after: &Status) {
     info!(rollout = %key, from = name(before.phase), to = name(after.phase), reason, "phase changed");
 }
 
-fn told(notice: Notice) -> Event {
+fn to_event(notice: Notice) -> Event {
     let action = match notice.topic {
         Topic::Phase => "Rollout",
         Topic::Group => "MovePods",

@@ -1,7 +1,7 @@
 //! The certificate authority that signs the webhook's certificates. Its key is stored only in the
 //! Secret.
 
-use super::{Serving, Validity, wrong};
+use super::{ServingCert, Validity, wrong};
 use crate::Error;
 use jiff::{SignedDuration, Timestamp};
 use rcgen::{
@@ -40,7 +40,7 @@ impl Authority {
     ///
     /// # Errors
     /// As [`Authority::create`].
-    pub(crate) fn succeed(&self, now: Timestamp) -> Result<Self, Error> {
+    pub(crate) fn rotate(&self, now: Timestamp) -> Result<Self, Error> {
         let mut next = Self::create(now)?;
         next.bundle_pem.push_str(&self.certificate_pem);
         Ok(next)
@@ -50,7 +50,7 @@ impl Authority {
     ///
     /// # Errors
     /// [`Error::Certificate`] for an invalid name or a damaged key.
-    pub(crate) fn issue(&self, names: &[String], now: Timestamp) -> Result<Serving, Error> {
+    pub(crate) fn issue(&self, names: &[String], now: Timestamp) -> Result<ServingCert, Error> {
         let validity = Validity::of(now, SERVING_LIFETIME)?;
         let own_key = KeyPair::from_pem(&self.key_pem).map_err(|error| wrong(&error))?;
         // The issuer's part of a certificate is its name and key alone, so the authority's own
@@ -65,7 +65,7 @@ impl Authority {
         wanted.use_authority_key_identifier_extension = true;
         let key = KeyPair::generate().map_err(|error| wrong(&error))?;
         let certificate = wanted.signed_by(&key, &issuer).map_err(|error| wrong(&error))?;
-        Serving::new(certificate.der().clone(), key.serialize_der(), validity)
+        ServingCert::new(certificate.der().clone(), key.serialize_der(), validity)
     }
 }
 

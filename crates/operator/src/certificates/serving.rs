@@ -11,12 +11,12 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 /// A certificate with its key, ready to be served.
 #[derive(Debug, Clone)]
-pub(crate) struct Serving {
+pub(crate) struct ServingCert {
     pub(crate) validity: Validity,
     certified: Arc<CertifiedKey>,
 }
 
-impl Serving {
+impl ServingCert {
     pub(super) fn new(
         certificate: CertificateDer<'static>,
         key: Vec<u8>,
@@ -31,13 +31,13 @@ impl Serving {
 
 /// Supplies the current certificate to each TLS handshake.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Shown {
+pub(crate) struct CertResolver {
     current: Arc<RwLock<Option<Arc<CertifiedKey>>>>,
 }
 
-impl Shown {
+impl CertResolver {
     /// Serves this certificate from the next handshake on.
-    pub(crate) fn show(&self, serving: &Serving) {
+    pub(crate) fn set(&self, serving: &ServingCert) {
         let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
         *current = Some(serving.certified.clone());
     }
@@ -64,7 +64,7 @@ impl Shown {
     }
 }
 
-impl ResolvesServerCert for Shown {
+impl ResolvesServerCert for CertResolver {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -32,7 +32,7 @@ pub(crate) enum AuthorityStoreError {
     #[error(transparent)]
     Certificate(#[from] Error),
     #[error("secret {SECRET}: another replica wrote it first")]
-    Outrun,
+    Conflict,
 }
 
 impl AuthorityStore {
@@ -44,7 +44,7 @@ impl AuthorityStore {
     /// due.
     ///
     /// # Errors
-    /// [`AuthorityStoreError::Outrun`] if another replica wrote at the same time; retry.
+    /// [`AuthorityStoreError::Conflict`] if another replica wrote at the same time; retry.
     pub(crate) async fn authority(&self, now: Timestamp) -> Result<Authority, AuthorityStoreError> {
         let Some(found) = self.secrets.get_opt(SECRET).await.map_err(Box::new)? else {
             let authority = Authority::create(now)?;
@@ -54,7 +54,7 @@ impl AuthorityStore {
         let version = found.metadata.resource_version.clone();
         let next = match read(&found) {
             Some(authority) if now < authority.validity.renew_at() => return Ok(authority),
-            Some(ageing) => ageing.succeed(now)?,
+            Some(ageing) => ageing.rotate(now)?,
             None => {
                 warn!("secret {SECRET}: has no readable certificate authority; replacing it");
                 Authority::create(now)?
@@ -77,7 +77,7 @@ impl AuthorityStore {
         match answer {
             Ok(_) => Ok(authority.clone()),
             Err(kube::Error::Api(status)) if status.is_already_exists() || status.is_conflict() => {
-                Err(AuthorityStoreError::Outrun)
+                Err(AuthorityStoreError::Conflict)
             }
             Err(error) => Err(Box::new(error).into()),
         }
@@ -223,7 +223,7 @@ mod tests {
         let late = Authority::create(now()).unwrap();
         let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
         let error = store(Arc::clone(&kept)).put(&late, None).await.unwrap_err();
-        assert!(matches!(error, AuthorityStoreError::Outrun), "{error}");
+        assert!(matches!(error, AuthorityStoreError::Conflict), "{error}");
         assert_eq!(store(kept).authority(now()).await.unwrap(), first);
     }
 }

@@ -122,9 +122,9 @@ mod tests {
 
     #[test]
     fn what_no_version_knew_is_refused_and_what_is_known_is_named() {
-        fn check(text: &str, says: &str) {
+        fn check(text: &str, set_state: &str) {
             let error = read(text).unwrap_err();
-            assert!(error.contains(says), "{text}: {error}");
+            assert!(error.contains(set_state), "{text}: {error}");
         }
         check("Advanced=true", "Advanced is not known; known gates: AdvancedDeployment, ");
         check("AdvancedDeployment", "a value is missing, as in AdvancedDeployment=true");

@@ -3,7 +3,7 @@
 mod address;
 mod gates;
 pub mod go;
-mod original;
+mod kruise;
 
 pub use address::Address;
 use clap::{Args, ValueEnum};
@@ -128,10 +128,10 @@ pub struct Flags {
 
     /// Options for validating Rollouts.
     #[command(flatten)]
-    pub rules: original::Rules,
+    pub rules: kruise::ValidationFlags,
 
     #[command(flatten)]
-    pub(crate) ignored: original::Ignored,
+    pub(crate) ignored: kruise::Ignored,
 
     /// Time limit for a shutdown, which finishes current work and releases the Lease
     #[arg(
@@ -185,8 +185,8 @@ impl Flags {
     }
 
     /// Options for validating Rollouts.
-    pub(crate) fn rules(&self) -> api::batches::Rules {
-        api::batches::Rules {
+    pub(crate) fn rules(&self) -> api::batches::ValidationOptions {
+        api::batches::ValidationOptions {
             partition_percent_limit: self.rules.partition_percent_limit,
             filter_workload_type: self.rules.filter_workload_type,
         }
@@ -304,10 +304,10 @@ mod tests {
 
     #[test]
     fn a_wrong_value_is_refused_with_its_flag() {
-        fn check(argument: &str, says: &[&str]) {
+        fn check(argument: &str, set_state: &[&str]) {
             let error = Line::try_parse_from(["operator", argument]).unwrap_err().to_string();
-            for says in says {
-                assert!(error.contains(says), "{argument}: {error}");
+            for set_state in set_state {
+                assert!(error.contains(set_state), "{argument}: {error}");
             }
         }
         check("--reconcile-interval=2", &["--reconcile-interval", "the unit is missing"]);

@@ -17,7 +17,7 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
 }
 
 /// A Service that targets a named container port.
-fn service(install: &Install, name: &str, port: u16, leads_to: &str) -> Value {
+fn service(install: &Install, name: &str, port: u16, target: &str) -> Value {
     json!({
         "apiVersion": "v1",
         "kind": "Service",
@@ -25,7 +25,7 @@ fn service(install: &Install, name: &str, port: u16, leads_to: &str) -> Value {
         "spec": {
             "selector": selector(),
             "ports": [
-                {"name": leads_to, "port": port, "targetPort": leads_to, "protocol": "TCP"},
+                {"name": target, "port": port, "targetPort": target, "protocol": "TCP"},
             ],
         },
     })

@@ -180,8 +180,8 @@ fn ports_are_those_that_the_flags_open() {
             assert_eq!(container[probe]["httpGet"]["port"], "health");
         }
         for service in install.manifests().iter().filter(|one| one["kind"] == "Service") {
-            let leads_to = service["spec"]["ports"][0]["targetPort"].as_str().unwrap();
-            assert!(expect.contains(&leads_to), "{service}");
+            let target = service["spec"]["ports"][0]["targetPort"].as_str().unwrap();
+            assert!(expect.contains(&target), "{service}");
         }
     }
     check(None, &["metrics", "health", "webhook"]);

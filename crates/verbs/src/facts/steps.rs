@@ -1,7 +1,7 @@
 //! Reads the objects around a Rollout.
 
 use api::batches::names::STABLE_REVISION;
-use api::batches::{CanaryStatus, Condition, Plan, PlanError, Rollout, RolloutStatus};
+use api::batches::{CanaryStatus, PlanError, Rollout, RolloutStatus, StatusCondition, StepPlan};
 use cluster::Front;
 use engine::history::ReleaseHistory;
 use serde_json::Value;
@@ -76,13 +76,13 @@ pub fn canary(rollout: &Rollout) -> Option<&CanaryStatus> {
 }
 
 /// A condition by its type.
-pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a Condition> {
+pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a StatusCondition> {
     status(rollout)?.conditions.iter().find(|condition| condition.type_ == kind)
 }
 
 /// The steps, or why they cannot be followed.
-pub fn plan(rollout: &Rollout) -> Result<Plan, PlanError> {
-    rollout.spec.strategy.canary.as_ref().map_or(Err(PlanError::Empty), Plan::of_canary)
+pub fn plan(rollout: &Rollout) -> Result<StepPlan, PlanError> {
+    rollout.spec.strategy.canary.as_ref().map_or(Err(PlanError::Empty), StepPlan::of_canary)
 }
 
 /// `deployment web`, as the Rollout names it.

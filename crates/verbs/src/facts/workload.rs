@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use api::batches::names::IN_PROGRESSING;
 use cluster::Kind;
+use cluster::cached::{CachedBudget, CachedPod};
 use cluster::kind::Owns;
-use cluster::seen::{BudgetSeen, PodSeen};
 use engine::world::Pod;
 use futures::try_join;
 use serde_json::{Value, json};
@@ -28,7 +28,7 @@ pub struct WorkloadFacts {
     /// Its revisions, newest first.
     pub revisions: Vec<Revision>,
     /// The budgets that select its Pods.
-    pub budgets: Vec<BudgetSeen>,
+    pub budgets: Vec<CachedBudget>,
     /// By UID: the batch that a Pod of the template's revision was updated in, from 1. The others bear that of
     /// an earlier release.
     pub batches: BTreeMap<String, u32>,
@@ -82,13 +82,13 @@ impl WorkloadFacts {
         if kind.facts().owns == Owns::ReplicaSets {
             owners = kept.iter().map(|set| text(&set["metadata"]["uid"])).collect();
         }
-        let pods: Vec<PodSeen> = all(pods, "pod")?;
-        let owned = |pod: &PodSeen| pod.owner.as_ref().is_some_and(|it| owners.contains(&it.uid));
-        let pods: Vec<PodSeen> = pods.into_iter().filter(owned).collect();
+        let pods: Vec<CachedPod> = all(pods, "pod")?;
+        let owned = |pod: &CachedPod| pod.owner.as_ref().is_some_and(|it| owners.contains(&it.uid));
+        let pods: Vec<CachedPod> = pods.into_iter().filter(owned).collect();
         let mut revisions: Vec<Revision> =
             kept.iter().map(|one| Revision::read(kind, one)).collect();
         revisions.sort_by(|a, b| b.number.cmp(&a.number).then_with(|| a.name.cmp(&b.name)));
-        let mut budgets: Vec<BudgetSeen> = all(budgets, "poddisruptionbudget")?;
+        let mut budgets: Vec<CachedBudget> = all(budgets, "poddisruptionbudget")?;
         budgets.retain(|budget| budget.selects(&raw["spec"]["template"]["metadata"]["labels"]));
         let update = match kind.facts().owns {
             Owns::Pods => text(&raw["status"]["updateRevision"]),

@@ -1,6 +1,6 @@
 //! The view of a standalone BatchRelease.
 
-use api::batches::{BatchRelease, Plan};
+use api::batches::{BatchRelease, StepPlan};
 use cluster::Front;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -54,7 +54,7 @@ impl BatchSummary {
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
         let kind = kind::of(&reference);
         let known = kind.zip(workload).map(|(kind, raw)| replicas(kind, raw));
-        let plan = Plan::of_release(&release.spec.release_plan).ok();
+        let plan = StepPlan::of_release(&release.spec.release_plan).ok();
         let size =
             known.map(|replicas| WorkloadSize { replicas, initial: status.initial_replicas });
         let mut plan = plan.map_or(Vec::new(), |plan| steps(&plan, kind, size, None));

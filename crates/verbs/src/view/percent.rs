@@ -1,6 +1,6 @@
 //! The view of a StatefulsetRollout.
 
-use api::bedrock::{Condition, StatefulsetRollout, StatefulsetRolloutStatus};
+use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus, StatusCondition};
 use cluster::Front;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -107,7 +107,7 @@ impl PercentSummary {
 }
 
 /// A condition of a rollout by its type.
-pub fn condition<'a>(rollout: &'a StatefulsetRollout, kind: &str) -> Option<&'a Condition> {
+pub fn condition<'a>(rollout: &'a StatefulsetRollout, kind: &str) -> Option<&'a StatusCondition> {
     rollout.status.as_ref()?.conditions.iter().find(|condition| condition.type_ == kind)
 }
 

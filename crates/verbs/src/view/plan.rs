@@ -1,6 +1,6 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
-use api::batches::{Plan, StepPause};
+use api::batches::{StepPause, StepPlan};
 use cluster::Kind;
 use engine::front::rollout::StepState;
 use serde::Serialize;
@@ -51,7 +51,7 @@ impl From<u32> for WorkloadSize {
 }
 
 /// Updated Pods at the end of each step; never fewer than at the step before.
-pub fn targets(plan: &Plan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -> Vec<u32> {
+pub fn targets(plan: &StepPlan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -> Vec<u32> {
     let WorkloadSize { replicas, initial } = size.into();
     let initial = initial.and_then(|pods| u32::try_from(pods).ok());
     let mut most = 0;
@@ -73,7 +73,7 @@ pub fn targets(plan: &Plan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -
 }
 
 /// Describes the pause after step `index`, from 0.
-pub fn pause(plan: &Plan, index: usize) -> String {
+pub fn pause(plan: &StepPlan, index: usize) -> String {
     match plan.steps.get(index).map(|step| step.pause) {
         _ if plan.is_end(index) => "none".to_owned(),
         None | Some(StepPause::Seconds(0)) => "none".to_owned(),
@@ -84,7 +84,7 @@ pub fn pause(plan: &Plan, index: usize) -> String {
 
 /// All of a plan.
 pub fn steps(
-    plan: &Plan,
+    plan: &StepPlan,
     kind: Option<Kind>,
     size: Option<WorkloadSize>,
     state: Option<&RolloutState>,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster::seen::BudgetSeen;
+use cluster::cached::CachedBudget;
 use engine::world::{Pod, PodPhase};
 use jiff::Timestamp;
 use serde::Serialize;
@@ -67,7 +67,7 @@ pub(super) fn budgets(workload: &WorkloadFacts) -> Vec<BudgetView> {
     workload.budgets.iter().map(budget).collect()
 }
 
-fn budget(seen: &BudgetSeen) -> BudgetView {
+fn budget(seen: &CachedBudget) -> BudgetView {
     let budget = &seen.budget;
     BudgetView {
         name: budget.name.clone(),

@@ -4,7 +4,7 @@ pub mod steps;
 
 use std::str::FromStr;
 
-use api::bedrock::{Phase, StatefulsetRollout};
+use api::bedrock::{RolloutPhase, StatefulsetRollout};
 use engine::quantity::Percent;
 
 use crate::view::percent::{PercentSummary, condition, counts};
@@ -88,8 +88,8 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
     let reason = if status.reason.is_empty() { where_it_is } else { status.reason.clone() };
     let code = condition(rollout, "Progressing").map_or("", |one| one.reason.as_str());
     match status.phase {
-        Some(Phase::RolloutFailed) => WaitState::Failed(format!("RolloutFailed: {reason}")),
-        Some(Phase::RolloutDone) => WaitState::Blocked {
+        Some(RolloutPhase::RolloutFailed) => WaitState::Failed(format!("RolloutFailed: {reason}")),
+        Some(RolloutPhase::RolloutDone) => WaitState::Blocked {
             message: format!(
                 "the rollout is done at {}% and goes no further until its spec is changed",
                 all.percent
@@ -97,10 +97,10 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             lasting: true,
         },
         // A pause that nobody asked for: only a person ends it.
-        Some(Phase::RolloutPaused) if LASTING.contains(&code) => {
+        Some(RolloutPhase::RolloutPaused) if LASTING.contains(&code) => {
             WaitState::Blocked { message: reason, lasting: true }
         }
-        Some(Phase::RolloutPaused) => {
+        Some(RolloutPhase::RolloutPaused) => {
             WaitState::Waiting(format!("paused; continue with `sluice resume {}`", all.name))
         }
         _ => match all.blocked {
@@ -116,14 +116,14 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
 fn reached(rollout: &StatefulsetRollout, goal: Goal) -> bool {
     let Some(status) = &rollout.status else { return false };
     match goal {
-        Goal::Done => status.phase == Some(Phase::RolloutDone),
-        Goal::Paused => status.phase == Some(Phase::RolloutPaused),
+        Goal::Done => status.phase == Some(RolloutPhase::RolloutDone),
+        Goal::Paused => status.phase == Some(RolloutPhase::RolloutPaused),
         // It has none; that is told before.
         Goal::Step(_) => false,
         Goal::Percent(percent) => {
             let replicas = u32::try_from(status.replicas).unwrap_or(0);
             let good = status.pods.iter().filter(|pod| pod.state == "Updated").count();
-            let done = status.phase == Some(Phase::RolloutDone);
+            let done = status.phase == Some(RolloutPhase::RolloutDone);
             replicas > 0
                 && !is_before(rollout)
                 && (good >= usize::try_from(percent.of(replicas)).unwrap_or(usize::MAX)

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use controller::Settings;
+use controller::ControllerSettings;
 use scenarios::env::{Kind, PODS, RELEASED, RELEASES, ROLLOUTS};
 use scenarios::kinds::{self, meant};
 use scenarios::{Env, Outcome};
@@ -93,7 +93,7 @@ async fn take_up(objects: &[Value]) -> Outcome {
     let (harness, env) = cluster(record::SEED + 1).await;
     sleep(RECORDED_BY).await;
     harness.cluster.server().restore(objects.iter().cloned().map(Into::into).collect()).unwrap();
-    let operator = harness.operator(harness.router(), "upgraded", Settings::default());
+    let operator = harness.operator(harness.router(), "upgraded", ControllerSettings::default());
     harness.admit_by(operator.admission.clone()).await;
 
     sleep(Duration::from_secs(120)).await;

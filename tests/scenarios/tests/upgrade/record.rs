@@ -77,7 +77,7 @@ async fn begin_statefulset_rollout(env: &Env, leak: &str) -> Outcome {
 async fn record(case: Case, folder: &Path) -> Outcome {
     let started = Instant::now();
     let (harness, env) = cluster(SEED).await;
-    let operator = harness.operator(harness.router(), "released", Settings::default());
+    let operator = harness.operator(harness.router(), "released", ControllerSettings::default());
     harness.admit_by(operator.admission.clone()).await;
     let budget = json!({
         "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"},

@@ -32,7 +32,8 @@ async fn remove_webhooks(harness: &Harness) {
 async fn recover(harness: Harness, kind: Kind, before: &Value) -> Stage {
     let user = User::of(&harness);
     let generation = user.workload(kind).await["metadata"]["generation"].as_u64();
-    let operator = harness.operator(harness.router(), "second", controller::Settings::default());
+    let operator =
+        harness.operator(harness.router(), "second", controller::ControllerSettings::default());
     remove_webhooks(&harness).await;
     harness.admit_by(operator.admission.clone()).await;
     sleep(Duration::from_secs(30)).await;

@@ -38,7 +38,7 @@ impl Stage {
     /// With an operator that answers the webhooks.
     pub(crate) async fn set() -> Self {
         let harness = Harness::with_kruise(1).await;
-        let settings = controller::Settings::default();
+        let settings = controller::ControllerSettings::default();
         let operator = harness.operator(harness.router(), "operator", settings);
         harness.admit_by(operator.admission.clone()).await;
         let client = harness.client();

@@ -111,8 +111,11 @@ fn a_change_that_skipped_all_steps_while_the_operator_was_down_leaves_an_event()
                 simulation::send(&client, "PATCH", &path(kind), &patch).await.unwrap();
             }
             sleep(Duration::from_secs(120)).await;
-            let operator =
-                harness.operator(harness.router(), "next", controller::Settings::default());
+            let operator = harness.operator(
+                harness.router(),
+                "next",
+                controller::ControllerSettings::default(),
+            );
             let stage = Stage { harness, operator, client };
             sleep(Duration::from_secs(30)).await;
             assert!(not_held_events(&stage).await.contains("skipped all steps"), "{kind:?}");

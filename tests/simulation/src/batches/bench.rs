@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::Settings;
+use controller::ControllerSettings;
 use jiff::SignedDuration;
 use simcluster::json::{Value, json};
 
@@ -37,7 +37,8 @@ pub async fn release(kind: &'static Kind, pods: u32, start_up: i64) -> Vec<Batch
     .await;
     let server = Arc::clone(harness.cluster.server());
     let witness = Witness::new(Arc::clone(&server), harness.clock.clone(), None);
-    let operator = harness.operator(witness.before(harness.router()), "bench", Settings::default());
+    let operator =
+        harness.operator(witness.before(harness.router()), "bench", ControllerSettings::default());
     super::play::answer_webhooks(
         &harness,
         &Arc::new(std::sync::Mutex::new(Some(operator.admission.clone()))),

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use controller::admission::{Admission, hooks};
+use controller::admission::{Webhook, hooks};
 use futures::FutureExt;
 use simcluster::json::{Value, json};
 
@@ -25,7 +25,7 @@ const WEBHOOKS: &str = "/apis/admissionregistration.k8s.io/v1";
 const PODS: &str = "/api/v1/namespaces/default/pods";
 
 /// Who answers the webhook just now.
-pub(super) type Answering = Arc<Mutex<Option<Admission>>>;
+pub(super) type Answering = Arc<Mutex<Option<Webhook>>>;
 
 struct Play {
     stage: Stage,

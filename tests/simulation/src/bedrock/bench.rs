@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use controller::Settings;
+use controller::ControllerSettings;
 use jiff::SignedDuration;
 use simcluster::json::{Value, json};
 
@@ -39,7 +39,7 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64) -> Cost {
     .await;
     let server = std::sync::Arc::clone(harness.cluster.server());
     let witness = Witness::new(server, harness.clock.clone(), None);
-    let settings = Settings::default();
+    let settings = ControllerSettings::default();
     let interval = settings.engine.interval;
     let operator = harness.operator(witness.before(harness.router()), "bench", settings);
     let client = harness.client();

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
-use controller::Settings;
+use controller::ControllerSettings;
 use serde_json::json;
 use simcluster::fault::When;
 use simulation::stage::Stage;
@@ -150,7 +150,7 @@ fn a_graceful_stop_empties_the_outbox() {
             }
             next.run(request).await
         }));
-        let operator = harness.operator(slow_events, "one", Settings::default());
+        let operator = harness.operator(slow_events, "one", ControllerSettings::default());
         request(&harness, "POST", PERCENT, by_percent("app:v1")).await;
         let done =
             || async { list(&harness, PERCENT).await[0]["status"]["phase"] == "RolloutDone" };

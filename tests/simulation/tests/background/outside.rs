@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use api::bedrock::{Phase, SlackMessage};
+use api::bedrock::{RolloutPhase, SlackMessage};
 use cluster::readings::{Instance, Reading, Receipt, ServiceHealth};
 use cluster::{Front, Key, Leadership, Subject};
-use controller::{Context, Controller, Inbox, Metrics, Settings, Triggers};
+use controller::{Context, Controller, ControllerSettings, Inbox, Metrics, Triggers};
 use engine::world::Uid;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
@@ -83,7 +83,7 @@ fn a_rollout_waits_for_service_discovery_and_continues_when_it_recovers() {
         in_virtual_time(async {
             let harness = Harness::start(1).await;
             let (answer, answers) = watch::channel(Answer::Passing("app:"));
-            let mut settings = Settings::default();
+            let mut settings = ControllerSettings::default();
             settings.engine.discovery_max_age = Some(SignedDuration::from_secs(10));
             // No periodic reconcile: only a reading can wake the rollout.
             settings.engine.slow = SignedDuration::from_hours(1);
@@ -126,7 +126,9 @@ async fn deliver(context: Context, mut inbox: Inbox, accepted: Accepted) {
     while let Some(Subject { key, .. }) = inbox.next().await {
         let Some(rollout) = caches.statefulset_rollout(&key) else { continue };
         let status = rollout.status.clone().unwrap_or_default();
-        if status.phase != Some(Phase::RolloutDone) || status.last_callback_stage_id == "stage-1" {
+        if status.phase != Some(RolloutPhase::RolloutDone)
+            || status.last_callback_stage_id == "stage-1"
+        {
             continue;
         }
         wait(5).await;
@@ -144,7 +146,7 @@ async fn deliver(context: Context, mut inbox: Inbox, accepted: Accepted) {
 }
 
 fn delivering(harness: &Harness, identity: &str, accepted: &Accepted) -> Operator {
-    harness.operator_with(harness.router(), identity, Settings::default(), |controller| {
+    harness.operator_with(harness.router(), identity, ControllerSettings::default(), |controller| {
         controller.spawn(|context, inbox| deliver(context, inbox, Arc::clone(accepted)));
     })
 }
@@ -189,9 +191,10 @@ fn a_stop_waits_for_a_task_to_finish_its_queue() {
 fn a_task_that_hangs_delays_neither_a_rollout_nor_the_stop_for_long() {
     in_virtual_time(async {
         let harness = Harness::start(1).await;
-        let operator = harness.operator_with(harness.router(), "one", Settings::default(), |it| {
-            it.spawn(|_, _| std::future::pending());
-        });
+        let operator =
+            harness.operator_with(harness.router(), "one", ControllerSettings::default(), |it| {
+                it.spawn(|_, _| std::future::pending());
+            });
         request(&harness, "POST", PERCENT, by_percent("app:v1")).await;
         until_done(&harness).await;
         timeout(Duration::from_secs(20), operator.stop()).await.unwrap().unwrap();
@@ -205,7 +208,7 @@ fn a_step_is_one_reconcile_and_an_idle_rollout_can_be_woken_by_its_key() {
         let mut controller = Controller::new(Context {
             client: harness.client(),
             clock: harness.clock.clone(),
-            settings: Settings::default(),
+            settings: ControllerSettings::default(),
             leadership: watch::channel(Leadership::ALONE).1,
             metrics: Metrics::default(),
             triggers: triggers.clone(),

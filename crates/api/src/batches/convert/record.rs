@@ -15,7 +15,7 @@ const ANNOTATIONS: &str = "/metadata/annotations";
 
 /// A correction of one field.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq)]
-pub struct Change {
+pub struct Correction {
     /// JSON pointer.
     at: String,
     /// The value that the rules produce; `None` if they omit the field.
@@ -35,7 +35,7 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<V
 ///
 /// The object is normalised like the API server's: `metadata` always exists, and an empty
 /// `annotations` map is removed.
-pub(super) fn take(object: &Value) -> (Value, Vec<Change>) {
+pub(super) fn take(object: &Value) -> (Value, Vec<Correction>) {
     let mut bare = object.clone();
     let Some(root) = bare.as_object_mut() else { return (bare, Vec::new()) };
     let metadata = root.entry("metadata").or_insert(Value::Null);
@@ -54,7 +54,7 @@ pub(super) fn take(object: &Value) -> (Value, Vec<Change>) {
 }
 
 /// The object with this record in it.
-pub(super) fn put(changes: &[Change], mut object: Value) -> Value {
+pub(super) fn put(changes: &[Correction], mut object: Value) -> Value {
     let Ok(text) = serde_json::to_string(changes) else { return object };
     let Some(root) = object.as_object_mut() else { return object };
     let metadata = root.entry("metadata").or_insert_with(|| Value::Object(Map::new()));
@@ -67,7 +67,7 @@ pub(super) fn put(changes: &[Change], mut object: Value) -> Value {
 }
 
 /// Applies the allowed changes whose fields have not been edited since.
-pub(super) fn apply(changes: &[Change], object: &Value) -> Value {
+pub(super) fn apply(changes: &[Correction], object: &Value) -> Value {
     let mut object = object.clone();
     for change in changes.iter().filter(|change| change.is_allowed()) {
         if object.pointer(&change.at) != change.was.as_ref() {
@@ -94,7 +94,7 @@ pub(super) fn apply(changes: &[Change], object: &Value) -> Value {
     object
 }
 
-impl Change {
+impl Correction {
     /// Only the spec, status and other annotations may change. Otherwise the API server would
     /// reject the whole list.
     fn is_allowed(&self) -> bool {
@@ -115,13 +115,13 @@ impl Change {
 }
 
 /// The changes that turn `from` into `to`, ordered by path.
-pub(super) fn difference(from: &Value, to: &Value) -> Vec<Change> {
+pub(super) fn difference(from: &Value, to: &Value) -> Vec<Correction> {
     let mut changes = Vec::new();
     compare(Some(from), Some(to), "", &mut changes);
     changes
 }
 
-fn compare(from: Option<&Value>, to: Option<&Value>, at: &str, out: &mut Vec<Change>) {
+fn compare(from: Option<&Value>, to: Option<&Value>, at: &str, out: &mut Vec<Correction>) {
     match (from, to) {
         (from, to) if from == to => {}
         // Record annotations one by one, so that annotations added by others don't invalidate the
@@ -129,11 +129,11 @@ fn compare(from: Option<&Value>, to: Option<&Value>, at: &str, out: &mut Vec<Cha
         (Some(Value::Object(_)), None) if at == ANNOTATIONS => {
             let none = Value::Object(Map::new());
             compare(from, Some(&none), at, out);
-            out.push(Change { at: at.to_owned(), was: Some(none), is: None });
+            out.push(Correction { at: at.to_owned(), was: Some(none), is: None });
         }
         (None, Some(Value::Object(_))) if at == ANNOTATIONS => {
             let none = Value::Object(Map::new());
-            out.push(Change { at: at.to_owned(), was: None, is: Some(none.clone()) });
+            out.push(Correction { at: at.to_owned(), was: None, is: Some(none.clone()) });
             compare(Some(&none), to, at, out);
         }
         (Some(Value::Object(old)), Some(Value::Object(new))) => {
@@ -149,7 +149,7 @@ fn compare(from: Option<&Value>, to: Option<&Value>, at: &str, out: &mut Vec<Cha
             }
         }
         (from, to) => {
-            out.push(Change { at: at.to_owned(), was: from.cloned(), is: to.cloned() });
+            out.push(Correction { at: at.to_owned(), was: from.cloned(), is: to.cloned() });
         }
     }
 }

@@ -28,7 +28,7 @@ pub fn convert_review(review: &Value) -> Value {
 }
 
 /// The maximum number of errors to report; one review can have thousands of objects.
-const TOLD: usize = 3;
+const MAX_ERRORS: usize = 3;
 
 fn converted(request: &Value) -> Result<Vec<Value>, String> {
     let wanted = request.get("desiredAPIVersion").and_then(Value::as_str).unwrap_or_default();
@@ -49,8 +49,8 @@ fn converted(request: &Value) -> Result<Vec<Value>, String> {
     if errors.is_empty() {
         return Ok(made);
     }
-    let more = errors.len().saturating_sub(TOLD);
-    errors.truncate(TOLD);
+    let more = errors.len().saturating_sub(MAX_ERRORS);
+    errors.truncate(MAX_ERRORS);
     let mut message = errors.join("; ");
     if more > 0 {
         message.push_str(&format!("; and {more} more"));

@@ -10,8 +10,8 @@ use kube::ResourceExt;
 use super::{narrow, says_true, times};
 use crate::batches::batch_release::{BatchRelease, BatchReleaseStatus, BatchStatus};
 use crate::batches::names::{BATCH_RELEASE_FINALIZER, PAUSED, ROLLBACK_IN_BATCH};
-use crate::batches::plan::{Plan, PlanError, release_plan_hash};
-use crate::batches::rollout_status::Condition;
+use crate::batches::plan::{PlanError, StepPlan, release_plan_hash};
+use crate::batches::rollout_status::StatusCondition;
 
 /// Converts the spec for the engine. An invalid plan yields a `plan_error` and no batches.
 ///
@@ -23,8 +23,8 @@ pub fn engine_release(
     let spec = &resource.spec;
     let plan = &spec.release_plan;
     let workload = spec.workload_ref.clone().unwrap_or_default();
-    let (batches, failure_threshold, plan_error) = match Plan::of_release(plan) {
-        Ok(Plan { steps, failure_threshold }) => (steps, failure_threshold, None),
+    let (batches, failure_threshold, plan_error) = match StepPlan::of_release(plan) {
+        Ok(StepPlan { steps, failure_threshold }) => (steps, failure_threshold, None),
         // The engine reports an empty plan itself.
         Err(PlanError::Empty) => (Vec::new(), None, None),
         Err(error) => (Vec::new(), None, Some(error.to_string())),
@@ -144,8 +144,8 @@ pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchR
     }
 }
 
-fn condition_out(condition: &inner::Condition) -> Condition {
-    Condition {
+fn condition_out(condition: &inner::Condition) -> StatusCondition {
+    StatusCondition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         last_update_time: Some(condition.updated),
@@ -156,7 +156,7 @@ fn condition_out(condition: &inner::Condition) -> Condition {
     }
 }
 
-fn condition_in(condition: &Condition) -> Option<inner::Condition> {
+fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,

@@ -6,12 +6,12 @@ use engine::world::Uid;
 use kube::ResourceExt;
 use serde_json::{Map, Value, json};
 
-use super::super::batch_release::{BatchRelease, ReleasePlan};
+use super::super::batch_release::{BatchRelease, ReleasePlanSpec};
 use super::super::names::{GROUP, PAUSED, PLAN_HASH, ROLLBACK_IN_BATCH, ROLLOUT_FINALIZER};
-use super::super::plan::{Plan, StepPause, plan_hash, release_plan_hash};
+use super::super::plan::{StepPause, StepPlan, plan_hash, release_plan_hash};
 use super::super::replicas::IntOrString;
-use super::super::rollout::{Rollout, Strategy, WorkloadRef};
-use super::super::rollout_status::{CanaryStatus, Condition, RolloutStatus};
+use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
+use super::super::rollout_status::{CanaryStatus, RolloutStatus, StatusCondition};
 use super::{narrow, says_true, times};
 
 const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
@@ -23,7 +23,7 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::Rollo
     let annotations = resource.metadata.annotations.as_ref();
     let canary = spec.strategy.canary.as_ref();
     let plan = match canary {
-        Some(canary) => Plan::of_canary(canary).map_err(|error| error.to_string()),
+        Some(canary) => StepPlan::of_canary(canary).map_err(|error| error.to_string()),
         None => Err("the plan has no steps".to_owned()),
     };
     let threshold = plan.as_ref().ok().and_then(|plan| plan.failure_threshold);
@@ -52,7 +52,7 @@ pub fn probation(resource: &Rollout) -> Option<Probation> {
     Some(inner::probation(&engine_rollout(resource, None), &canary))
 }
 
-fn steps(plan: Plan) -> Vec<inner::Step> {
+fn steps(plan: StepPlan) -> Vec<inner::Step> {
     let step = |step: super::super::PlanStep| inner::Step {
         replicas: step.replicas,
         pause: match step.pause {
@@ -64,7 +64,7 @@ fn steps(plan: Plan) -> Vec<inner::Step> {
 }
 
 /// The message for an unsupported strategy, worded like the webhook's.
-fn not_served(workload: &WorkloadRef, strategy: &Strategy) -> Option<String> {
+fn not_served(workload: &WorkloadRef, strategy: &RolloutStrategy) -> Option<String> {
     if strategy.blue_green.is_some() {
         return Some(format!("blue-green releases are not supported: {REMEDY}; use canary.steps"));
     }
@@ -117,7 +117,7 @@ fn canary_in(canary: &CanaryStatus) -> inner::Canary {
 }
 
 /// `None` for a condition type that we don't own.
-fn condition_in(condition: &Condition) -> Option<inner::Condition> {
+fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
@@ -133,11 +133,11 @@ fn condition_in(condition: &Condition) -> Option<inner::Condition> {
 /// `before`.
 pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) -> RolloutStatus {
     let kept = before.cloned().unwrap_or_default();
-    let theirs = |it: &Condition| inner::ConditionKind::of(&it.type_).is_none();
-    let mut conditions: Vec<Condition> =
+    let theirs = |it: &StatusCondition| inner::ConditionKind::of(&it.type_).is_none();
+    let mut conditions: Vec<StatusCondition> =
         kept.conditions.iter().filter(|it| theirs(it)).cloned().collect();
     conditions.extend(status.conditions.iter().map(|condition| {
-        let same = |it: &&Condition| it.type_ == condition.kind.name();
+        let same = |it: &&StatusCondition| it.type_ == condition.kind.name();
         condition_out(condition, kept.conditions.iter().find(same))
     }));
     let canary = status.canary.as_ref();
@@ -176,8 +176,11 @@ fn canary_out(canary: &inner::Canary, before: Option<&CanaryStatus>) -> CanarySt
     }
 }
 
-fn condition_out(condition: &inner::Condition, before: Option<&Condition>) -> Condition {
-    Condition {
+fn condition_out(
+    condition: &inner::Condition,
+    before: Option<&StatusCondition>,
+) -> StatusCondition {
+    StatusCondition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         last_update_time: Some(condition.updated),
@@ -226,7 +229,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Batc
 }
 
 /// Why the BatchRelease is blocked, unless it is just waiting for its Rollout.
-fn held(conditions: &[Condition]) -> Option<(inner::Reason, String)> {
+fn held(conditions: &[StatusCondition]) -> Option<(inner::Reason, String)> {
     let goes_on = condition(conditions, "Progressing", "False")?;
     Some((
         inner::Reason::of(&goes_on.reason).filter(|reason| reason.blocks())?,
@@ -234,14 +237,18 @@ fn held(conditions: &[Condition]) -> Option<(inner::Reason, String)> {
     ))
 }
 
-fn condition<'a>(all: &'a [Condition], kind: &str, status: &str) -> Option<&'a Condition> {
+fn condition<'a>(
+    all: &'a [StatusCondition],
+    kind: &str,
+    status: &str,
+) -> Option<&'a StatusCondition> {
     all.iter().find(|it| it.type_ == kind && it.status == status)
 }
 
 const STYLE: &str = "Partition";
 
 /// `None` if the plan contains an invalid count.
-fn read_plan(release: &BatchRelease, plan: &ReleasePlan) -> Option<inner::ReleasePlan> {
+fn read_plan(release: &BatchRelease, plan: &ReleasePlanSpec) -> Option<inner::ReleasePlan> {
     let annotations = release.metadata.annotations.as_ref();
     let batches = plan.batches.iter().flatten();
     let batches = batches.map(|batch| batch.canary_replicas.read().ok());

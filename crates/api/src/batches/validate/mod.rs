@@ -22,25 +22,25 @@ use crate::structural;
 
 /// The inputs to validation besides the object.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Context<'a> {
+pub struct ValidationContext<'a> {
     /// For an update, the stored object. Pass the latest version, because its phase matters.
     pub before: Option<&'a Value>,
     /// The other Rollouts, at least those of the same namespace.
-    pub others: &'a [Claim],
+    pub others: &'a [WorkloadClaim],
     /// Validation options.
-    pub rules: Rules,
+    pub rules: ValidationOptions,
 }
 
 /// Validation options, set by flags that OpenKruise Rollouts also has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Rules {
+pub struct ValidationOptions {
     /// `--partition-percent-limit`: the largest percentage for a step with traffic rules.
     pub partition_percent_limit: u32,
     /// `--filter-workload-type`: whether kinds that are not known are refused.
     pub filter_workload_type: bool,
 }
 
-impl Default for Rules {
+impl Default for ValidationOptions {
     fn default() -> Self {
         Self { partition_percent_limit: 50, filter_workload_type: true }
     }
@@ -48,13 +48,13 @@ impl Default for Rules {
 
 /// A Rollout's claim on a workload in its namespace. Disabled Rollouts keep their claim.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Claim {
+pub struct WorkloadClaim {
     pub namespace: String,
     pub name: String,
     pub workload: WorkloadRef,
 }
 
-impl Claim {
+impl WorkloadClaim {
     /// The claim of a Rollout in either version; `None` if it names no workload.
     pub fn of(rollout: &Value) -> Option<Self> {
         let view = View { root: rollout, version: version(rollout)? };
@@ -71,7 +71,7 @@ impl Claim {
 ///
 /// On an update, errors that the stored object already had become warnings. That way a finalizer
 /// can always be removed, and an invalid object can be fixed field by field.
-pub fn validate(object: &Value, context: &Context<'_>) -> Vec<Finding> {
+pub fn validate(object: &Value, context: &ValidationContext<'_>) -> Vec<Finding> {
     let mut findings = alone(object, context);
     if let Some(before) = context.before {
         let known = alone(before, context);
@@ -85,7 +85,7 @@ pub fn validate(object: &Value, context: &Context<'_>) -> Vec<Finding> {
 }
 
 /// Validates an object without comparing it to its stored version.
-fn alone(object: &Value, context: &Context<'_>) -> Vec<Finding> {
+fn alone(object: &Value, context: &ValidationContext<'_>) -> Vec<Finding> {
     let Some(schema) = schema_of(object) else {
         let found = |key: &str| object.get(key).unwrap_or(&Value::Null).to_string();
         return vec![Finding::error(
@@ -114,7 +114,7 @@ fn alone(object: &Value, context: &Context<'_>) -> Vec<Finding> {
 }
 
 /// A v1alpha1 object may carry a conversion record, so validate the converted object too.
-fn stored(object: &Value, context: &Context<'_>, out: &mut Vec<Finding>) {
+fn stored(object: &Value, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
     let has_record = object
         .get("metadata")
         .and_then(|metadata| metadata.get("annotations"))
@@ -146,7 +146,7 @@ fn is_served(workload: &WorkloadRef) -> bool {
 }
 
 /// Validates the workload reference of a Rollout or BatchRelease.
-fn workload(found: Option<&Value>, path: &str, rules: Rules, out: &mut Vec<Finding>) {
+fn workload(found: Option<&Value>, path: &str, rules: ValidationOptions, out: &mut Vec<Finding>) {
     let Some(found) = found else {
         out.push(Finding::error(path, "WorkloadRef is required"));
         return;

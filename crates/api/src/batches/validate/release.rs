@@ -4,14 +4,19 @@
 use serde_json::Value;
 
 use super::steps::{order, size};
-use super::{Rules, rollout::threshold, workload};
+use super::{ValidationOptions, rollout::threshold, workload};
 use crate::batches::convert::Version;
 use crate::finding::Finding;
 
 const PLAN: &str = "spec.releasePlan";
 const BATCHES: &str = "spec.releasePlan.batches";
 
-pub(super) fn check(release: &Value, version: Version, rules: Rules, out: &mut Vec<Finding>) {
+pub(super) fn check(
+    release: &Value,
+    version: Version,
+    rules: ValidationOptions,
+    out: &mut Vec<Finding>,
+) {
     let at = |path: &str| {
         path.split('.').try_fold(release, |value, key| value.get(key)).filter(|v| !v.is_null())
     };

@@ -5,13 +5,13 @@ use serde_json::Value;
 
 use super::steps;
 use super::view::{CANARY, STEPS, Style, View};
-use super::{Context, workload};
+use super::{ValidationContext, workload};
 use crate::batches::convert::Version;
 use crate::batches::names::ROLLING_STYLE;
 use crate::batches::replicas::count;
 use crate::finding::Finding;
 
-pub(super) fn check(view: &View<'_>, context: &Context<'_>, out: &mut Vec<Finding>) {
+pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
     workload(view.at(view.workload_path()), view.workload_path(), context.rules, out);
     style(view, out);
     if strategy(view, out) {
@@ -130,7 +130,7 @@ pub(super) fn threshold(found: Option<&Value>, path: &str, out: &mut Vec<Finding
     }
 }
 
-fn conflict(view: &View<'_>, context: &Context<'_>, out: &mut Vec<Finding>) {
+fn conflict(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
     let (namespace, name) = view.place();
     let Some(workload) = view.workload() else { return };
     let other = context.others.iter().find(|other| {

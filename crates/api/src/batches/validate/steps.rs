@@ -3,7 +3,7 @@
 use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
 
-use super::Rules;
+use super::ValidationOptions;
 use super::view::{CANARY, STEPS, View};
 use crate::batches::convert::Version;
 use crate::batches::replicas::count;
@@ -13,7 +13,7 @@ const REPLICAS: &str = "replicas must be positive number, or a percentage with \
                         \"0%\" < canaryReplicas <= \"100%\"";
 const ORDER: &str = "Steps.CanaryReplicas must be a non decreasing sequence";
 
-pub(super) fn check(view: &View<'_>, rules: Rules, out: &mut Vec<Finding>) {
+pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Finding>) {
     let steps = view.list(STEPS);
     if steps.is_empty() {
         out.push(Finding::error(STEPS, "The number of Canary.Steps cannot be empty"));

@@ -5,7 +5,9 @@ mod rollout;
 mod steps;
 mod update;
 
-use api::batches::{Claim, Context, Plan, Rollout, Version, convert, defaulted, validate};
+use api::batches::{
+    Rollout, StepPlan, ValidationContext, Version, WorkloadClaim, convert, defaulted, validate,
+};
 use api::{Severity, parse};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -37,7 +39,11 @@ fn with(mut object: Value, pointer: &str, value: Value) -> Value {
     object
 }
 
-fn said(object: &Value, context: &Context<'_>, severity: Severity) -> Vec<(String, String)> {
+fn said(
+    object: &Value,
+    context: &ValidationContext<'_>,
+    severity: Severity,
+) -> Vec<(String, String)> {
     let found = validate(object, context);
     found
         .into_iter()
@@ -47,11 +53,11 @@ fn said(object: &Value, context: &Context<'_>, severity: Severity) -> Vec<(Strin
 }
 
 fn errors(object: &Value) -> Vec<(String, String)> {
-    said(object, &Context::default(), Severity::Error)
+    said(object, &ValidationContext::default(), Severity::Error)
 }
 
 fn warnings(object: &Value) -> Vec<(String, String)> {
-    said(object, &Context::default(), Severity::Warning)
+    said(object, &ValidationContext::default(), Severity::Warning)
 }
 
 /// One error, at this place, with these words or words that begin so.
@@ -90,7 +96,7 @@ fn the_published_manifests_are_sound_and_one_plan() {
         accept(&stored);
         let typed: Rollout = serde_json::from_value(stored).unwrap();
         assert_eq!(typed.spec.workload_ref.kind, "Deployment");
-        let plan = Plan::of_canary(&typed.spec.strategy.canary.unwrap()).unwrap();
+        let plan = StepPlan::of_canary(&typed.spec.strategy.canary.unwrap()).unwrap();
         assert_eq!(plan.targets(10), [1, 5, 10]);
     }
 }
@@ -112,9 +118,9 @@ proptest! {
         let place = places[place % places.len()].clone();
         *object.pointer_mut(&place).unwrap() = wrong;
         let stored = vec![beta(), alpha(), release()].swap_remove(which);
-        let others: Vec<Claim> = Claim::of(&object).into_iter().collect();
+        let others: Vec<WorkloadClaim> = WorkloadClaim::of(&object).into_iter().collect();
         for (before, after) in [(&stored, &object), (&object, &stored)] {
-            let context = Context { before: Some(before), others: &others, ..Context::default() };
+            let context = ValidationContext { before: Some(before), others: &others, ..ValidationContext::default() };
             let _ = validate(after, &context);
         }
         let _ = defaulted(&object);
@@ -122,7 +128,7 @@ proptest! {
             let _ = convert(&object, version);
         }
         if let Ok(typed) = serde_json::from_value::<Rollout>(object) {
-            let _ = typed.spec.strategy.canary.map(|canary| Plan::of_canary(&canary));
+            let _ = typed.spec.strategy.canary.map(|canary| StepPlan::of_canary(&canary));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The rules for a BatchRelease.
 
 use api::Severity;
-use api::batches::{BatchRelease, Context, Version, convert};
+use api::batches::{BatchRelease, ValidationContext, Version, convert};
 use serde_json::{Value, json};
 
 use super::{accept, refuse, said, warnings, with};
@@ -72,7 +72,8 @@ fn a_batch_release_stays_with_its_workload() {
         *after.pointer_mut(place).unwrap() = json!("other");
         for (phase, is_refused) in [("Progressing", true), ("Completed", false), ("", false)] {
             let before = with(stored.clone(), "/status", json!({ "phase": phase }));
-            let context = Context { before: Some(&before), ..Context::default() };
+            let context =
+                ValidationContext { before: Some(&before), ..ValidationContext::default() };
             let found = said(&after, &context, Severity::Error);
             assert_eq!(found.len(), usize::from(is_refused), "{phase}: {found:?}");
         }

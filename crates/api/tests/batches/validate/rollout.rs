@@ -1,7 +1,7 @@
 //! The rules for a Rollout beside its steps.
 
 use api::Severity;
-use api::batches::{Claim, Context, Rules, Version, convert};
+use api::batches::{ValidationContext, ValidationOptions, Version, WorkloadClaim, convert};
 use serde_json::{Value, json};
 
 use super::{STEPS, accept, alpha, beta, errors, old_steps, refuse, said, steps, warnings, with};
@@ -25,8 +25,8 @@ fn kinds_that_are_not_released_are_refused() {
     refuse(&kind("v1", "Pod"), "spec.workloadRef", words);
     let at = "/spec/objectRef/workloadRef/kind";
     refuse(&with(alpha(), at, json!("Job")), "spec.objectRef.workloadRef", words);
-    let rules = Rules { filter_workload_type: false, ..Rules::default() };
-    let context = Context { rules, ..Context::default() };
+    let rules = ValidationOptions { filter_workload_type: false, ..ValidationOptions::default() };
+    let context = ValidationContext { rules, ..ValidationContext::default() };
     assert_eq!(said(&kind("games.io/v1", "GameServerSet"), &context, Severity::Error), []);
 }
 
@@ -140,11 +140,11 @@ fn one_workload_has_one_rollout() {
         let mut other = with(mine.clone(), "/spec/workloadRef/name", json!(workload));
         other["metadata"] = json!({"namespace": namespace, "name": name});
         other["spec"]["workloadRef"]["apiVersion"] = json!(api_version);
-        Claim::of(&other).unwrap()
+        WorkloadClaim::of(&other).unwrap()
     };
-    let check = |other: Claim, is_refused: bool| {
+    let check = |other: WorkloadClaim, is_refused: bool| {
         let others = [other];
-        let context = Context { others: &others, ..Context::default() };
+        let context = ValidationContext { others: &others, ..ValidationContext::default() };
         for object in [mine.clone(), convert(&mine, Version::V1alpha1).unwrap()] {
             let found = said(&object, &context, Severity::Error);
             let words: Vec<&str> = found.iter().map(|(_, words)| words.as_str()).collect();
@@ -159,9 +159,9 @@ fn one_workload_has_one_rollout() {
     check(claim("shop", "rollouts-demo", "apps/v1", "workload-demo"), false);
     check(claim("shop", "other", "apps/v1", "another"), false);
     check(claim("elsewhere", "other", "apps/v1", "workload-demo"), false);
-    let old = Claim::of(&with(alpha(), "/metadata/namespace", json!("shop"))).unwrap();
+    let old = WorkloadClaim::of(&with(alpha(), "/metadata/namespace", json!("shop"))).unwrap();
     assert_eq!((old.namespace.as_str(), old.workload.name.as_str()), ("shop", "workload-demo"));
-    assert_eq!(Claim::of(&json!({"kind": "Rollout"})), None);
+    assert_eq!(WorkloadClaim::of(&json!({"kind": "Rollout"})), None);
 }
 
 #[test]

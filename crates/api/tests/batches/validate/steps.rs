@@ -1,7 +1,7 @@
 //! The rules for the steps of a Rollout.
 
 use api::Severity;
-use api::batches::{Context, Rules};
+use api::batches::{ValidationContext, ValidationOptions};
 use serde_json::{Value, json};
 
 use super::{STEPS, accept, errors, old_steps, refuse, said, steps, with};
@@ -92,8 +92,8 @@ fn a_step_with_traffic_is_a_small_one_and_its_traffic_a_share() {
     for traffic in ["0%", "101%", "5", "much", ""] {
         refuse(&one(json!({"replicas": 1, "traffic": traffic})), &path("traffic"), words);
     }
-    let rules = Rules { partition_percent_limit: 60, ..Rules::default() };
-    let context = Context { rules, ..Context::default() };
+    let rules = ValidationOptions { partition_percent_limit: 60, ..ValidationOptions::default() };
+    let context = ValidationContext { rules, ..ValidationContext::default() };
     let step = one(json!({"replicas": "60%", "traffic": "5%"}));
     assert_eq!(said(&step, &context, Severity::Error), []);
 }

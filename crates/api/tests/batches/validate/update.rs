@@ -1,7 +1,7 @@
 //! What may not change in the midst of a release, and what was wrong before.
 
 use api::Severity;
-use api::batches::Context;
+use api::batches::ValidationContext;
 use serde_json::{Value, json};
 
 use super::{alpha, beta, said, with};
@@ -10,7 +10,7 @@ use super::{alpha, beta, said, with};
 fn change(before: &Value, phase: &str, pointer: &str, value: Value) -> Vec<String> {
     let before = with(before.clone(), "/status", json!({ "phase": phase }));
     let after = with(before.clone(), pointer, value);
-    let context = Context { before: Some(&before), ..Context::default() };
+    let context = ValidationContext { before: Some(&before), ..ValidationContext::default() };
     let found = said(&after, &context, Severity::Error);
     found
         .into_iter()
@@ -65,7 +65,7 @@ fn some_things_stay_in_the_midst_of_a_release() {
 fn what_was_wrong_before_does_not_hold_up_an_update() {
     let stored = with(beta(), "/spec/strategy/canary/trafficRoutings", json!([{"service": "web"}]));
     let check = |after: Value, expect: &[&str]| {
-        let context = Context { before: Some(&stored), ..Context::default() };
+        let context = ValidationContext { before: Some(&stored), ..ValidationContext::default() };
         let paths: Vec<String> =
             said(&after, &context, Severity::Error).into_iter().map(|(path, _)| path).collect();
         assert_eq!(paths, expect);

@@ -1,9 +1,9 @@
 //! Checks a Rollout's steps against the replicas of its workload.
 
 use api::Finding;
-use api::batches::{Plan, Rollout, StepPause, WorkloadRef, to_stored};
+use api::batches::{Rollout, StepPause, StepPlan, WorkloadRef, to_stored};
 use cluster::Kind;
-use cluster::seen::BudgetSeen;
+use cluster::cached::CachedBudget;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use verbs::facts::kind;
@@ -56,13 +56,14 @@ pub(in crate::command) fn workload_of<'a>(
 }
 
 /// The disruption budgets among the objects that select its Pods.
-pub(in crate::command) fn budgets_of(workload: &Value, objects: &[Value]) -> Vec<BudgetSeen> {
+pub(in crate::command) fn budgets_of(workload: &Value, objects: &[Value]) -> Vec<CachedBudget> {
     let labels = &workload["spec"]["template"]["metadata"]["labels"];
     let near = objects.iter().filter(|object| {
         object["kind"] == "PodDisruptionBudget" && namespace(object) == namespace(workload)
     });
     // What is wrong with one is said by who applies it.
-    let read = near.filter_map(|object| serde_json::from_value::<BudgetSeen>(object.clone()).ok());
+    let read =
+        near.filter_map(|object| serde_json::from_value::<CachedBudget>(object.clone()).ok());
     read.filter(|budget| budget.selects(labels)).collect()
 }
 
@@ -71,7 +72,11 @@ fn namespace(object: &Value) -> &str {
 }
 
 /// Warns of steps that make no sense for this number of replicas.
-pub(in crate::command) fn steps(plan: &Plan, kind: Option<Kind>, replicas: u32) -> Vec<Finding> {
+pub(in crate::command) fn steps(
+    plan: &StepPlan,
+    kind: Option<Kind>,
+    replicas: u32,
+) -> Vec<Finding> {
     if replicas == 0 {
         let message = "its workload has 0 replicas: a change is not released in steps then";
         return vec![Finding::warning(STEPS, message)];

@@ -6,7 +6,7 @@ pub(super) mod kind;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use api::batches::Claim;
+use api::batches::WorkloadClaim;
 use api::bedrock::{Capabilities, denies, validate};
 use api::{ParseError, batches};
 use serde::Serialize;
@@ -84,8 +84,11 @@ pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
 fn lint_all(files: &[(String, String)]) -> LintReport {
     let parsed = files.iter().filter_map(|(_, text)| api::parse(text).ok());
     let objects: Vec<Value> = parsed.flatten().collect();
-    let claims: Vec<Claim> =
-        objects.iter().filter(|one| one["kind"] == "Rollout").filter_map(Claim::of).collect();
+    let claims: Vec<WorkloadClaim> = objects
+        .iter()
+        .filter(|one| one["kind"] == "Rollout")
+        .filter_map(WorkloadClaim::of)
+        .collect();
     let mut report = LintReport::default();
     for (name, text) in files {
         lint(name, text, &Manifests { objects: &objects, claims: &claims }, &mut report);
@@ -96,7 +99,7 @@ fn lint_all(files: &[(String, String)]) -> LintReport {
 /// The objects of all files.
 struct Manifests<'a> {
     objects: &'a [Value],
-    claims: &'a [Claim],
+    claims: &'a [WorkloadClaim],
 }
 
 /// A file whole, or standard input for `-`.
@@ -171,7 +174,10 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
 
 /// A Rollout or BatchRelease, beside the others of the files.
 fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
-    let context = batches::Context { others: manifests.claims, ..batches::Context::default() };
+    let context = batches::ValidationContext {
+        others: manifests.claims,
+        ..batches::ValidationContext::default()
+    };
     let mut findings = batches::validate(object, &context);
     if !denies(&findings) && object["kind"] == "Rollout" {
         findings.extend(cross::check(object, manifests.objects));

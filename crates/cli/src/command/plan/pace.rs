@@ -1,9 +1,9 @@
 //! Describes the order and the availability bounds of a Rollout's steps.
 
-use api::batches::Plan;
+use api::batches::StepPlan;
 use api::batches::names::DEPLOYMENT_STRATEGY;
 use cluster::Kind;
-use cluster::seen::BudgetSeen;
+use cluster::cached::CachedBudget;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
@@ -60,7 +60,7 @@ pub(super) fn bounds(
     kind: Option<Kind>,
     workload: &Value,
     replicas: u32,
-    budgets: &[BudgetSeen],
+    budgets: &[CachedBudget],
 ) -> String {
     if workload.is_null() {
         return String::new();
@@ -113,7 +113,7 @@ pub(super) fn bounds(
 }
 
 /// Unready Pods with which a step is done all the same.
-pub(super) fn tolerates(plan: &Plan, kind: Option<Kind>, workload: &Value) -> String {
+pub(super) fn tolerates(plan: &StepPlan, kind: Option<Kind>, workload: &Value) -> String {
     match (plan.failure_threshold, kind) {
         (Some(threshold), _) => format!("{threshold} of the updated Pods (failureThreshold)"),
         (None, Some(Kind::Deployment)) if !workload.is_null() => {

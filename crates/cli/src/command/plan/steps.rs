@@ -3,10 +3,10 @@
 
 use std::ops::Range;
 
-use api::batches::{Context, Plan, Rollout, WorkloadRef, to_stored, validate};
+use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, to_stored, validate};
 use api::{Finding, Severity};
 use cluster::Kind;
-use cluster::seen::BudgetSeen;
+use cluster::cached::CachedBudget;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::Session;
@@ -69,7 +69,7 @@ struct PlannedStep {
 
 /// The Rollout of a file as it would be stored, if nothing is wrong with it.
 pub(super) fn check(file: &str, rollout: &Value) -> Result<Value, Failure> {
-    let findings = validate(rollout, &Context::default());
+    let findings = validate(rollout, &ValidationContext::default());
     let errors: Vec<String> = findings
         .iter()
         .filter(|finding| finding.severity == Severity::Error)
@@ -112,7 +112,7 @@ pub(super) fn planned(
     rollout: &Value,
     source: &ReplicaSource<'_>,
     state: Option<&RolloutState>,
-    budgets: &[BudgetSeen],
+    budgets: &[CachedBudget],
 ) -> Result<StepsPlan, Failure> {
     let seen: Rollout = decoded(rollout, "rollout")?;
     let name = seen.metadata.name.clone().unwrap_or_default();
@@ -184,7 +184,7 @@ fn which(
     views.into_iter().map(|view| PlannedStep { which: named(&view), view }).collect()
 }
 
-fn end(plan: &Plan, replicas: u32, kind: Option<Kind>) -> String {
+fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
     let last = plan.steps.len() - 1;
     let all = verbs::view::plan::targets(plan, kind, replicas).last() == Some(&replicas);
     match (plan.is_end(last), all) {

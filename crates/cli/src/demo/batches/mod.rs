@@ -134,7 +134,7 @@ mod tests {
     fn nothing_is_wrong_with_the_manifest_of_the_demo() {
         let objects = api::parse(MANIFEST).unwrap();
         let rollout = objects.iter().find(|one| one["kind"] == "Rollout").unwrap();
-        let findings = api::batches::validate(rollout, &api::batches::Context::default());
+        let findings = api::batches::validate(rollout, &api::batches::ValidationContext::default());
         assert_eq!(findings, []);
     }
 

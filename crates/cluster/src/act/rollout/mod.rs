@@ -11,79 +11,80 @@ use http::Method;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-use super::work::{Object, Work, managed};
-use super::{ActReport, ApiClient, GoOn};
+use super::work::{ActionRun, Object, managed};
+use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
-use crate::observe::rollout::{Live, Observed, marks};
+use crate::observe::rollout::{LiveWorkload, Observed, marks};
+use crate::pending::PendingWrites;
 use crate::subject::{Front, Subject};
-use crate::unseen::Unseen;
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::{Hold, hand_back, held, marked};
+use crate::workload::{HoldRequest, hand_back, held, marked};
 
 /// How far an action got.
 #[derive(Debug, Default)]
 pub struct Report {
     /// Writes that the watches have not shown yet.
-    pub unseen: Unseen,
-    /// The result of `go_on` that stopped the action.
-    pub stopped: Option<GoOn>,
+    pub unseen: PendingWrites,
+    /// The result of `proceed` that stopped the action.
+    pub stopped: Option<Proceed>,
     /// The error, if a request failed.
     pub failed: Option<Error>,
     /// Why the action was postponed.
     pub waits: Option<String>,
 }
 
-/// Carries out `action`. `go_on` is called before each request; anything but [`GoOn::Yes`] stops
+/// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
 pub async fn act(
     api_client: &ApiClient,
-    seen: &Observed,
+    observed: &Observed,
     action: &Action,
-    go_on: &(dyn Fn() -> GoOn + Send + Sync),
+    proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> Report {
-    let subject = Subject::new(Front::Rollout, seen.key.clone());
-    let mut writer = Writer { work: Work::new(api_client, subject, go_on), seen, waits: None };
+    let subject = Subject::new(Front::Rollout, observed.key.clone());
+    let mut writer =
+        Writer { work: ActionRun::new(api_client, subject, proceed), observed, waits: None };
     let failed = writer.carry_out(action).await.err();
     let ActReport { unseen, stopped, .. } = writer.work.report;
     Report { unseen, stopped, failed, waits: writer.waits }
 }
 
 struct Writer<'a> {
-    work: Work<'a>,
-    seen: &'a Observed,
+    work: ActionRun<'a>,
+    observed: &'a Observed,
     /// Why the action was postponed.
     waits: Option<String>,
 }
 
 impl Writer<'_> {
     async fn carry_out(&mut self, action: &Action) -> Result<(), Error> {
-        let seen = self.seen;
+        let observed = self.observed;
         match action {
             Action::Adopt => {
-                let mut finalizers = seen.rollout.finalizers().to_vec();
+                let mut finalizers = observed.rollout.finalizers().to_vec();
                 finalizers.push(ROLLOUT_FINALIZER.to_owned());
                 self.patch_rollout(json!({
                     "finalizers": finalizers,
-                    "annotations": { PLAN_HASH: seen.world.rollout.hash },
+                    "annotations": { PLAN_HASH: observed.world.rollout.hash },
                 }))
                 .await
             }
             Action::MarkHash => {
-                let hash = &seen.world.rollout.hash;
+                let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
             Action::Forget => self.forget().await,
             Action::Label => {
-                let Some(live) = &seen.live else { return Ok(()) };
+                let Some(live) = &observed.live else { return Ok(()) };
                 let kind = live.workload.kind.facts().label;
                 let labels = json!({ "metadata": { "labels": { WORKLOAD_TYPE: kind } } });
                 self.patch_workload(live, labels).await
             }
             Action::Hold => {
-                let Some(live) = &seen.live else { return Ok(()) };
-                let stable = seen.world.workload.as_ref().map(|it| it.stable_revision.as_str());
-                let by = Hold {
-                    rollout: &seen.key.name,
+                let Some(live) = &observed.live else { return Ok(()) };
+                let stable = observed.world.workload.as_ref().map(|it| it.stable_revision.as_str());
+                let by = HoldRequest {
+                    rollout: &observed.key.name,
                     stable_revision: stable.filter(|stable| !stable.is_empty()),
                     partition: live.partition,
                 };
@@ -91,15 +92,15 @@ impl Writer<'_> {
                 self.patch_workload(live, patch).await
             }
             Action::Create(plan) => {
-                self.create_release(&convert::new_release(&seen.rollout, plan)).await
+                self.create_release(&convert::new_release(&observed.rollout, plan)).await
             }
             Action::Update(plan) => {
-                self.patch_release(convert::release_patch(&seen.rollout, plan)).await
+                self.patch_release(convert::release_patch(&observed.rollout, plan)).await
             }
             Action::Promote(policy) => self.patch_release(convert::promotion(*policy)).await,
             Action::Delete(uid) => self.delete_release(uid).await,
             Action::Release { freeze } => {
-                let Some(live) = &seen.live else { return Ok(()) };
+                let Some(live) = &observed.live else { return Ok(()) };
                 let patch =
                     hand_back::patch(live.workload.kind, &live.object, live.restore, *freeze);
                 self.patch_workload(live, patch).await
@@ -110,25 +111,25 @@ impl Writer<'_> {
     /// Patches the Rollout's metadata at the observed version, because a patch replaces the whole
     /// finalizer list.
     async fn patch_rollout(&mut self, metadata: Value) -> Result<(), Error> {
-        let seen = self.seen;
-        let object = Object::of(&self.work.subject, &seen.uid.0, &seen.resource_version);
+        let observed = self.observed;
+        let object = Object::of(&self.work.subject, &observed.uid.0, &observed.resource_version);
         self.work.patch(&object, json!({ "metadata": metadata })).await
     }
 
-    async fn patch_workload(&mut self, live: &Live, body: Value) -> Result<(), Error> {
-        let Live { workload, path, uid, resource_version, .. } = live;
+    async fn patch_workload(&mut self, live: &LiveWorkload, body: Value) -> Result<(), Error> {
+        let LiveWorkload { workload, path, uid, resource_version, .. } = live;
         self.work.patch(&Object::workload(workload, path, uid, resource_version), body).await
     }
 
     async fn patch_release(&mut self, body: Value) -> Result<(), Error> {
-        let seen = self.seen;
-        let Some(release) = &seen.world.release else { return Ok(()) };
-        let object = Object::of(&self.release(), &release.uid.0, &seen.release_version);
+        let observed = self.observed;
+        let Some(release) = &observed.world.release else { return Ok(()) };
+        let object = Object::of(&self.release(), &release.uid.0, &observed.release_version);
         self.work.patch(&object, body).await
     }
 
     async fn create_release(&mut self, body: &Value) -> Result<(), Error> {
-        let (front, namespace) = (Front::BatchRelease, &self.seen.key.namespace);
+        let (front, namespace) = (Front::BatchRelease, &self.observed.key.namespace);
         let (version, plural) = (front.api_version(), front.plural());
         let path = managed(&format!("/apis/{version}/namespaces/{namespace}/{plural}"));
         self.write("create", Method::POST, path, body).await
@@ -175,7 +176,7 @@ impl Writer<'_> {
         if self.work.report.stopped.is_some() {
             return Ok(());
         }
-        let finalizers = self.seen.rollout.finalizers().iter();
+        let finalizers = self.observed.rollout.finalizers().iter();
         let others: Vec<&String> = finalizers.filter(|it| *it != ROLLOUT_FINALIZER).collect();
         match self.patch_rollout(json!({ "finalizers": others })).await {
             Err(Error::Gone { .. }) => Ok(()),
@@ -188,7 +189,7 @@ impl Writer<'_> {
             return self.still_held().await;
         };
         let owners = release["metadata"]["ownerReferences"].as_array();
-        let ours = |owner: &Value| owner["uid"] == self.seen.uid.0.as_str();
+        let ours = |owner: &Value| owner["uid"] == self.observed.uid.0.as_str();
         if owners.is_some_and(|owners| owners.iter().any(ours)) {
             return Ok(Some(format!("{} is still there", self.release())));
         }
@@ -196,9 +197,9 @@ impl Writer<'_> {
     }
 
     async fn still_held(&mut self) -> Result<Option<String>, Error> {
-        let world = &self.seen.world;
-        let live = self.seen.live.as_ref().filter(|_| world.rollout.rival.is_none());
-        let Some(Live { workload: named, path, .. }) = live else { return Ok(None) };
+        let world = &self.observed.world;
+        let live = self.observed.live.as_ref().filter(|_| world.rollout.rival.is_none());
+        let Some(LiveWorkload { workload: named, path, .. }) = live else { return Ok(None) };
         let Some(object) = self.read(path, named.kind.word()).await? else {
             return Ok(None);
         };
@@ -216,7 +217,7 @@ impl Writer<'_> {
             return Ok(None);
         }
         let (verb, method, content) = ("get", Method::GET, Content::Json);
-        let object = format!("{what} of Rollout {}", self.seen.key);
+        let object = format!("{what} of Rollout {}", self.observed.key);
         let ask =
             ApiRequest { verb, object: &object, method, path: path.into(), content, body: None };
         match wire::ask(&self.work.api_client.client, &ask).await {
@@ -227,6 +228,6 @@ impl Writer<'_> {
     }
 
     fn release(&self) -> Subject {
-        Subject::new(Front::BatchRelease, self.seen.key.clone())
+        Subject::new(Front::BatchRelease, self.observed.key.clone())
     }
 }

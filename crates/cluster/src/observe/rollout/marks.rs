@@ -4,15 +4,15 @@ use api::batches::Rollout;
 use api::batches::names::CONTROL_INFO;
 use serde_json::Value;
 
+use crate::cached::Resource;
 use crate::caches::Stores;
-use crate::seen::Resource;
 use crate::workload::annotation;
 
 /// Whether the workload is controlled by an existing BatchRelease that this Rollout does not own.
 /// That release will hand it back.
-pub(super) fn of_another(held: &Stores, rollout: &Resource<Rollout>, object: &Value) -> bool {
+pub(super) fn of_another(stores: &Stores, rollout: &Resource<Rollout>, object: &Value) -> bool {
     let Some(uid) = controller(object) else { return false };
-    let mut living = held.releases.in_namespace(&rollout.meta.namespace);
+    let mut living = stores.releases.in_namespace(&rollout.meta.namespace);
     living.any(|release| {
         let ours = release.meta.owner.as_ref().is_some_and(|owner| owner.uid == rollout.meta.uid);
         release.meta.uid == uid && !ours

@@ -14,11 +14,11 @@ use engine::front::rollout as inner;
 use engine::world::Uid;
 use serde_json::Value;
 
+use crate::cached::meta::Meta;
+use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
-use crate::seen::meta::Meta;
-use crate::seen::{Resource, WorkloadSeen};
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 use crate::workload::{
     Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
     marked,
@@ -37,7 +37,7 @@ pub struct Observed {
     /// The Rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<Rollout>,
     /// The workload, if it exists and its kind is supported.
-    pub live: Option<Live>,
+    pub live: Option<LiveWorkload>,
     /// resourceVersion of the BatchRelease of its name; empty when there is none.
     pub release_version: String,
     /// The engine's input.
@@ -46,9 +46,9 @@ pub struct Observed {
 
 /// The workload as observed.
 #[derive(Clone, Debug)]
-pub struct Live {
+pub struct LiveWorkload {
     /// Kind and key.
-    pub workload: Workload,
+    pub workload: WorkloadKey,
     /// Its API path.
     pub path: String,
     /// UID.
@@ -65,22 +65,22 @@ pub struct Live {
 
 /// Observes a Rollout. `None` if it is missing or unreadable, or the caches have not synced.
 pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option<Observed> {
-    let held = caches.lock();
-    if !held.waiting_for().is_empty() {
+    let stores = caches.lock();
+    if !stores.waiting_for().is_empty() {
         return None;
     }
-    let seen = held.rollouts.get(key)?;
+    let seen = stores.rollouts.get(key)?;
     let mut rollout = Arc::clone(seen.object.as_ref().ok()?);
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = held.written.rollouts.over(&seen.meta) {
+    if let Some(written) = stores.written.rollouts.over(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }
     let status = rollout.status.as_ref().map(convert::engine_rollout_status).unwrap_or_default();
-    let release = held.releases.get(key);
-    let (workload, live) = workload(&held, seen, &rollout, &status);
+    let release = stores.releases.get(key);
+    let (workload, live) = workload(&stores, seen, &rollout, &status);
     let mark = live.as_ref().and_then(|live| annotation(&live.object, IN_PROGRESSING));
-    let mut asked = convert::engine_rollout(&rollout, rival(&held, seen, mark));
+    let mut asked = convert::engine_rollout(&rollout, rival(&stores, seen, mark));
     if let Some(workload) = &seen.workload {
         asked.workload = format!("{} {}", workload.kind.word(), workload.key.name);
     }
@@ -88,7 +88,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option
         rollout: asked,
         status,
         workload,
-        release: release.map(|release| read_release(&held, release, &rollout)),
+        release: release.map(|release| read_release(&stores, release, &rollout)),
         other_manager: None,
         label_contested: false,
         settings: *settings,
@@ -105,14 +105,14 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option
 }
 
 /// The Rollout that manages the workload, if it is not this one.
-fn rival(held: &Stores, seen: &Resource<Rollout>, mark: Option<&str>) -> Option<String> {
-    let leader = leader(held, seen.workload.as_ref()?, mark)?;
+fn rival(stores: &Stores, seen: &Resource<Rollout>, mark: Option<&str>) -> Option<String> {
+    let leader = leader(stores, seen.workload.as_ref()?, mark)?;
     (leader.meta.uid != seen.meta.uid).then(|| leader.meta.key().to_string())
 }
 
 /// An unreadable BatchRelease is treated as existing but unowned.
 fn read_release(
-    held: &Stores,
+    stores: &Stores,
     seen: &Resource<BatchRelease>,
     rollout: &Rollout,
 ) -> inner::BatchRelease {
@@ -124,18 +124,18 @@ fn read_release(
         },
         Arc::clone,
     );
-    if let Some(written) = held.written.releases.over(&seen.meta) {
+    if let Some(written) = stores.written.releases.over(&seen.meta) {
         Arc::make_mut(&mut release).status = Some(written.status.clone());
     }
     convert::written_release(&release, rollout)
 }
 
 fn workload(
-    held: &Stores,
+    stores: &Stores,
     seen: &Resource<Rollout>,
     rollout: &Rollout,
     status: &inner::Status,
-) -> (Option<inner::Workload>, Option<Live>) {
+) -> (Option<inner::Workload>, Option<LiveWorkload>) {
     let named = &rollout.spec.workload_ref;
     let Some(workload) = &seen.workload else {
         let text = format!(
@@ -145,9 +145,9 @@ fn workload(
         );
         return (Some(nothing(text)), None);
     };
-    let Some(snapshot) = Snapshot::of(held, workload) else {
+    let Some(snapshot) = Snapshot::of(stores, workload) else {
         let facts = workload.kind.facts();
-        let served = held.workloads.of(workload.kind).served().is_some();
+        let served = stores.workloads.of(workload.kind).served().is_some();
         let text = format!(
             "{} of {} is not served by this cluster: the Rollout continues once its CRD is installed",
             facts.name, facts.group
@@ -167,24 +167,24 @@ fn workload(
         max_unavailable: body.max_unavailable,
     };
     let Snapshot { seen: stands, object, .. } = snapshot;
-    let live = Live {
+    let live = LiveWorkload {
         workload: workload.clone(),
-        path: held.path(workload),
+        path: stores.path(workload),
         uid: stands.meta.uid.clone(),
         resource_version: stands.meta.resource_version.clone(),
         partition: counted.partition,
         restore: is_held(&body).then(|| original(&body)),
         object,
     };
-    (Some(made(held, seen, status, stands, &live, counted, updated_pods)), Some(live))
+    (Some(made(stores, seen, status, stands, &live, counted, updated_pods)), Some(live))
 }
 
 fn made(
-    held: &Stores,
+    stores: &Stores,
     seen: &Resource<Rollout>,
     status: &inner::Status,
-    stands: &WorkloadSeen,
-    live: &Live,
+    stands: &CachedWorkload,
+    live: &LiveWorkload,
     counted: WorkloadCounts,
     updated_pods: inner::UpdatedPods,
 ) -> inner::Workload {
@@ -206,7 +206,7 @@ fn made(
     let stands_held = is_still_held(kind, &live.object);
     let recreates = kind.update_type(&live.object) == Carried::Recreate && !marked && !stands_held;
     inner::Workload {
-        unsupported: claimed(held, seen, meta),
+        unsupported: claimed(stores, seen, meta),
         recreates,
         rolls_back_in_batches: kind.facts().rolls_back_in_batches,
         generation: meta.generation,
@@ -222,7 +222,7 @@ fn made(
         marked,
         aborted: hand_back::is_aborted(&live.object),
         mostly_ready: 2 * u64::from(ready) > u64::from(replicas),
-        held: stands_held && !marks::of_another(held, seen, &live.object),
+        held: stands_held && !marks::of_another(stores, seen, &live.object),
         rollout_id: id(&meta.labels).or_else(|| id(&meta.annotations)),
         labelled: meta.labels.contains_key(WORKLOAD_TYPE),
     }
@@ -268,9 +268,9 @@ fn remembered(status: &inner::Status) -> Option<&str> {
 }
 
 /// The message for a StatefulSet that a StatefulsetRollout already manages.
-fn claimed(held: &Stores, seen: &Resource<Rollout>, meta: &Meta) -> Option<String> {
+fn claimed(stores: &Stores, seen: &Resource<Rollout>, meta: &Meta) -> Option<String> {
     let owner = meta.annotations.get(OWNER_ANNOTATION)?;
-    let mut living = held.named_by::<StatefulsetRollout>(seen.workload.as_ref()?);
+    let mut living = stores.named_by::<StatefulsetRollout>(seen.workload.as_ref()?);
     let claimer = living.find(|it| it.meta.uid == *owner)?;
     let (set, name) = (&meta.name, &claimer.meta.name);
     Some(format!(

@@ -46,12 +46,16 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
     let played = Played::start(of_deployment(deployment()), |_| done(190)).await;
     let observed = look(&played);
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
-    let mut report = act(&played.api_client, &observed, &action, &|| GoOn::Yes).await;
+    let mut report = act(&played.api_client, &observed, &action, &|| Proceed::Yes).await;
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
-    let sees = |unseen: &mut Unseen| {
-        let terms = Terms { settings: &Settings::default(), keep_paused: false };
-        !observe(&played.caches, &key, terms, Outcome::default(), unseen).unwrap().world.unseen
+    let sees = |unseen: &mut PendingWrites| {
+        let release_settings =
+            ReleaseSettings { settings: &Settings::default(), keep_paused: false };
+        !observe(&played.caches, &key, release_settings, Outcome::default(), unseen)
+            .unwrap()
+            .world
+            .unseen
     };
     assert!(!sees(unseen));
     let mut sized = set("web:v1", "old", 3, 5);
@@ -65,7 +69,7 @@ async fn a_pause_by_annotation_is_another_wish() {
     let played = Played::start(of_deployment(deployment()), nothing).await;
     let observed = look(&played);
     let subject = Subject::new(Front::BatchRelease, Key::new("exch", "rel"));
-    let asks = || played.caches.still_asks_as(&subject, &observed.meta);
+    let asks = || played.caches.is_unchanged_with_annotations(&subject, &observed.meta);
     assert!(asks());
     let mut same = release("Deployment");
     same["metadata"]["resourceVersion"] = json!("191");

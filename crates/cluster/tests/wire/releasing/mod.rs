@@ -12,8 +12,8 @@ mod statefulset;
 use std::collections::VecDeque;
 
 use cluster::act::batch_release::act;
-use cluster::observe::batch_release::{Observed, Terms, observe};
-use cluster::{ActReport, Front, GoOn, Key, Subject, Unseen};
+use cluster::observe::batch_release::{Observed, ReleaseSettings, observe};
+use cluster::{ActReport, Front, Key, PendingWrites, Proceed, Subject};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{
     Action, Body, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target,
@@ -129,10 +129,10 @@ fn of_deployment(live: Value) -> Objects {
 }
 
 fn look(played: &Played) -> Observed {
-    let terms = Terms { settings: &Settings::default(), keep_paused: false };
-    let mut unseen = Unseen::default();
+    let release_settings = ReleaseSettings { settings: &Settings::default(), keep_paused: false };
+    let mut unseen = PendingWrites::default();
     let key = Key::new("exch", "rel");
-    observe(&played.caches, &key, terms, Outcome::default(), &mut unseen).unwrap()
+    observe(&played.caches, &key, release_settings, Outcome::default(), &mut unseen).unwrap()
 }
 
 async fn seen(objects: Objects) -> (Observed, Body) {
@@ -147,7 +147,7 @@ async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<A
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
-    let report = act(&played.api_client, &observed, action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &observed, action, &|| Proceed::Yes).await;
     (played.far.take(), report)
 }
 

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use cluster::act::history;
 use cluster::act::rollout::{Report, act};
 use cluster::status;
-use cluster::{Error, GoOn};
+use cluster::{Error, Proceed};
 use engine::front::rollout::{Action, Phase, Policy, ReleasePlan, StepState, decide};
 use engine::quantity::IntOrPercent;
 use engine::world::Uid;
@@ -24,7 +24,7 @@ async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<A
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
-    let report = act(&played.api_client, &observed, action, &|| GoOn::Yes).await;
+    let report = act(&played.api_client, &observed, action, &|| Proceed::Yes).await;
     (played.far.take(), report)
 }
 
@@ -183,8 +183,8 @@ async fn nothing_is_written_once_the_lead_is_lost() {
     let played = Played::start(of_deployment(deployment()), nothing).await;
     let seen = look(&played);
     for action in [Action::Label, Action::Forget, Action::Adopt, Action::Create(plan())] {
-        let report = act(&played.api_client, &seen, &action, &|| GoOn::NotLeading).await;
-        assert_eq!(report.stopped, Some(GoOn::NotLeading));
+        let report = act(&played.api_client, &seen, &action, &|| Proceed::NotLeading).await;
+        assert_eq!(report.stopped, Some(Proceed::NotLeading));
     }
     assert_eq!(played.far.lines(), Vec::<String>::new());
 }

@@ -28,7 +28,7 @@ struct Grant {
 
 /// The RBAC attributes of a request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Wish {
+struct Attributes {
     /// Empty for a cluster-scoped request.
     namespace: String,
     group: String,
@@ -40,18 +40,18 @@ struct Wish {
 }
 
 impl Grant {
-    fn covers(&self, wish: &Wish) -> bool {
-        self.namespace.as_ref().is_none_or(|namespace| *namespace == wish.namespace)
-            && self.group == wish.group
-            && self.resource == wish.resource
-            && self.verb == wish.verb
-            && self.name.as_ref().is_none_or(|name| *name == wish.name)
+    fn covers(&self, attributes: &Attributes) -> bool {
+        self.namespace.as_ref().is_none_or(|namespace| *namespace == attributes.namespace)
+            && self.group == attributes.group
+            && self.resource == attributes.resource
+            && self.verb == attributes.verb
+            && self.name.as_ref().is_none_or(|name| *name == attributes.name)
     }
 }
 
 /// The record of used grants and refused requests.
 #[derive(Debug, Default)]
-pub(super) struct Seen {
+pub(super) struct Audit {
     used: BTreeSet<Grant>,
     /// Requests that no grant covers.
     pub(super) refused: BTreeSet<String>,
@@ -59,13 +59,13 @@ pub(super) struct Seen {
 
 /// The authorizer; clones share what it has seen.
 #[derive(Clone)]
-pub(super) struct Judge {
+pub(super) struct Authorizer {
     server: Arc<Server>,
     grants: Arc<BTreeSet<Grant>>,
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<Audit>>,
 }
 
-impl Judge {
+impl Authorizer {
     /// An authorizer for the permissions that the manifests give their ServiceAccount.
     pub(super) fn by(manifests: &[Value], server: Arc<Server>) -> Self {
         Self { server, grants: Arc::new(granted(manifests)), seen: Arc::default() }
@@ -80,10 +80,10 @@ impl Judge {
 
     /// Adds the authorizer to a router as middleware.
     pub(super) fn before(&self, router: Router) -> Router {
-        router.layer(from_fn_with_state(self.clone(), judge))
+        router.layer(from_fn_with_state(self.clone(), authorizer))
     }
 
-    pub(super) fn seen(&self) -> MutexGuard<'_, Seen> {
+    pub(super) fn seen(&self) -> MutexGuard<'_, Audit> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -97,54 +97,61 @@ impl Judge {
         unused.map(|grant| format!("{grant:?}")).collect()
     }
 
-    fn allows(&self, wish: &Wish) -> bool {
+    fn allows(&self, attributes: &Attributes) -> bool {
         let mut seen = self.seen();
-        let covering: Vec<&Grant> = self.grants.iter().filter(|one| one.covers(wish)).collect();
+        let covering: Vec<&Grant> =
+            self.grants.iter().filter(|one| one.covers(attributes)).collect();
         if covering.is_empty() {
-            seen.refused.insert(format!("{wish:?}"));
+            seen.refused.insert(format!("{attributes:?}"));
         }
         seen.used.extend(covering.iter().map(|one| (*one).clone()));
         !covering.is_empty()
     }
 
-    fn exists(&self, wish: &Wish) -> bool {
-        let collection =
-            Collection { group: wish.group.clone().into(), plural: wish.resource.clone().into() };
-        let key = Key::new(collection, &wish.namespace, &wish.name);
+    fn exists(&self, attributes: &Attributes) -> bool {
+        let collection = Collection {
+            group: attributes.group.clone().into(),
+            plural: attributes.resource.clone().into(),
+        };
+        let key = Key::new(collection, &attributes.namespace, &attributes.name);
         self.server.view().get(&key).is_some()
     }
 }
 
-async fn judge(State(judge): State<Judge>, request: Request, next: Next) -> Response {
-    let Some(wish) = Wish::of(&request) else {
+async fn authorizer(
+    State(authorizer): State<Authorizer>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let Some(attributes) = Attributes::of(&request) else {
         // The role system:discovery allows these for every authenticated account.
         return next.run(request).await;
     };
-    let mut wishes = vec![wish.clone()];
+    let mut required = vec![attributes.clone()];
     let kind = request.headers().get(header::CONTENT_TYPE);
     let applies = kind.is_some_and(|kind| kind == "application/apply-patch+yaml");
     // kube-apiserver 1.36, endpoints/handlers/patch.go: an apply that creates is asked about twice.
-    if applies && !judge.exists(&wish) {
-        wishes.push(Wish { verb: "create".to_owned(), ..wish });
+    if applies && !authorizer.exists(&attributes) {
+        required.push(Attributes { verb: "create".to_owned(), ..attributes });
     }
-    let refused = wishes.iter().find(|wish| !judge.allows(wish));
+    let refused = required.iter().find(|attributes| !authorizer.allows(attributes));
     match refused {
         None => next.run(request).await,
-        Some(wish) => forbidden(wish),
+        Some(attributes) => forbidden(attributes),
     }
 }
 
-fn forbidden(wish: &Wish) -> Response {
+fn forbidden(attributes: &Attributes) -> Response {
     let status = json!({
         "kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "Forbidden",
-        "code": 403, "message": format!("forbidden: {wish:?}"),
+        "code": 403, "message": format!("forbidden: {attributes:?}"),
     });
     let mut response = Body::from(status.to_string()).into_response();
     *response.status_mut() = StatusCode::FORBIDDEN;
     response
 }
 
-impl Wish {
+impl Attributes {
     /// `None` for a non-resource URL such as `/version` or discovery.
     fn of(request: &Request) -> Option<Self> {
         let parts: Vec<&str> = request.uri().path().trim_matches('/').split('/').collect();

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 /// The resourceVersion of our latest write to each kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Unseen(BTreeMap<&'static str, String>);
+pub struct PendingWrites(BTreeMap<&'static str, String>);
 
-impl Unseen {
+impl PendingWrites {
     /// Records a write, with the resourceVersion from its response.
     pub fn note(&mut self, plural: &'static str, resource_version: &str) {
         let later = |known: &String| {

@@ -13,9 +13,9 @@ use tracing::warn;
 use super::meta::{LAST_APPLIED, Meta};
 use crate::key::Key;
 use crate::kind::Kind;
-use crate::subject::{Front, Subject, Workload};
+use crate::subject::{Front, Subject, WorkloadKey};
 use crate::watch::{Source, Watched};
-use crate::written::{Statuses, Written};
+use crate::written::{PendingStatuses, Statuses};
 
 /// A resource of one of the fronts.
 pub trait Served: DeserializeOwned + Clone + Debug + Send + Sync + 'static {
@@ -27,13 +27,13 @@ pub trait Served: DeserializeOwned + Clone + Debug + Send + Sync + 'static {
     type Status: Clone + Debug + Send + Sync;
 
     /// The workload that it refers to, if that kind is supported.
-    fn workload(&self, meta: &Meta) -> Option<Workload>;
+    fn workload(&self, meta: &Meta) -> Option<WorkloadKey>;
 
     /// Replaces the status.
     fn set_status(&mut self, status: Self::Status);
 
     /// The statuses of this front that we wrote ourselves.
-    fn written(all: &mut Written) -> &mut Statuses<Self::Status>;
+    fn written(all: &mut PendingStatuses) -> &mut Statuses<Self::Status>;
 }
 
 /// An object of a served resource.
@@ -45,7 +45,7 @@ pub struct Resource<T> {
     /// know.
     pub object: Result<Arc<T>, String>,
     /// The workload that it names.
-    pub workload: Option<Workload>,
+    pub workload: Option<WorkloadKey>,
 }
 
 impl<T: Served> Watched for Resource<T> {
@@ -95,7 +95,7 @@ impl<T: Served> Resource<T> {
 
     /// Whether the desired state differs: the UID, generation or deletion and, for Rollouts and
     /// BatchReleases, the annotations.
-    pub fn asks_otherwise(&self, other: &Self) -> bool {
+    pub fn desired_state_differs(&self, other: &Self) -> bool {
         let wishes = T::FRONT != Front::StatefulsetRollout
             && self.meta.annotations != other.meta.annotations;
         self.meta.uid != other.meta.uid
@@ -119,16 +119,16 @@ impl Served for StatefulsetRollout {
         Source::of("statefulsetrollouts", &["/apis/bedrock.operator.slack.com/v1"]);
     type Status = StatefulsetRolloutStatus;
 
-    fn workload(&self, meta: &Meta) -> Option<Workload> {
+    fn workload(&self, meta: &Meta) -> Option<WorkloadKey> {
         let name = self.spec.statefulset.name().unwrap_or(&meta.name);
-        Some(Workload::new(Kind::StatefulSet, Key::new(meta.namespace.as_str(), name)))
+        Some(WorkloadKey::new(Kind::StatefulSet, Key::new(meta.namespace.as_str(), name)))
     }
 
     fn set_status(&mut self, status: Self::Status) {
         self.status = Some(status);
     }
 
-    fn written(all: &mut Written) -> &mut Statuses<Self::Status> {
+    fn written(all: &mut PendingStatuses) -> &mut Statuses<Self::Status> {
         &mut all.statefulset_rollouts
     }
 }
@@ -139,7 +139,7 @@ impl Served for Rollout {
         .optional("rollouts.rollouts.kruise.io");
     type Status = RolloutStatus;
 
-    fn workload(&self, meta: &Meta) -> Option<Workload> {
+    fn workload(&self, meta: &Meta) -> Option<WorkloadKey> {
         named(meta, &self.spec.workload_ref)
     }
 
@@ -147,7 +147,7 @@ impl Served for Rollout {
         self.status = Some(status);
     }
 
-    fn written(all: &mut Written) -> &mut Statuses<Self::Status> {
+    fn written(all: &mut PendingStatuses) -> &mut Statuses<Self::Status> {
         &mut all.rollouts
     }
 }
@@ -158,7 +158,7 @@ impl Served for BatchRelease {
         .optional("batchreleases.rollouts.kruise.io");
     type Status = BatchReleaseStatus;
 
-    fn workload(&self, meta: &Meta) -> Option<Workload> {
+    fn workload(&self, meta: &Meta) -> Option<WorkloadKey> {
         named(meta, self.spec.workload_ref.as_ref()?)
     }
 
@@ -166,12 +166,12 @@ impl Served for BatchRelease {
         self.status = Some(status);
     }
 
-    fn written(all: &mut Written) -> &mut Statuses<Self::Status> {
+    fn written(all: &mut PendingStatuses) -> &mut Statuses<Self::Status> {
         &mut all.releases
     }
 }
 
-fn named(meta: &Meta, named: &api::batches::WorkloadRef) -> Option<Workload> {
+fn named(meta: &Meta, named: &api::batches::WorkloadRef) -> Option<WorkloadKey> {
     let kind = Kind::of(named.group(), &named.kind)?;
-    Some(Workload::new(kind, Key::new(meta.namespace.as_str(), named.name.as_str())))
+    Some(WorkloadKey::new(kind, Key::new(meta.namespace.as_str(), named.name.as_str())))
 }

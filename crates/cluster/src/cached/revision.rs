@@ -11,7 +11,7 @@ use crate::watch::{Source, Watched};
 /// A ControllerRevision.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(from = "Raw")]
-pub struct RevisionSeen {
+pub struct CachedRevision {
     /// Metadata.
     pub meta: Meta,
     /// The revision number; higher means more recently current.
@@ -28,7 +28,7 @@ struct Raw {
     data: Value,
 }
 
-impl From<Raw> for RevisionSeen {
+impl From<Raw> for CachedRevision {
     fn from(raw: Raw) -> Self {
         let Raw { metadata, revision, mut data } = raw;
         let mut template = data["spec"]["template"].take();
@@ -40,18 +40,18 @@ impl From<Raw> for RevisionSeen {
     }
 }
 
-impl RevisionSeen {
+impl CachedRevision {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("controllerrevisions", &["/apis/apps/v1"]);
 }
 
-impl Watched for RevisionSeen {
+impl Watched for CachedRevision {
     fn resource_version(&self) -> &str {
         &self.meta.resource_version
     }
 }
 
-impl RevisionSeen {
+impl CachedRevision {
     /// The label `controller-revision-hash` of its Pods; empty where it has none.
     pub fn hash(&self) -> &str {
         self.meta.labels.get(CONTROLLER_REVISION_HASH).map_or("", String::as_str)

@@ -13,7 +13,7 @@ use crate::watch::{Source, Watched};
 /// A Pod and its controller.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(from = "Raw")]
-pub struct PodSeen {
+pub struct CachedPod {
     /// Its namespace and name.
     pub key: Key,
     /// The controller owner reference, if any.
@@ -29,20 +29,20 @@ pub struct PodSeen {
     pub also_called: String,
 }
 
-impl PodSeen {
+impl CachedPod {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("pods", &["/api/v1"]);
 }
 
-impl Watched for PodSeen {
+impl Watched for CachedPod {
     fn resource_version(&self) -> &str {
         &self.pod.resource_version
     }
 }
 
-impl PodSeen {
+impl CachedPod {
     /// Whether `other` is equal in every field that affects a decision.
-    pub fn says_the_same_as(&self, other: &Self) -> bool {
+    pub fn is_equivalent(&self, other: &Self) -> bool {
         let same_version =
             Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
         (&self.owner, &self.marks, self.cost, &self.also_called)
@@ -178,7 +178,7 @@ struct RawWhy {
     finished_at: Option<Timestamp>,
 }
 
-impl From<Raw> for PodSeen {
+impl From<Raw> for CachedPod {
     fn from(raw: Raw) -> Self {
         let ready_since = raw.ready_since();
         let trouble = if ready_since.is_some() { None } else { raw.trouble() };
@@ -347,7 +347,7 @@ mod tests {
 
     fn decode(annotations: &Value, status: &Value) -> Pod {
         let pod = json!({"metadata": {"annotations": annotations}, "status": status});
-        serde_json::from_value::<PodSeen>(pod).unwrap().pod
+        serde_json::from_value::<CachedPod>(pod).unwrap().pod
     }
 
     fn restarted(started: Option<i64>, finished: i64) -> Value {
@@ -410,7 +410,7 @@ mod tests {
             }));
             let pod: Value =
                 json!({"metadata": {"name": "shop-x"}, "status": {"conditions": conditions}});
-            let seen: PodSeen = serde_json::from_value(pod).unwrap();
+            let seen: CachedPod = serde_json::from_value(pod).unwrap();
             let expect: Option<Timestamp> = expect.map(|time| at(time).parse().unwrap());
             assert_eq!(seen.pod.ready_since, expect, "{in_place:?}");
         }

@@ -10,7 +10,7 @@ use crate::watch::Watched;
 /// A workload.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
-pub struct WorkloadSeen {
+pub struct CachedWorkload {
     /// The version that the spec is in. Lists of built-in kinds leave it out.
     #[serde(rename = "apiVersion")]
     pub api_version: String,
@@ -20,13 +20,13 @@ pub struct WorkloadSeen {
     /// `spec`.
     pub spec: Spec,
     /// The fields of `status` that we rely on.
-    pub status: Numbers,
+    pub status: WorkloadStatus,
 }
 
 /// The status fields that we use. Those that a kind lacks are zero or empty.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct Numbers {
+pub struct WorkloadStatus {
     /// The generation that the status describes.
     pub observed_generation: i64,
     /// Pods, of all revisions.
@@ -51,13 +51,13 @@ pub struct Numbers {
     pub updated_number_scheduled: u32,
 }
 
-impl Watched for WorkloadSeen {
+impl Watched for CachedWorkload {
     fn resource_version(&self) -> &str {
         &self.meta.resource_version
     }
 }
 
-impl WorkloadSeen {
+impl CachedWorkload {
     /// The cached fields as a JSON object, for comparison with the desired state.
     pub fn live(&self) -> Value {
         let mut live = self.spec.live(&self.meta);

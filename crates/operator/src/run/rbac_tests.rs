@@ -1,7 +1,7 @@
 //! Runs the operator (without listeners, in virtual time) under the roles of its manifests, to
 //! check that they allow exactly the requests that it makes.
 
-use super::judge::Judge;
+use super::authorizer::Authorizer;
 use super::*;
 use crate::manifests::Install;
 use clap::Parser;
@@ -51,7 +51,7 @@ struct Stage {
     cluster: SimCluster,
     clock: Clock,
     install: Install,
-    judge: Judge,
+    authorizer: Authorizer,
     /// A client that the roles don't restrict.
     user: Client,
 }
@@ -76,8 +76,8 @@ impl Stage {
             image: "sluice".to_owned(),
             crds: false,
         };
-        let judge = Judge::by(&install.manifests(), cluster.server().clone());
-        let stage = Self { cluster, clock, install, judge, user };
+        let authorizer = Authorizer::by(&install.manifests(), cluster.server().clone());
+        let stage = Self { cluster, clock, install, authorizer, user };
         // A single-namespace installation creates neither of these.
         let makes = stage.install.only.is_none().then_some(HOME);
         for name in [HOME, SERVED].into_iter().filter(|name| Some(*name) != makes) {
@@ -102,7 +102,10 @@ impl Stage {
         let line = Line::try_parse_from(arguments).unwrap();
         let flags = line.flags.settled().unwrap();
         let connection = Connection {
-            client: Client::new(self.judge.before(self.cluster.router()), &self.install.namespace),
+            client: Client::new(
+                self.authorizer.before(self.cluster.router()),
+                &self.install.namespace,
+            ),
             address: "https://192.0.2.1".to_owned(),
             namespace: self.install.namespace.clone(),
         };
@@ -115,7 +118,7 @@ impl Stage {
                 .serve(
                     &flags,
                     &stopped,
-                    (!off).then(|| (Shown::default(), flags.webhook_url.clone())),
+                    (!off).then(|| (CertResolver::default(), flags.webhook_url.clone())),
                 )
                 .await
         });
@@ -155,7 +158,7 @@ impl Stage {
                 return;
             }
         }
-        let refused = &self.judge.seen().refused;
+        let refused = &self.authorizer.seen().refused;
         panic!("never {phase}: {:#}; refused: {refused:#?}", last["status"]);
     }
 
@@ -196,7 +199,7 @@ impl Stage {
                 it["status"]["phase"] == "Healthy" && succeeded.any(|one| one["status"] == "True")
             };
             self.until_it(&rollout, succeeded).await;
-            self.let_go(&rollout).await;
+            self.delete_rollout(&rollout).await;
         }
     }
 
@@ -209,11 +212,11 @@ impl Stage {
                 return;
             }
         }
-        let refused = &self.judge.seen().refused;
+        let refused = &self.authorizer.seen().refused;
         panic!("{path}: {:#}; refused: {refused:#?}", last["status"]);
     }
 
-    async fn let_go(&self, rollout: &str) {
+    async fn delete_rollout(&self, rollout: &str) {
         self.send("DELETE", rollout, &json!({})).await;
         for _ in 0..600 {
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -374,9 +377,9 @@ fn budget() -> Value {
 async fn check(home: &str, only: Option<&str>) {
     let stage = Stage::set(home, only).await;
     stage.play().await;
-    let refused = stage.judge.seen().refused.clone();
+    let refused = stage.authorizer.seen().refused.clone();
     assert!(refused.is_empty(), "no rule covers these: {refused:#?}");
-    let unused = stage.judge.unused();
+    let unused = stage.authorizer.unused();
     assert!(unused.is_empty(), "nobody asks for these: {unused:#?}");
 }
 
@@ -398,10 +401,13 @@ async fn an_operator_that_lives_where_it_serves_needs_no_more() {
 #[tokio::test(start_paused = true)]
 async fn a_rule_that_is_missing_is_noticed() {
     let mut stage = Stage::set(HOME, None).await;
-    stage.judge = stage.judge.without("poddisruptionbudgets");
+    stage.authorizer = stage.authorizer.without("poddisruptionbudgets");
     let life = stage.begin();
     tokio::time::sleep(Duration::from_secs(60)).await;
-    let refused = stage.judge.seen().refused.clone();
-    assert!(refused.iter().any(|wish| wish.contains("poddisruptionbudgets")), "{refused:#?}");
+    let refused = stage.authorizer.seen().refused.clone();
+    assert!(
+        refused.iter().any(|attributes| attributes.contains("poddisruptionbudgets")),
+        "{refused:#?}"
+    );
     life.ends().await;
 }

@@ -6,15 +6,15 @@ use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
 use serde_json::Value;
 
+use crate::cached::meta::{Meta, Owner};
+use crate::cached::{
+    CachedBudget, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, Resource, Served,
+};
 use crate::caches::{Stores, Trigger};
 use crate::key::Key;
 use crate::kind::{Kind, Owns};
-use crate::seen::meta::{Meta, Owner};
-use crate::seen::{
-    BudgetSeen, PodSeen, ReplicaSetSeen, Resource, RevisionSeen, Served, WorkloadSeen,
-};
-use crate::subject::{Front, Subject, Workload};
-use crate::table::{Change, Row, Table};
+use crate::subject::{Front, Subject, WorkloadKey};
+use crate::table::{Row, RowChange, Table};
 use crate::watch::Source;
 
 /// Subjects to be woken.
@@ -34,10 +34,10 @@ pub(crate) trait Cached: Row {
 
     /// Updates the indexes and collects the affected subjects, after the table has stored the
     /// change.
-    fn concerned(
+    fn on_change(
         stores: &mut Stores,
         store_key: Self::StoreKey,
-        change: &Change<Self>,
+        change: &RowChange<Self>,
         woken: &mut Woken,
     );
 
@@ -45,7 +45,7 @@ pub(crate) trait Cached: Row {
     fn listed(_stores: &mut Stores) {}
 
     /// Called when the kind is installed, removed, or served in another version.
-    fn comes_or_goes(_stores: &Stores, _store_key: Self::StoreKey, _woken: &mut Woken) {}
+    fn served_changed(_stores: &Stores, _store_key: Self::StoreKey, _woken: &mut Woken) {}
 }
 
 /// Implements the table accessors and `source` for a row type that has a single table.
@@ -72,7 +72,7 @@ impl<T: Served> Row for Resource<T> {
         self.meta.key()
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
+    fn is_equivalent(&self, other: &Self) -> bool {
         self == other
     }
 }
@@ -80,7 +80,7 @@ impl<T: Served> Row for Resource<T> {
 impl Cached for Resource<StatefulsetRollout> {
     table!(statefulset_rollouts, StatefulsetRollout::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
         if change.new.is_none() {
             stores.prune_readings();
@@ -95,7 +95,7 @@ impl Cached for Resource<StatefulsetRollout> {
 impl Cached for Resource<Rollout> {
     table!(rollouts, Rollout::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
     }
 
@@ -107,7 +107,7 @@ impl Cached for Resource<Rollout> {
 impl Cached for Resource<BatchRelease> {
     table!(releases, BatchRelease::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
         // The owning Rollout follows its progress.
         woken.entry(Subject::new(Front::Rollout, change.key.clone())).or_insert(Trigger::Event);
@@ -120,28 +120,28 @@ impl Cached for Resource<BatchRelease> {
 
 /// Wakes a changed resource and, if its desired state changed, the subjects that share its old or
 /// new workload.
-fn resource<T: Served>(stores: &mut Stores, change: &Change<Resource<T>>, woken: &mut Woken)
+fn resource<T: Served>(stores: &mut Stores, change: &RowChange<Resource<T>>, woken: &mut Woken)
 where
     Resource<T>: Cached<StoreKey = ()>,
 {
     let subject = Subject::new(T::FRONT, change.key.clone());
     let (old, new) = (change.old.as_deref(), change.new.as_deref());
-    let anew = match (old, new) {
-        (Some(old), Some(new)) => new.asks_otherwise(old),
+    let changed = match (old, new) {
+        (Some(old), Some(new)) => new.desired_state_differs(old),
         _ => true,
     };
-    woken.insert(subject.clone(), if anew { Trigger::Changed } else { Trigger::Event });
+    woken.insert(subject.clone(), if changed { Trigger::Changed } else { Trigger::Event });
     stores.forget_written::<T>(&change.key);
-    if !anew {
+    if !changed {
         return;
     }
     if let Some(workload) = old.and_then(|old| old.workload.as_ref()) {
-        stores.unname(workload, &subject);
+        stores.unindex(workload, &subject);
         // Others may be waiting to claim that workload.
         stores.wake_naming(workload, woken);
     }
     if let Some(workload) = new.and_then(|new| new.workload.as_ref()) {
-        stores.name(workload.clone(), subject);
+        stores.index(workload.clone(), subject);
         stores.wake_naming(workload, woken);
     }
 }
@@ -150,17 +150,17 @@ fn same_version(one: &Meta, other: &Meta) -> bool {
     one.uid == other.uid && one.resource_version == other.resource_version
 }
 
-impl Row for WorkloadSeen {
+impl Row for CachedWorkload {
     fn key(&self) -> Key {
         self.meta.key()
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
+    fn is_equivalent(&self, other: &Self) -> bool {
         same_version(&self.meta, &other.meta)
     }
 }
 
-impl Cached for WorkloadSeen {
+impl Cached for CachedWorkload {
     type StoreKey = Kind;
 
     fn source(kind: Kind) -> Source {
@@ -175,15 +175,15 @@ impl Cached for WorkloadSeen {
         stores.workloads.of_mut(kind)
     }
 
-    fn concerned(stores: &mut Stores, kind: Kind, change: &Change<Self>, woken: &mut Woken) {
-        stores.wake_naming(&Workload::new(kind, change.key.clone()), woken);
+    fn on_change(stores: &mut Stores, kind: Kind, change: &RowChange<Self>, woken: &mut Woken) {
+        stores.wake_naming(&WorkloadKey::new(kind, change.key.clone()), woken);
         if kind == Kind::AdvancedStatefulSet && (change.old.is_none() || change.new.is_none()) {
             // Its Pod names collide with those of a native StatefulSet of the same name.
-            stores.wake_naming(&Workload::new(Kind::StatefulSet, change.key.clone()), woken);
+            stores.wake_naming(&WorkloadKey::new(Kind::StatefulSet, change.key.clone()), woken);
         }
     }
 
-    fn comes_or_goes(stores: &Stores, kind: Kind, woken: &mut Woken) {
+    fn served_changed(stores: &Stores, kind: Kind, woken: &mut Woken) {
         stores.wake_naming_any(kind, woken);
     }
 }
@@ -203,7 +203,7 @@ fn wake_for_owners<'a>(stores: &Stores, metas: impl Iterator<Item = &'a Meta>, w
     }
 }
 
-impl Row for ReplicaSetSeen {
+impl Row for CachedReplicaSet {
     fn key(&self) -> Key {
         self.meta.key()
     }
@@ -216,21 +216,21 @@ impl Row for ReplicaSetSeen {
         belongs_to(self.meta.owner.as_ref(), Owns::ReplicaSets)
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
+    fn is_equivalent(&self, other: &Self) -> bool {
         same_version(&self.meta, &other.meta)
     }
 }
 
-impl Cached for ReplicaSetSeen {
-    table!(replica_sets, ReplicaSetSeen::SOURCE);
+impl Cached for CachedReplicaSet {
+    table!(replica_sets, CachedReplicaSet::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
         wake_for_owners(stores, both.map(|set| &set.meta), woken);
     }
 }
 
-impl Row for RevisionSeen {
+impl Row for CachedRevision {
     fn key(&self) -> Key {
         self.meta.key()
     }
@@ -243,21 +243,21 @@ impl Row for RevisionSeen {
         self.meta.owner.as_ref().and_then(Owner::workload_kind).is_some()
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
+    fn is_equivalent(&self, other: &Self) -> bool {
         same_version(&self.meta, &other.meta)
     }
 }
 
-impl Cached for RevisionSeen {
-    table!(revisions, RevisionSeen::SOURCE);
+impl Cached for CachedRevision {
+    table!(revisions, CachedRevision::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
         wake_for_owners(stores, both.map(|revision| &revision.meta), woken);
     }
 }
 
-impl Row for PodSeen {
+impl Row for CachedPod {
     fn key(&self) -> Key {
         self.key.clone()
     }
@@ -274,15 +274,15 @@ impl Row for PodSeen {
         })
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
-        PodSeen::says_the_same_as(self, other)
+    fn is_equivalent(&self, other: &Self) -> bool {
+        CachedPod::is_equivalent(self, other)
     }
 }
 
-impl Cached for PodSeen {
-    table!(pods, PodSeen::SOURCE);
+impl Cached for CachedPod {
+    table!(pods, CachedPod::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         for pod in [&change.old, &change.new].into_iter().flatten() {
             let Some(owner) = &pod.owner else { continue };
             let namespace = change.key.namespace.as_str();
@@ -297,22 +297,22 @@ impl Cached for PodSeen {
     }
 }
 
-impl Row for BudgetSeen {
+impl Row for CachedBudget {
     fn key(&self) -> Key {
         self.meta.key()
     }
 
-    fn says_the_same_as(&self, other: &Self) -> bool {
+    fn is_equivalent(&self, other: &Self) -> bool {
         self.meta.uid == other.meta.uid
             && self.selector == other.selector
             && self.budget == other.budget
     }
 }
 
-impl Cached for BudgetSeen {
-    table!(budgets, BudgetSeen::SOURCE);
+impl Cached for CachedBudget {
+    table!(budgets, CachedBudget::SOURCE);
 
-    fn concerned(stores: &mut Stores, (): (), change: &Change<Self>, woken: &mut Woken) {
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         let selects = |labels: &Value| {
             [&change.old, &change.new].into_iter().flatten().any(|budget| budget.selects(labels))
         };
@@ -334,7 +334,7 @@ impl Cached for BudgetSeen {
 
 impl Stores {
     /// The labels of a workload's Pod template, as it stands.
-    fn template_labels(&self, workload: &Workload) -> Option<&Value> {
+    fn template_labels(&self, workload: &WorkloadKey) -> Option<&Value> {
         self.workload(workload).map(|seen| seen.spec.template_labels())
     }
 }

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use api::batches::names::ORIGINAL_LEASE;
+use api::batches::names::KRUISE_LEASE;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
@@ -19,25 +19,23 @@ use tracing::{info, warn};
 
 use crate::clock::Clock;
 use crate::key::Key;
-use crate::lease::LeaseFacts;
+use crate::lease::LeaseRecord;
 use crate::watch::{self, Source, WatchUpdate, Watched};
 
 /// Tracks the Leases of the OpenKruise Rollouts manager.
-pub struct Original {
+pub struct KruiseManager {
     clock: Clock,
     leases: Mutex<BTreeMap<Key, Record>>,
     wake: Box<dyn Fn() + Send + Sync>,
 }
 
 /// Selects its Leases by name.
-const LEASES: Source = Source {
-    name: Some(ORIGINAL_LEASE),
-    ..Source::of("leases", &["/apis/coordination.k8s.io/v1"])
-};
+const LEASES: Source =
+    Source { name: Some(KRUISE_LEASE), ..Source::of("leases", &["/apis/coordination.k8s.io/v1"]) };
 
 /// A Lease, and when we last saw it change.
 struct Record {
-    facts: LeaseFacts,
+    facts: LeaseRecord,
     since: Timestamp,
 }
 
@@ -50,7 +48,7 @@ pub struct Running {
     pub until: Timestamp,
 }
 
-impl Original {
+impl KruiseManager {
     /// `wake` is called when a manager starts, or its Lease is released or deleted.
     pub fn new(clock: Clock, wake: Box<dyn Fn() + Send + Sync>) -> Arc<Self> {
         Arc::new(Self { clock, leases: Mutex::default(), wake })
@@ -65,8 +63,8 @@ impl Original {
     ) -> BoxFuture<'static, ()> {
         let (original, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
-        let tell = move |seen: WatchUpdate<LeaseSeen>| original.take(seen);
-        watch::watch(client, LEASES, namespace, seed, tell).boxed()
+        let on_update = move |seen: WatchUpdate<CachedLease>| original.take(seen);
+        watch::watch(client, LEASES, namespace, seed, on_update).boxed()
     }
 
     /// The running manager, if there is one.
@@ -80,7 +78,7 @@ impl Original {
         alive.max_by_key(|running| running.until)
     }
 
-    fn take(&self, seen: WatchUpdate<LeaseSeen>) {
+    fn take(&self, seen: WatchUpdate<CachedLease>) {
         let now = self.clock.now();
         let before = self.running(now).is_some();
         match seen {
@@ -109,7 +107,7 @@ impl Original {
         }
     }
 
-    fn put(&self, lease: LeaseSeen, now: Timestamp) {
+    fn put(&self, lease: CachedLease, now: Timestamp) {
         let mut leases = self.lock();
         let same = leases.get(&lease.key).is_some_and(|it| !it.facts.differs(&lease.facts));
         if !same {
@@ -134,21 +132,21 @@ impl Record {
 /// A watched Lease.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Value")]
-struct LeaseSeen {
+struct CachedLease {
     key: Key,
-    facts: LeaseFacts,
+    facts: LeaseRecord,
 }
 
-impl From<Value> for LeaseSeen {
+impl From<Value> for CachedLease {
     fn from(lease: Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let metadata = &lease["metadata"];
         let key = Key::new(text(&metadata["namespace"]), text(&metadata["name"]));
-        Self { key, facts: LeaseFacts::read(&lease) }
+        Self { key, facts: LeaseRecord::read(&lease) }
     }
 }
 
-impl Watched for LeaseSeen {
+impl Watched for CachedLease {
     fn resource_version(&self) -> &str {
         &self.facts.resource_version
     }
@@ -162,9 +160,9 @@ mod tests {
 
     use super::*;
 
-    fn lease(holder: &str, renewed: &str, version: u32) -> LeaseSeen {
-        LeaseSeen::from(json!({
-            "metadata": {"namespace": "kruise-rollout", "name": ORIGINAL_LEASE,
+    fn lease(holder: &str, renewed: &str, version: u32) -> CachedLease {
+        CachedLease::from(json!({
+            "metadata": {"namespace": "kruise-rollout", "name": KRUISE_LEASE,
                 "resourceVersion": version.to_string()},
             "spec": {"holderIdentity": holder, "leaseDurationSeconds": 15, "renewTime": renewed},
         }))
@@ -178,7 +176,7 @@ mod tests {
         let wake = Box::new(move || {
             count.fetch_add(1, Ordering::Relaxed);
         });
-        let original = Original::new(clock.clone(), wake);
+        let original = KruiseManager::new(clock.clone(), wake);
         let runs = || original.running(clock.now()).is_some();
         let pass = |seconds| tokio::time::sleep(std::time::Duration::from_secs(seconds));
         assert!(!runs());

@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 
 use crate::key::Key;
 use crate::kind::Kind;
-use crate::subject::Workload;
+use crate::subject::WorkloadKey;
 
 /// kubectl's copy of the last applied manifest: as large as the object, and of no use to us.
 pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
@@ -71,8 +71,8 @@ impl Owner {
     }
 
     /// The owner as a workload in `namespace`, if it is one.
-    pub(crate) fn workload(&self, namespace: &str) -> Option<Workload> {
-        Some(Workload::new(self.workload_kind()?, Key::new(namespace, self.name.as_str())))
+    pub(crate) fn workload(&self, namespace: &str) -> Option<WorkloadKey> {
+        Some(WorkloadKey::new(self.workload_kind()?, Key::new(namespace, self.name.as_str())))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::watch::{Source, Watched};
 /// A PodDisruptionBudget.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(from = "Raw")]
-pub struct BudgetSeen {
+pub struct CachedBudget {
     /// Metadata.
     pub meta: Meta,
     /// `spec.selector`; absent selects nothing, an empty one everything in the namespace.
@@ -20,12 +20,12 @@ pub struct BudgetSeen {
     pub budget: Budget,
 }
 
-impl BudgetSeen {
+impl CachedBudget {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("poddisruptionbudgets", &["/apis/policy/v1"]);
 }
 
-impl Watched for BudgetSeen {
+impl Watched for CachedBudget {
     fn resource_version(&self) -> &str {
         &self.meta.resource_version
     }
@@ -71,7 +71,7 @@ impl Selector {
     }
 }
 
-impl BudgetSeen {
+impl CachedBudget {
     /// Whether it selects Pods with these labels.
     pub fn selects(&self, labels: &Value) -> bool {
         self.selector.as_ref().is_some_and(|selector| selector.matches(labels))
@@ -117,7 +117,7 @@ struct RawCondition {
     message: String,
 }
 
-impl From<Raw> for BudgetSeen {
+impl From<Raw> for CachedBudget {
     fn from(raw: Raw) -> Self {
         let Raw { metadata, spec, status } = raw;
         let count = |number: i64| u32::try_from(number.max(0)).unwrap_or(u32::MAX);

@@ -10,7 +10,7 @@ use crate::watch::{Source, Watched};
 /// A ReplicaSet.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(from = "Raw")]
-pub struct ReplicaSetSeen {
+pub struct CachedReplicaSet {
     /// Metadata.
     pub meta: Meta,
     /// `spec.replicas`.
@@ -63,18 +63,18 @@ fn mean(value: &mut Value, amount: bool) {
     }
 }
 
-impl ReplicaSetSeen {
+impl CachedReplicaSet {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("replicasets", &["/apis/apps/v1"]);
 }
 
-impl Watched for ReplicaSetSeen {
+impl Watched for CachedReplicaSet {
     fn resource_version(&self) -> &str {
         &self.meta.resource_version
     }
 }
 
-impl From<Raw> for ReplicaSetSeen {
+impl From<Raw> for CachedReplicaSet {
     fn from(raw: Raw) -> Self {
         let Raw { metadata, spec, status } = raw;
         Self {
@@ -89,7 +89,7 @@ impl From<Raw> for ReplicaSetSeen {
     }
 }
 
-impl ReplicaSetSeen {
+impl CachedReplicaSet {
     /// The label `pod-template-hash`; empty where it has none.
     pub fn hash(&self) -> &str {
         self.meta.labels.get(POD_TEMPLATE_HASH).map_or("", String::as_str)

@@ -12,7 +12,7 @@ const PER_TRY: Duration = Duration::from_secs(10);
 
 /// Calls `attempt` until it succeeds. Failures are logged and, given a handle, shown by `/readyz`.
 /// A repeated message is logged at debug level.
-pub(crate) async fn until_it_works<T, E: Display, F>(
+pub(crate) async fn until_ok<T, E: Display, F>(
     handle: Option<&Handle>,
     what: &str,
     // Not `AsyncFnMut`: its futures cannot be required to be `Send`.
@@ -36,7 +36,7 @@ where
             Err(_) => format!("no answer within {} s", PER_TRY.as_secs()),
         };
         if let Some(handle) = handle {
-            handle.says(said.clone());
+            handle.set_state(said.clone());
         }
         let pause = backoff.pause();
         if said == last {
@@ -62,7 +62,7 @@ mod tests {
         let handle = readiness.wait_for("API server");
         let begun = Instant::now();
         let mut tries = 0;
-        let answer = until_it_works(Some(&handle), "API server", || {
+        let answer = until_ok(Some(&handle), "API server", || {
             tries += 1;
             ready(if tries < 4 { Err(format!("refused {tries}")) } else { Ok("up") })
         })
@@ -78,7 +78,7 @@ mod tests {
         let readiness = Readiness::default();
         let handle = readiness.wait_for("API server");
         let mut tries = 0;
-        until_it_works(Some(&handle), "API server", || {
+        until_ok(Some(&handle), "API server", || {
             tries += 1;
             let hangs = tries == 1;
             async move {

@@ -12,9 +12,9 @@ pub mod revision;
 pub mod pod;
 pub mod budget;
 
-pub use budget::BudgetSeen;
-pub use pod::PodSeen;
-pub use replica_set::ReplicaSetSeen;
+pub use budget::CachedBudget;
+pub use pod::CachedPod;
+pub use replica_set::CachedReplicaSet;
 pub use resource::{Resource, Served};
-pub use revision::RevisionSeen;
-pub use workload::WorkloadSeen;
+pub use revision::CachedRevision;
+pub use workload::CachedWorkload;

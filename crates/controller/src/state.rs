@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use cluster::backoff::Backoff;
-use cluster::{ActReport, Unseen};
+use cluster::{ActReport, PendingWrites};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::Action;
 use engine::world::Outcome;
@@ -17,11 +17,11 @@ pub struct ReconcileState {
     /// Results of our actions that the caches do not show yet.
     pub outcome: Outcome,
     /// Writes for a Rollout or BatchRelease that the caches do not show yet.
-    pub unseen: Unseen,
+    pub unseen: PendingWrites,
     /// Backs off from writes that another client keeps reverting.
-    pub(crate) undone: Undone,
+    pub(crate) undone: RevertBackoff,
     /// Writes of the webhook's label, counted apart so that other writes neither wait for them nor reset them.
-    pub(crate) labelled: Undone,
+    pub(crate) labelled: RevertBackoff,
     /// Fields in which the StatefulSet differed from the spec right after our own apply.
     pub(crate) accepted_drift: Vec<String>,
     /// Progress in writing the RolloutHistory.
@@ -50,16 +50,16 @@ pub(crate) struct History {
 
 /// Detects a write that another client keeps reverting, and backs off instead of racing it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Undone {
+pub(crate) struct RevertBackoff {
     /// The last write and its time.
     last: Option<(String, Timestamp)>,
     /// How many times in a row that write was repeated.
     times: u32,
 }
 
-impl Undone {
+impl RevertBackoff {
     /// A write only counts as a repeat within this window.
-    const MEMORY: SignedDuration = SignedDuration::from_secs(120);
+    const WINDOW: SignedDuration = SignedDuration::from_secs(120);
     /// The maximum backoff.
     const LONGEST: SignedDuration = SignedDuration::from_secs(30);
 
@@ -67,7 +67,7 @@ impl Undone {
     pub(crate) fn done(&mut self, what: String, now: Timestamp) {
         let last = self.last.as_ref();
         let again =
-            last.is_some_and(|(last, at)| *last == what && now.duration_since(*at) < Self::MEMORY);
+            last.is_some_and(|(last, at)| *last == what && now.duration_since(*at) < Self::WINDOW);
         self.times = if again { self.times.saturating_add(1) } else { 0 };
         self.last = Some((what, now));
     }
@@ -75,7 +75,7 @@ impl Undone {
     /// Until when the write counts as contested: it was undone at least twice, and recently.
     pub(crate) fn contested_until(&self, now: Timestamp) -> Option<Timestamp> {
         let (_, at) = self.last.as_ref().filter(|_| self.times >= 2)?;
-        at.checked_add(Self::MEMORY).ok().filter(|until| *until > now)
+        at.checked_add(Self::WINDOW).ok().filter(|until| *until > now)
     }
 
     /// When the backoff for this write ends. The first repeat is not delayed.
@@ -88,16 +88,16 @@ impl Undone {
 
 /// Failed StatefulSet writes are reported after this many in a row; one or two are usually
 /// transient.
-const WORTH_TELLING: u32 = 3;
+const REPORT_AFTER: u32 = 3;
 
 impl ReconcileState {
     /// An empty state. `seed` seeds the backoff jitter.
     pub fn new(seed: u64) -> Self {
         Self {
             outcome: Outcome::default(),
-            unseen: Unseen::default(),
-            undone: Undone::default(),
-            labelled: Undone::default(),
+            unseen: PendingWrites::default(),
+            undone: RevertBackoff::default(),
+            labelled: RevertBackoff::default(),
             accepted_drift: Vec::new(),
             history: History::default(),
             notices: Notices::default(),
@@ -109,7 +109,7 @@ impl ReconcileState {
     }
 
     /// When the backoff for `action` ends, after a failed action or a reverted write.
-    pub fn held_back(&self, action: &Action, now: Timestamp) -> Option<Timestamp> {
+    pub fn backoff_until(&self, action: &Action, now: Timestamp) -> Option<Timestamp> {
         // A write that stops Pods from moving only waits after its own failure.
         let holds =
             matches!(action, Action::Take { .. } | Action::Move(PodAction::SetStrategy { .. }));
@@ -120,7 +120,7 @@ impl ReconcileState {
     }
 
     /// Starts the backoff after `action` has failed.
-    pub fn hold_back(&mut self, action: &Action, until: Option<Timestamp>) {
+    pub fn start_backoff(&mut self, action: &Action, until: Option<Timestamp>) {
         self.failed = until.map(|until| (action.name(), until));
     }
 
@@ -132,13 +132,13 @@ impl ReconcileState {
     }
 
     /// Records the result of an action.
-    pub fn learn(&mut self, mut report: ActReport) {
+    pub fn record(&mut self, mut report: ActReport) {
         let failed = report.apply_failed.take();
         if report.requests > 0 {
             self.failed_applies = failed.as_ref().map_or(0, |_| self.failed_applies + 1);
         }
         report.add_to(&mut self.outcome);
-        if let Some(failed) = failed.filter(|_| self.failed_applies >= WORTH_TELLING) {
+        if let Some(failed) = failed.filter(|_| self.failed_applies >= REPORT_AFTER) {
             self.outcome.apply_refused = Some(failed);
         }
     }
@@ -171,8 +171,8 @@ mod tests {
 
     use super::*;
 
-    fn told(memory: &ReconcileState) -> Option<&str> {
-        memory.outcome.apply_refused.as_ref().map(|refused| refused.message.as_str())
+    fn told(state: &ReconcileState) -> Option<&str> {
+        state.outcome.apply_refused.as_ref().map(|refused| refused.message.as_str())
     }
 
     fn failure() -> ActReport {
@@ -184,7 +184,7 @@ mod tests {
     #[test]
     fn a_write_that_is_undone_each_time_is_done_less_and_less_often() {
         let at = |second| Timestamp::from_second(second).expect("a time");
-        let mut undone = Undone::default();
+        let mut undone = RevertBackoff::default();
         let mut done = Vec::new();
         for second in 0..100 {
             if undone.until("hold", at(second)).is_none() {
@@ -202,9 +202,9 @@ mod tests {
     fn an_event_waits_for_an_interval_after_the_last_write_and_the_last_action() {
         let at = |second| Timestamp::from_second(second).expect("a time");
         let settled = |wrote, acted| {
-            let mut memory = ReconcileState::new(1);
-            (memory.wrote_at, memory.outcome.acted_at) = (wrote, acted);
-            memory.settled_at(at(10), SignedDuration::from_secs(2))
+            let mut state = ReconcileState::new(1);
+            (state.wrote_at, state.outcome.acted_at) = (wrote, acted);
+            state.settled_at(at(10), SignedDuration::from_secs(2))
         };
         assert_eq!(settled(None, None), at(10));
         assert_eq!(settled(Some(at(9)), None), at(11));
@@ -215,28 +215,28 @@ mod tests {
     #[test]
     fn after_a_failure_every_action_waits_except_a_hold() {
         let at = |second| Timestamp::from_second(second).expect("a time");
-        let mut memory = ReconcileState::new(1);
+        let mut state = ReconcileState::new(1);
         let hold = Action::Take { keep: None, held: HoldBy::Paused };
-        memory.hold_back(&hold, Some(at(9)));
-        assert_eq!(memory.held_back(&hold, at(8)), Some(at(9)));
-        memory.hold_back(&Action::Label { pods: Vec::new() }, Some(at(9)));
-        assert_eq!(memory.held_back(&hold, at(8)), None);
-        assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(8)), Some(at(9)));
-        assert_eq!(memory.held_back(&Action::RemoveFinalizer, at(9)), None);
+        state.start_backoff(&hold, Some(at(9)));
+        assert_eq!(state.backoff_until(&hold, at(8)), Some(at(9)));
+        state.start_backoff(&Action::Label { pods: Vec::new() }, Some(at(9)));
+        assert_eq!(state.backoff_until(&hold, at(8)), None);
+        assert_eq!(state.backoff_until(&Action::RemoveFinalizer, at(8)), Some(at(9)));
+        assert_eq!(state.backoff_until(&Action::RemoveFinalizer, at(9)), None);
     }
 
     #[test]
     fn a_write_that_goes_on_failing_is_told_until_one_goes_through() {
-        let mut memory = ReconcileState::new(1);
+        let mut state = ReconcileState::new(1);
         for expect in [None, None, Some("failed calling webhook"), Some("failed calling webhook")] {
-            memory.learn(failure());
-            assert_eq!(told(&memory), expect);
+            state.record(failure());
+            assert_eq!(told(&state), expect);
         }
-        memory.learn(ActReport::default());
-        assert_eq!(told(&memory), Some("failed calling webhook"), "nothing was asked in between");
-        memory.learn(ActReport { requests: 1, ..ActReport::default() });
-        assert_eq!(told(&memory), None);
-        memory.learn(failure());
-        assert_eq!(told(&memory), None, "the count starts anew");
+        state.record(ActReport::default());
+        assert_eq!(told(&state), Some("failed calling webhook"), "nothing was asked in between");
+        state.record(ActReport { requests: 1, ..ActReport::default() });
+        assert_eq!(told(&state), None);
+        state.record(failure());
+        assert_eq!(told(&state), None, "the count starts anew");
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// The flags that take effect.
 #[derive(Debug, Clone, Args)]
-pub struct Rules {
+pub struct ValidationFlags {
     /// Largest percentage of Pods for a step with traffic rules
     #[arg(
         long,
