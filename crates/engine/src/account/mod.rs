@@ -19,10 +19,10 @@ use crate::world::{
 use place::Place;
 pub use row::{PodRow, PodState};
 
-/// Where all Pods of one workload stand.
+/// The state of all Pods of one workload.
 #[derive(Clone, Debug)]
 pub struct Account<'a> {
-    /// One for each place that ought to have a Pod, by ordinal or by name.
+    /// One slot per desired Pod, by ordinal or by name.
     pub slots: Vec<Slot<'a>>,
     /// How many Pods ought to run the update revision.
     pub target: u32,
@@ -32,10 +32,10 @@ pub struct Account<'a> {
     pub(crate) workload: ObjectName,
 }
 
-/// One place of the workload.
+/// The position of one desired Pod.
 #[derive(Clone, Debug)]
 pub struct Slot<'a> {
-    /// How many there are before it: what the partition of an ordered set counts.
+    /// The number of slots before this one, which is what an ordered set's partition counts.
     pub index: u32,
     /// The ordinal.
     pub ordinal: u32,
@@ -43,7 +43,7 @@ pub struct Slot<'a> {
     pub name: String,
     /// The Pod, if there is one.
     pub pod: Option<&'a Pod>,
-    /// Where it stands.
+    /// The Pod's state.
     pub state: PodState,
     /// Ready for the set's minReadySeconds, of whatever revision.
     pub available: bool,
@@ -55,7 +55,7 @@ pub struct Slot<'a> {
     pub returns_updated: bool,
     /// Whether the StatefulSet controller may replace it by itself (at or above a partition).
     pub open: bool,
-    /// Whether we announced its eviction and do not know what came of it.
+    /// Whether we announced the Pod's eviction and do not know the result.
     pub announced: bool,
     /// Whether it is still there after its grace period.
     pub overdue: bool,
@@ -66,7 +66,7 @@ pub struct Slot<'a> {
 }
 
 impl Slot<'_> {
-    /// Whether it is, or will be without our doing, at the update revision.
+    /// Whether the Pod is at the update revision, or will get there without our action.
     pub fn moved(&self) -> bool {
         match self.state {
             PodState::Old | PodState::OldUnready => self.open,
@@ -85,17 +85,17 @@ impl Slot<'_> {
         self.pod.filter(|_| updated)
     }
 
-    /// Whether it is at an old revision, stands still, and is ours to move.
+    /// Whether the Pod is settled at an old revision and we may move it.
     pub fn movable(&self) -> bool {
         matches!(self.state, PodState::Old | PodState::OldUnready)
     }
 
-    /// Whether the rollout waits for it: gone, going, or moved and not good yet.
+    /// Whether the rollout waits for this Pod: missing, terminating, or moved but not good yet.
     pub fn awaited(&self) -> bool {
         !self.movable() && self.state != PodState::Updated
     }
 
-    /// Ready by Kubernetes' own word, which is what disruption budgets count.
+    /// Whether the Pod is Ready, which is what disruption budgets count.
     pub fn ready(&self) -> bool {
         self.pod.is_some_and(|pod| pod.ready_since.is_some() && pod.deletion.is_none())
     }
@@ -144,7 +144,7 @@ impl<'a> Account<'a> {
         self.count(|_| true)
     }
 
-    /// How many are, or will be without our doing, at the update revision.
+    /// How many Pods are at the update revision, or will get there without our action.
     pub fn moved(&self) -> u32 {
         self.count(Slot::moved)
     }
@@ -194,8 +194,8 @@ impl<'a> Account<'a> {
         self.count(|slot| slot.discovered == Some(true))
     }
 
-    /// The Pod to name when the rollout does not get on: in trouble first, then stuck going, then
-    /// the one that has been coming up longest.
+    /// The Pod to name when the rollout stalls: a failing one, else one stuck terminating, else the one that
+    /// has been starting longest.
     pub fn worst(&self) -> Option<&Slot<'a>> {
         self.slots.iter().filter(|slot| slot.awaited()).min_by_key(|slot| {
             let rank = match slot.state {
@@ -207,8 +207,8 @@ impl<'a> Account<'a> {
         })
     }
 
-    /// The Pod at an old revision that the worst one waits for itself: where Pods are made one after the other,
-    /// none comes before all lower ones are ready.
+    /// The old-revision Pod that blocks the worst one: an ordered set creates no Pod until all lower ones are
+    /// ready.
     pub fn locked_out_by(&self) -> Option<&Slot<'a>> {
         let missing = |it: &&Slot<'a>| matches!(it.state, PodState::Missing | PodState::Recreating);
         let worst = self.worst().filter(missing).filter(|_| self.ordered)?;
@@ -216,8 +216,8 @@ impl<'a> Account<'a> {
         lower.into_iter().find(|slot| slot.movable() && !slot.ready())
     }
 
-    /// The revision that most of the Pods run that are not at `update`; of several with as many
-    /// Pods, `before`. `None` when all are at `update`.
+    /// The most common revision other than `update`, preferring `before` on a tie. `None` if all Pods are at
+    /// `update`.
     pub fn stable(&self, update: &str, before: &str) -> Option<&'a str> {
         let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
         let pods = self.slots.iter().filter_map(|slot| slot.pod);
@@ -228,8 +228,8 @@ impl<'a> Account<'a> {
     }
 }
 
-/// Whether an eviction that was announced, and of which nothing was heard, may still take effect:
-/// after a while it would have been seen.
+/// Whether an announced eviction with an unknown result may still take effect. After a while it would have
+/// been observed.
 pub(crate) fn may_take_effect(
     last_eviction: Option<Timestamp>,
     outcome: &Outcome,
@@ -240,7 +240,7 @@ pub(crate) fn may_take_effect(
     last.is_some_and(|at| now.duration_since(at) < settings.slow)
 }
 
-/// What every slot is looked at with.
+/// Shared input for building slots.
 struct SlotContext<'a> {
     inputs: &'a Inputs<'a>,
     /// The UIDs whose eviction was announced in the status and not refused, or accepted since.
@@ -248,7 +248,7 @@ struct SlotContext<'a> {
     now: Timestamp,
 }
 
-/// Where one place stands, but for what a partition says of it.
+/// Builds one slot, ignoring the partition.
 fn slot<'a>(
     context: &SlotContext<'_>,
     index: u32,
@@ -322,8 +322,8 @@ fn state(
     }
 }
 
-/// A Pod has leaked when it runs the update revision, its predecessor did not, and neither we nor an
-/// opened partition let that one go. What was leaked stays leaked until its Pod goes.
+/// A Pod has leaked if it runs the update revision, its predecessor did not, and neither we nor an opened
+/// partition removed that predecessor. It counts as leaked until it is deleted.
 fn leaked(inputs: &Inputs<'_>, slot: &Slot<'_>, row: Option<&PodRow>) -> bool {
     let (workload, recorded) = (inputs.facts.workload, &inputs.recorded);
     let Some(pod) = slot.pod else { return false };

@@ -5,12 +5,12 @@ pub mod rollout;
 pub mod statefulset_rollout;
 pub mod batch_release;
 
-/// What is told of a release in batches, as an Event.
+/// An Event about a batched release.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// CamelCase word.
+    /// The CamelCase reason.
     pub reason: String,
-    /// Whether a person ought to look.
+    /// Whether the Event is a warning.
     pub warning: bool,
     /// A sentence.
     pub text: String,

@@ -20,14 +20,14 @@ use crate::reason::Reason;
 use crate::traits::{Holds, Replaced};
 use crate::world::{Outcome, Pod, Refusal, Settings, Strategy, UnhealthyPods};
 
-/// What a mover says.
+/// A mover's decision.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Move {
     /// The next write.
     Act(Action),
-    /// None now, and why.
+    /// No write for now, with the reason.
     Wait(Hold),
-    /// None any more.
+    /// No more writes are needed.
     Rest,
 }
 
@@ -44,8 +44,8 @@ pub enum Mover {
 }
 
 impl Mover {
-    /// The mover for what the front asks and how the workload stands. A set that cannot be held any
-    /// more (it was asked for in the middle of a rollout) is finished by eviction.
+    /// Picks the mover from the front's limits and the workload's state. A set that can no longer be held
+    /// (the hold was requested mid-rollout) is finished by eviction.
     pub fn of(inputs: &Inputs<'_>) -> Self {
         match inputs.facts.workload.strategy {
             Strategy::RollingUpdate { .. } if inputs.limits.held => {
@@ -77,8 +77,8 @@ impl Mover {
     }
 }
 
-/// The strategy that stands, drawn back above every Pod that it has opened and that has not moved: a
-/// write that carries it moves nothing.
+/// The current strategy, with the partition raised above every open Pod that has not moved. Writing it moves
+/// nothing.
 pub fn keep(inputs: &Inputs<'_>, account: &Account<'_>) -> Strategy {
     let workload = inputs.facts.workload;
     let closed = match inputs.facts.traits.holds {
@@ -91,21 +91,21 @@ pub fn keep(inputs: &Inputs<'_>, account: &Account<'_>) -> Strategy {
     }
 }
 
-/// What a mover looks at.
+/// A mover's input.
 #[derive(Clone, Copy, Debug)]
 pub struct MoveContext<'a> {
-    /// What is, what may be done, and what was.
+    /// Observed state, limits and recorded state.
     pub inputs: &'a Inputs<'a>,
-    /// Where the Pods stand.
+    /// The state of the Pods.
     pub account: &'a Account<'a>,
     /// The time.
     pub now: Timestamp,
 }
 
 impl MoveContext<'_> {
-    /// The eviction of Pods in trouble at another revision, where what comes after them is at the update
-    /// revision: they cost nobody anything, and a StatefulSet's own controller would wait for them. A budget
-    /// may refuse it for good, which nobody waits for; who refused it otherwise is asked again.
+    /// Evicts failing Pods of other revisions if they will be recreated at the update revision. That costs no
+    /// availability, and a StatefulSet controller would block on them. A budget's refusal may be permanent
+    /// and is not waited for; other refusals are retried.
     pub fn broken(&self) -> Move {
         let slots = self.account.slots.iter().rev();
         let pods = slots.filter(|slot| is_unready(slot) && slot.returns_updated);
@@ -139,8 +139,8 @@ impl MoveContext<'_> {
         })
     }
 
-    /// Whether the last eviction that the status speaks of did not come about: then the interval has
-    /// passed already, or it would not have been tried.
+    /// Whether the last eviction recorded in the status did not happen. If so, the interval has already
+    /// passed, or the eviction would not have been tried.
     fn refused_last(&self) -> bool {
         let Facts { outcome, pods, settings, .. } = self.inputs.facts;
         let (Some(acted), Some(last)) = (outcome.acted_at, self.inputs.recorded.last_eviction)
@@ -165,7 +165,7 @@ impl MoveContext<'_> {
         (room.pods.min(left).min(if spaced { 1 } else { u32::MAX }), None)
     }
 
-    /// What the last batch met, when it is worth waiting for.
+    /// The last batch's refusal, if it is worth waiting out.
     fn refusal(&self) -> Option<Hold> {
         let refused = |pod: &'_ Pod| {
             let refusal = self.inputs.facts.outcome.refused.get(&pod.uid)?;
@@ -201,7 +201,7 @@ impl MoveContext<'_> {
     }
 }
 
-/// A refusal is answered by waiting, not by asking again at once.
+/// The backoff after a refusal.
 fn pause_after_refusal(settings: &Settings) -> SignedDuration {
     (settings.interval * 5).max(SignedDuration::from_secs(10))
 }
@@ -251,7 +251,7 @@ fn refused_by_budget(inputs: &Inputs<'_>, pod: &Pod) -> bool {
     matches!(refusal, Some(Refusal::Budget(_) | Refusal::AmbiguousBudget(_)))
 }
 
-/// What a choice of Pods comes to: evictions first, then guarded deletes, else the reason.
+/// Turns the selected Pods into a move: evictions first, then guarded deletes, else the reason to wait.
 fn batch(
     evict: Vec<Victim>,
     delete: Vec<Victim>,

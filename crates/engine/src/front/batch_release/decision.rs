@@ -11,15 +11,15 @@ use crate::world::{Strategy, Uid};
 /// The `controller-revision-hash` of a Pod with [`Mark::Surplus`].
 pub const SURPLUS_REVISION: &str = "surplus";
 
-/// What comes out of one look at a [`World`](super::World).
+/// The result of reconciling a [`World`](super::World).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision {
-    /// The next status. It is written **before** the action, under the resourceVersion that was read, if
-    /// it says where the release stands; see [`Status::change`].
+    /// The next status. A state change is written **before** the action, under the resourceVersion that was
+    /// read; see [`Status::change`].
     pub status: Status,
-    /// What to do then. Doing part of it is normal: the next look sees how far it got.
+    /// The action to take. Partial completion is normal: the next reconcile continues from there.
     pub action: Option<Action>,
-    /// When to look again though nothing happens; `None` when nothing will.
+    /// When to requeue if no event arrives; `None` for no timer.
     pub wake: Option<Timestamp>,
 }
 
@@ -30,19 +30,18 @@ pub enum Action {
     AddFinalizer,
     /// Take our finalizer off the release.
     RemoveFinalizer,
-    /// One write to the workload: our control-info, what is kept of the user's own fields, and what
-    /// holds the Pods. Each time the same, so that it may be repeated.
+    /// One idempotent write to the workload: sets our control-info, saves the user's fields and holds the
+    /// Pods.
     Take {
-        /// The user's own, to be kept in an annotation; `None` where it is kept already, or where there
-        /// is nothing to keep.
+        /// The user's fields, to save in an annotation; `None` if already saved or there are none.
         keep: Option<Original>,
         /// What holds the Pods.
         held: HoldBy,
     },
-    /// One write to the workload: the user's own fields back, and all our marks off, control-info with
-    /// them. The in-progressing mark stays: it is the Rollout's.
+    /// One write to the workload: restores the user's fields and removes our marks, including control-info.
+    /// The in-progressing mark belongs to the Rollout and stays.
     Release {
-        /// The user's own; `None` leaves the workload as held as it is, and what is kept beside it.
+        /// The user's fields; `None` leaves the hold and the saved fields in place.
         restore: Option<Original>,
     },
     /// A write of the mover of Pods: `SetStrategy`, `Open`, `Evict` or `Delete`.
@@ -108,11 +107,11 @@ pub struct Label {
     pub name: String,
     /// UID of the Pod.
     pub uid: Uid,
-    /// What it is given.
+    /// The labels to set.
     pub mark: Mark,
 }
 
-/// What a Pod is given.
+/// The labels to set on a Pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mark {
     /// `rollouts.kruise.io/rollout-id` and `rollouts.kruise.io/rollout-batch-id`.

@@ -76,7 +76,7 @@ fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
     }
     match served(world, phase) {
         Ok(body) => go(world, status, body, phase, now),
-        // What cannot be served needs not be given back.
+        // A workload that cannot be released needs no hand-back.
         Err(remark) if phase == Phase::Finalizing => completed(
             status,
             remark.map(|cause| ReleaseCause::Abandoned { cause: Box::new(cause) }),
@@ -98,7 +98,7 @@ fn served(world: &World, phase: Phase) -> Result<&Body, Remark> {
                 let cause = ReleaseCause::Owned { owner: owner.clone() };
                 Err(world.explain(cause).remedy(Remedy::DeleteOwner))
             }
-            // However wrong a plan may have become, what was taken is given back.
+            // Always hand back a workload that we took over, even if the plan has become invalid.
             (Control::Ours, Some(_)) if phase == Phase::Finalizing => Ok(body),
             (_, Some(remark)) => Err(remark),
             (Control::Free | Control::Ours, None) => Ok(body),
@@ -106,7 +106,7 @@ fn served(world: &World, phase: Phase) -> Result<&Body, Remark> {
     }
 }
 
-/// What is wrong with what is asked for.
+/// Validates the spec.
 fn wrong(world: &World) -> Option<Remark> {
     let release = &world.release;
     if let Some(style) = release.other_style.clone() {
@@ -116,7 +116,7 @@ fn wrong(world: &World) -> Option<Remark> {
                 .remedy(Remedy::UsePartitionStyle),
         );
     }
-    // Where it is let go, nothing is asked for.
+    // A release without a partition is handing back and requests no batch.
     release.batch_partition?;
     if let Some(error) = &release.plan_error {
         return Some(world.explain(ReleaseCause::InvalidPlan { error: error.clone() }));
@@ -124,7 +124,7 @@ fn wrong(world: &World) -> Option<Remark> {
     release.batches.is_empty().then(|| world.explain(ReleaseCause::NoBatches))
 }
 
-/// The workload is there, and ours to move.
+/// Reconciles a workload that exists and that this release may move.
 fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timestamp) -> Progress {
     let seen = body.workload.observed_generation >= body.workload.generation;
     let count = Count::take(world, body, now);
@@ -150,7 +150,7 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
         return superseded(world, status, body, now);
     }
     if phase == Phase::Progressing && !other {
-        // Begun by another manager, it goes on under our word for it.
+        // If another manager began the release, continue under our name for the revision.
         status.update_revision.clone_from(&body.workload.update_revision);
     }
     if phase == Phase::Preparing || other {
@@ -164,8 +164,8 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
     surplus::revert(world, status, body, progress, now)
 }
 
-/// The template is no longer the one that this is a release of: nothing of it moves, and whoever changed it
-/// replaces this release.
+/// The template changed since this release began. No Pod moves to it; whoever changed it replaces this
+/// release.
 fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
     let cause = ReleaseCause::Superseded {
         current: body.workload.update_revision.clone(),

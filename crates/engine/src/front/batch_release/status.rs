@@ -15,9 +15,9 @@ names!(
         Preparing,
         /// Batch after batch, as far as `batchPartition` allows.
         Progressing,
-        /// The workload is being given back.
+        /// The workload is being handed back.
         Finalizing,
-        /// It has been given back; nothing is done any more.
+        /// The workload has been handed back; nothing is left to do.
         Completed,
     }
 );
@@ -37,7 +37,7 @@ names!(
 /// `status` as decisions read and write it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Status {
-    /// `phase`; `None` before the first look.
+    /// `phase`; `None` before the first reconcile.
     pub phase: Option<Phase>,
     /// `message`, a sentence.
     pub message: String,
@@ -71,9 +71,9 @@ pub struct Status {
     pub evicting: Vec<Uid>,
     /// `lastEvictionTime`.
     pub last_eviction: Option<Timestamp>,
-    /// `lastProgressTime`: when the batch last got on; `None` while nothing is waited for.
+    /// `lastProgressTime`: when the batch last made progress; `None` while not waiting.
     pub last_progress: Option<Timestamp>,
-    /// `progressedReplicas`: the progress that `lastProgressTime` speaks of.
+    /// `progressedReplicas`: the progress at `lastProgressTime`.
     pub progressed: u32,
     /// `None` before the first batch, and in a status that another operator wrote.
     pub baseline: Option<Baseline>,
@@ -91,14 +91,13 @@ pub struct Baseline {
 }
 
 impl Status {
-    /// What the workload ran before this release: as it was noted when the release began, and before that
-    /// what the workload says now.
+    /// The revision before this release: as recorded at its start, or until then as the workload reports it.
     pub(super) fn stable<'a>(&'a self, body: &'a Body) -> Option<&'a String> {
         let noted = Some(&self.stable_revision).filter(|noted| !noted.is_empty());
         noted.or(body.stable_revision.as_ref())
     }
 
-    /// What writing `self` over `old` would tell.
+    /// Classifies the difference between `old` and `self`.
     pub fn change(&self, old: &Self) -> Change {
         if self == old {
             return Change::None;
@@ -130,22 +129,22 @@ impl Status {
     }
 }
 
-/// How much a new status says that the old one did not.
+/// How significant a status change is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Change {
     /// Nothing: it is not written.
     None,
-    /// Counts, sentences, and what a batch is at. Nothing depends on them, so that a release of many Pods may write them once
-    /// in a few seconds, and act before.
+    /// Counts, messages and batch progress. Nothing depends on them, so a large release may act first and
+    /// write them only every few seconds.
     Numbers,
-    /// Where the release stands, or which Pods are about to go: it is written before anything is done.
+    /// The release's state or pending evictions. Written before any action.
     State,
 }
 
 /// One of `status.conditions`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// Which.
+    /// `type`.
     pub kind: ConditionKind,
     /// `True` or `False`.
     pub holds: bool,
@@ -160,7 +159,8 @@ pub struct Condition {
 }
 
 impl Condition {
-    /// What of it is more than a sentence: of a release that goes on, not what it is at just now.
+    /// The part of the condition that counts as state: excludes the message and a running release's current
+    /// activity.
     fn said(&self) -> (ConditionKind, bool, Reason) {
         let word = match self.kind {
             ConditionKind::Progressing if self.holds => Reason::None,
@@ -173,7 +173,7 @@ impl Condition {
 names!(
     /// The conditions of a release: `conditions[].type`.
     ConditionKind {
-        /// Whether it goes on by itself.
+        /// Whether the release advances without intervention.
         Progressing,
         /// Whether a batch has taken too long without progress.
         Stuck,
@@ -181,7 +181,7 @@ names!(
         Degraded,
         /// Whether more Pods run the new revision than the batch asks for.
         Surplus,
-        /// Whether the user's own strategy, which was put aside, is lost.
+        /// Whether the user's saved strategy is lost.
         StrategyLost,
     }
 );

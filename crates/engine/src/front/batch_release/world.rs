@@ -12,12 +12,12 @@ use crate::quantity::IntOrPercent;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Outcome, Pod, Settings, Strategy, Uid, Workload};
 
-/// Everything that one decision looks at.
+/// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
-    /// What is asked for.
+    /// The desired state.
     pub release: Release,
-    /// The status as it was last read; the decision writes it under the resourceVersion of this.
+    /// The status as last read. The next status write is conditional on its resourceVersion.
     pub status: Status,
     /// The workload that it names.
     pub target: Target,
@@ -25,23 +25,23 @@ pub struct World {
     pub pods: Vec<Pod>,
     /// Names of the workload's ControllerRevisions.
     pub revisions: Vec<String>,
-    /// What these Pods carry for a release. A Pod without an entry carries nothing.
+    /// Release labels by Pod. A Pod without an entry has none.
     pub marks: BTreeMap<Uid, Marks>,
     /// The annotation `controller.kubernetes.io/pod-deletion-cost` of those Pods that have one.
     pub costs: BTreeMap<Uid, i32>,
     /// The disruption budgets whose selector matches the workload's Pods.
     pub budgets: Vec<Budget>,
-    /// What came of the last action.
+    /// The result of the last action.
     pub outcome: Outcome,
-    /// Whether a write of this process to the workload, its ReplicaSets or its Pods is not yet in the
-    /// caches that this world was made of. Lost in a crash, with the caches.
+    /// Whether the caches still lack one of this process's writes to the workload, its ReplicaSets or its
+    /// Pods. Lost in a crash, along with the caches.
     pub unseen: bool,
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`: a release that ends before it is through leaves its
     /// workload held.
     pub keep_paused: bool,
     /// `sluice abort` has handed the workload back, and the Rollout that owns this release has yet to end it.
     pub aborted: bool,
-    /// How the operator is set.
+    /// Operator settings.
     pub settings: Settings,
 }
 
@@ -57,7 +57,7 @@ impl World {
     }
 }
 
-/// A `BatchRelease`: what is asked for.
+/// The metadata and spec of a `BatchRelease`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Release {
     /// Namespace of the release, its workload and its Pods.
@@ -72,19 +72,19 @@ pub struct Release {
     pub kind: String,
     /// `workloadRef.name`.
     pub workload_name: String,
-    /// `releasePlan.batches[].canaryReplicas`: Pods at the new revision, each number with those before.
+    /// `releasePlan.batches[].canaryReplicas`: Pods at the new revision, cumulative.
     pub batches: Vec<IntOrPercent>,
-    /// `releasePlan.batchPartition`: the last batch that may be, from 0. `None`: let the workload go.
+    /// `releasePlan.batchPartition`: the last allowed batch, from 0. `None` hands the workload back.
     pub batch_partition: Option<u32>,
     /// `releasePlan.rolloutID`; empty: Pods are not labelled.
     pub rollout_id: String,
     /// `releasePlan.failureThreshold`.
     pub failure_threshold: Option<IntOrPercent>,
-    /// Hash of the whole plan, an opaque word.
+    /// Opaque hash of the whole plan.
     pub plan_hash: String,
     /// Why the plan cannot be followed; `batches` is empty then.
     pub plan_error: Option<String>,
-    /// A rolling style that is not by partition: `Canary` or `BlueGreen`, as it stands there.
+    /// A rolling style other than partition, as written: `Canary` or `BlueGreen`.
     pub other_style: Option<String>,
     /// Annotation `rollouts.kruise.io/rollback-in-batch`.
     pub rollback_in_batches: bool,
@@ -94,7 +94,7 @@ pub struct Release {
     pub immediate: bool,
     /// Whether the release is being deleted.
     pub deleted: bool,
-    /// Whether our finalizer stands on it.
+    /// Whether the release has our finalizer.
     pub finalizer: bool,
     /// How long a batch may take without progress before it is called stuck.
     pub progress_deadline: SignedDuration,
@@ -109,54 +109,53 @@ pub enum Target {
     Unsupported,
     /// There is none of that name.
     Missing,
-    /// There it is.
+    /// The workload exists.
     Found(Box<Body>),
 }
 
 /// A workload, of whatever kind.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Body {
-    /// What all kinds have: UID, generations, replicas (of a DaemonSet `desiredNumberScheduled`),
-    /// minReadySeconds, revisions. `update_revision` is the label `controller-revision-hash` or
-    /// `pod-template-hash` of the Pods at the newest template: of a Deployment that has no ReplicaSet for
-    /// it yet, the hash that it will be created with. The strategy of a Deployment, and what a
-    /// `StatefulsetRollout` asks (`claim`, `matches`), say nothing here.
+    /// Fields common to all kinds: UID, generations, replicas (a DaemonSet's `desiredNumberScheduled`),
+    /// minReadySeconds, revisions. `update_revision` is the newest template's `controller-revision-hash` or
+    /// `pod-template-hash` label; if a Deployment has no ReplicaSet for it yet, the hash that one will get. A
+    /// Deployment's strategy and the `StatefulsetRollout` fields (`claim`, `matches`) have no meaning here.
     pub workload: Workload,
     /// What another manager may have called the update revision in a status that it left: the full name of
     /// a ControllerRevision, the label `controller-revision-hash` that it gave a Deployment's Pods.
     pub also_called: Vec<String>,
     /// What the workload ran before this release, where its status or a mark on it tells.
     pub stable_revision: Option<String>,
-    /// Whose release it is.
+    /// Which release manages the workload.
     pub control: Control,
-    /// Whether it carries `rollouts.kruise.io/in-progressing`: a Rollout goes on with it.
+    /// Whether the workload has `rollouts.kruise.io/in-progressing`: a Rollout is releasing it.
     pub in_progressing: bool,
     /// The user's own `maxUnavailable`, where the live object has one.
     pub max_unavailable: Option<IntOrPercent>,
-    /// Whether somebody has told its own controller in mid-release to stand still.
+    /// Whether someone paused the workload's own controller mid-release.
     pub stopped: bool,
-    /// The annotation that the user's own strategy was put aside in, where it cannot be read any more.
+    /// The annotation that stores the user's strategy, if it is unreadable.
     pub spoilt: Option<String>,
     /// What moves its Pods.
     pub mechanism: Mechanism,
 }
 
 impl Body {
-    /// Whether this is a word for the revision of the template.
+    /// Whether `revision` is one of the names of the template's revision.
     pub(super) fn is_at(&self, revision: &str) -> bool {
         self.workload.update_revision == revision
             || self.also_called.iter().any(|other| other == revision)
     }
 }
 
-/// Whose release a workload is, by the annotation `batchrelease.rollouts.kruise.io/control-info`.
+/// Which release manages a workload, according to `batchrelease.rollouts.kruise.io/control-info`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {
-    /// Nobody's, or that of a release that no longer exists.
+    /// None, or a release that no longer exists.
     Free,
-    /// This release's.
+    /// This release.
     Ours,
-    /// Another living release's: its name.
+    /// Another existing release.
     Other {
         /// `BatchRelease/NAME`.
         owner: String,
@@ -168,16 +167,16 @@ pub enum Control {
 pub enum Mechanism {
     /// One by one: by a partition, or by eviction where it is `OnDelete`.
     Pods {
-        /// What tells its kind from others.
+        /// The properties of the workload's kind.
         traits: KindTraits,
-        /// The user's strategy, from before it was held; where the kind has no partition, that says nothing.
+        /// The user's strategy from before the hold. Meaningless for kinds without a partition.
         saved: Option<Strategy>,
     },
     /// A Deployment: by the sizes of its ReplicaSets, held by `paused` and type Recreate.
     Deployment(Deployment),
 }
 
-/// What only a Deployment has.
+/// Deployment-specific state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deployment {
     /// `spec.paused`.
@@ -186,7 +185,7 @@ pub struct Deployment {
     pub recreate: bool,
     /// `strategy.rollingUpdate`, while its type is RollingUpdate.
     pub rolling: Option<Rolling>,
-    /// The user's, from before it was held.
+    /// The user's `rollingUpdate` from before the hold.
     pub saved: Option<Rolling>,
     /// The ReplicaSet of the newest template; `None` until it is created.
     pub new: Option<ReplicaSet>,
@@ -217,20 +216,20 @@ pub struct Rolling {
 }
 
 impl Default for Rolling {
-    /// What the API server fills in.
+    /// The API server's defaults.
     fn default() -> Self {
         let quarter = IntOrPercent::Percent(25);
         Self { max_surge: quarter, max_unavailable: quarter }
     }
 }
 
-/// What a Pod carries for a release.
+/// A Pod's release labels.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Marks {
     /// Label `rollouts.kruise.io/rollout-id`.
     pub rollout_id: String,
     /// Label `rollouts.kruise.io/rollout-batch-id`, from 1; `None` where it is no number.
     pub batch: Option<u32>,
-    /// Label `rollouts.kruise.io/no-need-update`: the rollout id that it was said for.
+    /// Label `rollouts.kruise.io/no-need-update`: the rollout id it applies to.
     pub no_need_update: String,
 }

@@ -8,18 +8,18 @@ use crate::world::Uid;
 use super::status::Status;
 use super::world::{Policy, ReleasePlan};
 
-/// What comes out of one look.
+/// The result of one reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
-    /// The next status. It is written **before** the action and under the resourceVersion that was read,
-    /// if it says where the release stands; see [`Status::change`]. What a user wrote in between is seen
-    /// at the next look, not lost.
+    /// The next status. A state change is written **before** the action, under the resourceVersion that was
+    /// read; see [`Status::change`]. A concurrent user edit is therefore not lost: the next reconcile sees
+    /// it.
     pub status: Status,
-    /// What to do then.
+    /// The action to take.
     pub action: Option<Action>,
-    /// What is new, as Events of the Rollout, once the status is written.
+    /// Events to emit on the Rollout once the status is written.
     pub told: Vec<Notice>,
-    /// When to look again though nothing happens.
+    /// When to requeue if no event arrives.
     pub wake: Option<Timestamp>,
 }
 
@@ -30,9 +30,8 @@ pub enum Action {
     Adopt,
     /// Bring the hash of the plan on the Rollout up to date.
     MarkHash,
-    /// Take our finalizer off the Rollout, once the server itself, not a cache that may be late, says that
-    /// the workload has no mark and is not held, and that the BatchRelease is gone: nobody looks at them
-    /// afterwards.
+    /// Remove our finalizer, once an uncached read confirms that the workload is neither marked nor held and
+    /// the BatchRelease is gone. Nothing reconciles them afterwards.
     Forget,
     /// Put the label on the workload by which the webhooks select.
     Label,
@@ -43,14 +42,14 @@ pub enum Action {
     Create(ReleasePlan),
     /// Write the whole spec and our annotations of the BatchRelease.
     Update(ReleasePlan),
-    /// Have the BatchRelease let the workload go: no partition, and this policy.
+    /// Have the BatchRelease hand the workload back: clear the partition and set this policy.
     Promote(Policy),
     /// Delete the BatchRelease of this UID.
     Delete(Uid),
-    /// Give the workload back, under the resourceVersion that was read: whatever of a release still holds
-    /// it, and with the same write, or after it, the mark.
+    /// Hand the workload back, under the resourceVersion that was read. Removes any remaining hold, and the
+    /// mark in the same write or a later one.
     Release {
-        /// The mark and what is ours alone: what is held stays held.
+        /// Remove only the mark and our own metadata; the hold stays.
         freeze: bool,
     },
 }

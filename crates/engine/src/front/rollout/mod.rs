@@ -78,7 +78,7 @@ enum Flow {
     Rest,
 }
 
-/// One look, as far as it has got.
+/// The state of a reconcile in progress.
 struct Reconcile<'a> {
     world: &'a World,
     now: Timestamp,
@@ -86,7 +86,7 @@ struct Reconcile<'a> {
     action: Option<Action>,
     told: Vec<Notice>,
     wake: Option<Timestamp>,
-    /// What is waited for that ought to come by itself, and how far it has got.
+    /// The progress being awaited, which should need no intervention.
     waits: Option<Awaited>,
     /// Why the health gate is closed.
     unhealthy: Option<Hold>,
@@ -98,13 +98,13 @@ impl<'a> Reconcile<'a> {
         Flow::Rest
     }
 
-    /// Rests until something that ought to come by itself.
+    /// Ends the reconcile to wait for something that should need no intervention.
     fn wait(&mut self, what: Awaited) -> Flow {
         self.waits = Some(what);
         Flow::Rest
     }
 
-    /// Looks again at this time, or earlier where that is wanted already.
+    /// Requeues at this time, unless an earlier requeue is set.
     fn wake_at(&mut self, at: Option<Timestamp>) {
         self.wake = match (self.wake, at) {
             (Some(one), Some(other)) => Some(one.min(other)),
@@ -154,7 +154,7 @@ impl<'a> Reconcile<'a> {
         self.world.workload.as_ref()
     }
 
-    /// The workload, unless another Rollout leads it: its mark is that one's.
+    /// The workload, unless another Rollout manages it and so owns its mark.
     fn led(&self) -> Option<&'a Workload> {
         self.workload().filter(|_| self.world.rollout.rival.is_none())
     }
@@ -164,7 +164,7 @@ impl<'a> Reconcile<'a> {
         self.world.release.as_ref().filter(|release| release.ours)
     }
 
-    /// The steps; none where they cannot be followed, which is asked for before.
+    /// The steps; empty if they are invalid, which is checked earlier.
     fn steps(&self) -> &'a [Step] {
         self.world.rollout.steps.as_deref().unwrap_or_default()
     }

@@ -10,14 +10,14 @@ use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
 
-/// What is remembered of a Rollout between two looks, and told.
+/// The state that a Rollout reports and keeps between reconciles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
     /// The generation that was read.
     pub observed_generation: i64,
-    /// Where the Rollout is; `None` at birth.
+    /// The phase; `None` before the first reconcile.
     pub phase: Option<Phase>,
-    /// Why, for people.
+    /// A human-readable explanation.
     pub message: String,
     /// In the order in which they last changed.
     pub conditions: Vec<Condition>,
@@ -40,7 +40,7 @@ pub struct Canary {
     pub stable_revision: String,
     /// The revision that is released.
     pub canary_revision: String,
-    /// Value of the label that tells its Pods; empty until some may be there.
+    /// The label value that identifies the revision's Pods; empty until any can exist.
     pub pod_template_hash: String,
     /// Pods of the new revision.
     pub canary_replicas: u32,
@@ -52,9 +52,9 @@ pub struct Canary {
     pub next_step: i64,
     /// Where the step is.
     pub state: StepState,
-    /// What is being given back; `None` before the end.
+    /// The current hand-back step; `None` until the release ends.
     pub finalising: Option<Finalising>,
-    /// What the BatchRelease says.
+    /// The BatchRelease's message.
     pub message: String,
     /// When the state last changed: pauses count from it.
     pub last_update: Option<Timestamp>,
@@ -63,7 +63,7 @@ pub struct Canary {
 names!(
     /// `status.phase`.
     Phase {
-        /// The workload is not there, or not looked at yet.
+        /// The workload does not exist or has not been observed yet.
         Initial,
         /// Nothing is released.
         Healthy,
@@ -79,7 +79,7 @@ names!(
 );
 
 names!(
-    /// `currentStepState`. What is no state is read as the first: a step may begin again at any time.
+    /// `currentStepState`. An unknown value parses as the first state, since a step can always restart.
     #[derive(Default)]
     StepState {
         /// Before anything of the step.
@@ -103,21 +103,21 @@ names!(
 names!(
     /// `finalisingStep`.
     Finalising {
-        /// Of traffic; never reached here, but read.
+        /// Traffic routing; parsed but never entered.
         RestoreStableService,
-        /// Of traffic.
+        /// Traffic routing only.
         RouteTrafficToStable = "FinalisingStepRouteTrafficToStable",
-        /// Of traffic.
+        /// Traffic routing only.
         RouteTrafficToNew = "FinalisingStepRouteTrafficToNew",
-        /// Of traffic.
+        /// Traffic routing only.
         RemoveCanaryService,
-        /// The BatchRelease lets the workload go.
+        /// The BatchRelease hands the workload back.
         ResumeWorkload,
-        /// The BatchRelease goes, and then the mark.
+        /// The BatchRelease is deleted, then the mark is removed.
         ReleaseWorkloadControl,
-        /// Of blue-green.
+        /// Blue-green only.
         WaitEndless,
-        /// All is given back.
+        /// The hand-back is complete.
         End = "END",
     }
 );
@@ -133,7 +133,7 @@ names!(
         Terminating,
         /// A step makes no progress.
         Stuck,
-        /// Something has to be mended before anything can go on.
+        /// A problem must be fixed before the Rollout can continue.
         Blocked,
         /// False while the workload does not exist, absent otherwise.
         WorkloadFound,
@@ -160,7 +160,7 @@ pub struct Condition {
 }
 
 impl Status {
-    /// What writing `self` over `old` would tell.
+    /// Classifies the difference between `old` and `self`.
     pub fn change(&self, old: &Self) -> Change {
         if self == old {
             return Change::None;
@@ -185,7 +185,7 @@ impl Status {
         self.conditions.iter().find(|condition| condition.kind == kind)
     }
 
-    /// Says a condition; where nothing of it is new, it stays as it is, else it moves to the end.
+    /// Sets a condition. A changed condition moves to the end; an unchanged one stays in place.
     pub(super) fn say(
         &mut self,
         kind: ConditionKind,

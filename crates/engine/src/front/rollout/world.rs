@@ -10,7 +10,7 @@ use crate::world::{Pod, Uid};
 
 use super::status::Status;
 
-/// Everything that a decision about a Rollout may look at.
+/// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
     /// The resource.
@@ -21,11 +21,11 @@ pub struct World {
     pub workload: Option<Workload>,
     /// The BatchRelease of its name; `None` while there is none.
     pub release: Option<BatchRelease>,
-    /// Who else releases workloads on this cluster, in words: the original's manager, while it runs.
+    /// Describes another release manager running on this cluster: that of OpenKruise Rollouts.
     pub other_manager: Option<String>,
     /// Whether the operator recently had to restore the webhook's label on the workload more than once.
     pub label_contested: bool,
-    /// The operator's.
+    /// Operator settings.
     pub settings: Settings,
 }
 
@@ -38,9 +38,9 @@ pub struct Rollout {
     pub name: String,
     /// `metadata.generation`.
     pub generation: i64,
-    /// Deletion is asked for.
+    /// Whether the Rollout is being deleted.
     pub deleted: bool,
-    /// Our finalizer stands on it.
+    /// Whether the Rollout has our finalizer.
     pub finalizer: bool,
     /// Kind and name of the workload, for messages.
     pub workload: String,
@@ -54,14 +54,14 @@ pub struct Rollout {
     pub steps: Result<Vec<Step>, String>,
     /// `failureThreshold`; `None` for the workload's maxUnavailable.
     pub failure_threshold: Option<IntOrPercent>,
-    /// Tells this plan from another: steps without pauses.
+    /// Hash of the plan: the steps without their pauses.
     pub hash: String,
-    /// Annotation `rollouts.kruise.io/hash`, as it stands.
+    /// The current value of the annotation `rollouts.kruise.io/hash`.
     pub marked_hash: Option<String>,
-    /// What it asks for that is not served (traffic routing, canary style, blue-green), in words.
+    /// Describes any unsupported feature in the spec (traffic routing, canary style, blue-green).
     pub not_served: Option<String>,
-    /// The Rollout that leads the workload, where that is another: one whose release is under way or is
-    /// being given back, else the oldest that is not disabled.
+    /// Another Rollout that manages the workload: one that is releasing it or handing it back, or else the
+    /// oldest that is not disabled.
     pub rival: Option<String>,
 }
 
@@ -70,16 +70,16 @@ pub struct Rollout {
 pub struct Step {
     /// Updated Pods at its end.
     pub replicas: IntOrPercent,
-    /// What is waited for then.
+    /// The pause after the step.
     pub pause: Pause,
 }
 
-/// What is waited for at the end of a step.
+/// The pause at the end of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pause {
     /// Somebody's approval.
     Approval,
-    /// So many seconds; none goes on at once.
+    /// A duration in seconds; zero continues at once.
     Seconds(u32),
 }
 
@@ -96,7 +96,7 @@ pub struct Workload {
     pub generation: i64,
     /// `status.observedGeneration`.
     pub observed_generation: i64,
-    /// Pods that are asked for.
+    /// Desired number of Pods.
     pub replicas: u32,
     /// Pods of the update revision.
     pub updated: u32,
@@ -106,10 +106,10 @@ pub struct Workload {
     pub old: u32,
     /// The revision to go back to; empty where none is known.
     pub stable_revision: String,
-    /// The revision of the template: the same word for as long as the template is the same, so of a
-    /// Deployment no hash that there is only once a ReplicaSet was made.
+    /// The template's revision. It stays the same while the template does, so a Deployment cannot use a hash
+    /// that only exists once its ReplicaSet is created.
     pub update_revision: String,
-    /// Value of the label that tells Pods of the update revision; empty while unknown.
+    /// The label value that identifies Pods of the update revision; empty while unknown.
     pub pod_template_hash: String,
     /// The template is back at the stable revision, and not all Pods are, or another one was to be released.
     pub in_rollback: bool,
@@ -119,9 +119,8 @@ pub struct Workload {
     pub aborted: bool,
     /// More than half of its Pods are ready.
     pub mostly_ready: bool,
-    /// Something stands on it that a release leaves and nobody else: the user's strategy put aside, the
-    /// label of the stable revision, control-info. What a living BatchRelease of somebody else left does
-    /// not count.
+    /// Whether the workload has traces that only a release leaves: the saved user strategy, the stable
+    /// revision label or control-info. Those of someone else's existing BatchRelease do not count.
     pub held: bool,
     /// Label `rollouts.kruise.io/rollout-id`.
     pub rollout_id: Option<String>,
@@ -141,7 +140,7 @@ pub struct UpdatedPods {
 }
 
 impl Workload {
-    /// Its controller has seen the template, so that revisions and counts are of now.
+    /// Whether the workload's controller has observed the template, so revisions and counts are current.
     pub(super) fn seen(&self) -> bool {
         self.observed_generation >= self.generation
     }
@@ -151,8 +150,8 @@ impl Workload {
         self.seen() && self.old == 0 && self.updated >= self.replicas
     }
 
-    /// Whether this is the revision of the template. The original calls that of a Deployment by the hash
-    /// of its ReplicaSet as soon as there is one, and a release that it began goes on.
+    /// Whether this is the template's revision. OpenKruise Rollouts names a Deployment's revision by its
+    /// ReplicaSet hash once there is one, and releases that it began must continue.
     pub(super) fn is_at(&self, revision: &str) -> bool {
         revision == self.update_revision
             || (!revision.is_empty() && revision == self.pod_template_hash)
@@ -175,13 +174,13 @@ pub struct BatchRelease {
     pub uid: Uid,
     /// Whether this Rollout is its controlling owner.
     pub ours: bool,
-    /// Deletion is asked for.
+    /// Whether the BatchRelease is being deleted.
     pub deleting: bool,
     /// `metadata.generation`.
     pub generation: i64,
     /// `status.observedGeneration`.
     pub observed_generation: i64,
-    /// What it is asked for.
+    /// The plan in the spec.
     pub plan: ReleasePlan,
     /// The rest of its spec, workload and style, is as this front writes it.
     pub as_written: bool,
@@ -203,29 +202,29 @@ pub struct BatchRelease {
     pub observed_rollout_id: String,
     /// `status.message`.
     pub message: String,
-    /// That more Pods run the new revision than its batch asks for, in its words.
+    /// The BatchRelease's message when more Pods run the new revision than the batch allows.
     pub surplus: Option<String>,
-    /// Why it does not go on by itself, by its condition Progressing, where that is somebody else's turn.
+    /// Reason and message of the Progressing condition, if the BatchRelease is waiting for someone else to
+    /// act.
     pub held: Option<(Reason, String)>,
 }
 
 /// What a Rollout asks of its BatchRelease.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReleasePlan {
-    /// Updated Pods of each batch, those before included.
+    /// Updated Pods per batch, cumulative.
     pub batches: Vec<IntOrPercent>,
-    /// The last batch that may go, from 0; `None` lets the workload go.
+    /// The last allowed batch, from 0; `None` hands the workload back.
     pub partition: Option<u32>,
     /// The label of its Pods.
     pub rollout_id: String,
     /// Unready updated Pods that a batch may have.
     pub failure_threshold: Option<IntOrPercent>,
-    /// How the workload is let go.
+    /// How the workload is handed back.
     pub policy: Option<Policy>,
     /// Annotation `rollouts.kruise.io/rollback-in-batch`.
     pub rollback_in_batch: bool,
-    /// Annotation `sluice.dev/paused`: not even the batch that is under way goes on. The plan has no
-    /// word for it.
+    /// Annotation `sluice.dev/paused`: stops even the current batch. The plan has no field for this.
     pub paused: bool,
 }
 

@@ -5,14 +5,14 @@ use jiff::Timestamp;
 use super::Status;
 use crate::action::Action;
 
-/// What comes out of one look at a [`World`](super::World).
+/// The result of reconciling a [`World`](super::World).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision {
-    /// The next status. It is written, if it says more than the last, **before** the action, under
-    /// the resourceVersion that was read.
+    /// The next status. If it changed meaningfully, it is written **before** the action, under the
+    /// resourceVersion that was read.
     pub status: Status,
-    /// What to do then. Doing part of it is normal: the next look sees how far it got.
+    /// The action to take. Partial completion is normal: the next reconcile continues from there.
     pub action: Option<Action>,
-    /// When to look again though nothing happens; `None` when nothing will.
+    /// When to requeue if no event arrives; `None` for no timer.
     pub wake: Option<Timestamp>,
 }

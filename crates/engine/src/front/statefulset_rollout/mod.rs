@@ -55,7 +55,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     }
 }
 
-/// Where a rollout stands after one look.
+/// The state of a rollout after one reconcile.
 struct Assessment {
     phase: Phase,
     why: Explanation<PhaseCause>,
@@ -144,7 +144,7 @@ fn stand(
     }
     let ours = applied(world).is_none_or(|applied| workload.generation >= applied.generation);
     let behind = !(ours || caught_up(world, now));
-    // The partition that stands goes along with an apply: one that is about to change is not known.
+    // An apply carries the current partition, which is unknown while it is about to change.
     let known = !behind || rollout.version_leak != VersionLeak::Prevent;
     if let Some(assessment) = apply(world, context).filter(|_| known) {
         return still_lost(world, assessment);
@@ -156,7 +156,7 @@ fn stand(
     advance(world, context, status, before)
 }
 
-/// What is given up is not gone on with by the StatefulSet controller either.
+/// Keeps the StatefulSet controller from continuing a failed rollout.
 fn given_up(world: &World, context: Option<&MoveContext<'_>>) -> Option<Action> {
     let (workload, context) = (world.workload.as_ref()?, context?);
     let ours = workload.claim == Claim::Ours && !workload.terminating;

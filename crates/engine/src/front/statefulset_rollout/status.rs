@@ -14,11 +14,11 @@ names!(
     Phase {
         /// Seen, nothing done yet.
         Pending = "RolloutPending",
-        /// On its way.
+        /// Moving towards the target.
         InProgress = "RolloutInProgress",
-        /// Standing still because it was asked to, or because of a leak.
+        /// Paused on request or because of a leak.
         Paused = "RolloutPaused",
-        /// Reached what was asked for.
+        /// The target is reached.
         Done = "RolloutDone",
         /// Given up; needs a change to go on.
         Failed = "RolloutFailed",
@@ -35,13 +35,13 @@ impl Phase {
 /// `status` as decisions read and write it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Status {
-    /// `phase`; `None` before the first look.
+    /// `phase`; `None` before the first reconcile.
     pub phase: Option<Phase>,
-    /// `percentDeployed`: the percentage that this status speaks of.
+    /// `percentDeployed`: the percentage that this status refers to.
     pub percent_requested: Option<u8>,
     /// `reason`, a sentence.
     pub reason: String,
-    /// The word for it; in the condition `Progressing`.
+    /// The reason code, stored in the condition `Progressing`.
     pub reason_code: Option<Reason>,
     /// `readyReplicas`.
     pub ready_replicas: u32,
@@ -53,7 +53,7 @@ pub struct Status {
     pub deleted: bool,
     /// `Pods`, by ordinal; one row for each ordinal that the set ought to have.
     pub pods: Vec<PodRow>,
-    /// `reconcileAfter`: when the next look is due at the latest. Stamped on writes only.
+    /// `reconcileAfter`: the latest time of the next reconcile. Stamped on writes only.
     pub reconcile_after: Option<Timestamp>,
     /// `lastUpdated`. Stamped on writes only.
     pub last_updated: Option<Timestamp>,
@@ -67,7 +67,7 @@ pub struct Status {
     pub workload_name: String,
     /// `statefulsetSpecCurrent`.
     pub spec_current: bool,
-    /// `rolloutIdentity` that this status speaks of.
+    /// The `rolloutIdentity` that this status refers to.
     pub identity: String,
     /// `observedGeneration`.
     pub observed_generation: i64,
@@ -95,20 +95,20 @@ pub struct Status {
     pub last_eviction: Option<Timestamp>,
     /// `lastProgressTime`.
     pub last_progress: Option<Timestamp>,
-    /// `progressedReplicas`: the progress that `lastProgressTime` speaks of.
+    /// `progressedReplicas`: the progress at `lastProgressTime`.
     pub progressed: u32,
     /// `pausedSeconds`: how long the deadline's clock has stood still since the last progress.
     pub paused_seconds: i64,
-    /// `stoppedSince`: since when it stands still now.
+    /// `stoppedSince`: when the deadline's clock stopped, if it is stopped now.
     pub stopped_since: Option<Timestamp>,
-    /// `statefulsetHash`: hash of the StatefulSet that this status speaks of, applied or not.
+    /// `statefulsetHash`: hash of the StatefulSet that this status refers to, applied or not.
     pub desired_hash: String,
     /// `statefulsetApplied`: what was last applied, and the generation that came of it.
     pub applied: Option<Applied>,
 }
 
 impl Status {
-    /// Whether writing `self` over `old` would tell anybody anything.
+    /// Whether `self` differs from `old` enough to be worth a write.
     pub fn says_more_than(&self, old: &Self) -> bool {
         let stamped = Self {
             reconcile_after: old.reconcile_after,
@@ -122,7 +122,7 @@ impl Status {
 /// A standard Kubernetes condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// Which.
+    /// `type`.
     pub kind: ConditionKind,
     /// `True` or `False`; a condition that is not known is absent.
     pub holds: bool,
@@ -132,7 +132,7 @@ pub struct Condition {
     pub message: String,
     /// When `holds` last changed.
     pub since: Timestamp,
-    /// The rollout's generation that it speaks of.
+    /// The rollout generation that the condition refers to.
     pub observed_generation: i64,
 }
 

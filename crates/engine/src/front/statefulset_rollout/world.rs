@@ -10,29 +10,29 @@ use crate::world::{
     Budget, Claim, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
 };
 
-/// Everything that one decision about one `StatefulsetRollout` looks at.
+/// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
-    /// What is asked for.
+    /// The desired state.
     pub rollout: Rollout,
-    /// The status as it was last read; the decision writes it under the resourceVersion of this.
+    /// The status as last read. The next status write is conditional on its resourceVersion.
     pub status: Status,
     /// The StatefulSet under that name, if there is one.
     pub workload: Option<Workload>,
     /// Its Pods: those whose controller reference has the workload's UID. Any order.
     pub pods: Vec<Pod>,
-    /// Another living rollout that names the same StatefulSet and came first: `KIND/NAME`.
+    /// An earlier rollout that still exists and names the same StatefulSet: `KIND/NAME`.
     pub rival: Option<String>,
     /// A workload of another kind whose Pods have the names that those of the StatefulSet would have: `KIND
     /// NAME`.
     pub namesake: Option<String>,
     /// The disruption budgets whose selector matches the workload's Pod template.
     pub budgets: Vec<Budget>,
-    /// What service discovery says, or why it is not asked.
+    /// Pod health according to service discovery, or why there is no reading.
     pub discovery: Discovery,
-    /// What came of the last action, as far as it is known in this process.
+    /// The result of the last action, as far as this process knows.
     pub outcome: Outcome,
-    /// How the operator is set.
+    /// Operator settings.
     pub settings: Settings,
 }
 
@@ -59,7 +59,7 @@ impl World {
         )
     }
 
-    /// Whose the StatefulSet is, if it is not ours: who claims it, or who came first.
+    /// The other rollout that manages the StatefulSet, by claim or by being first.
     pub fn other_owner(&self) -> Option<&str> {
         match self.workload.as_ref().map(|workload| &workload.claim) {
             Some(Claim::Other { owner }) => Some(owner),
@@ -84,11 +84,11 @@ pub struct Rollout {
     pub workload_name: String,
     /// How much of the set is to run the new revision.
     pub percent: Percent,
-    /// Whether to stand still.
+    /// Whether the user requested a pause.
     pub pause_requested: bool,
     /// A new value starts the rollout again.
     pub identity: String,
-    /// Least time between two evictions of ready Pods; zero for none.
+    /// Minimum time between two evictions of ready Pods; zero for none.
     pub min_eviction_interval: SignedDuration,
     /// How long Pods may take without progress.
     pub progress_deadline: SignedDuration,
@@ -100,11 +100,11 @@ pub struct Rollout {
     pub desired_hash: String,
     /// `replicas` of the StatefulSet, absent when somebody else (an autoscaler) owns it.
     pub replicas: Option<u32>,
-    /// Slack channel to tell, if any.
+    /// Slack channel to notify, if any.
     pub channel: Option<String>,
     /// Stage to call back, if any.
     pub callback_stage: Option<String>,
-    /// Services that have to see a Pod, in the order given.
+    /// Services that must list a Pod as passing, in the order given.
     pub services: Vec<String>,
     /// Where the template comes from, shown in status and messages.
     pub build: Build,
@@ -126,12 +126,12 @@ pub struct Build {
 /// `spec.versionLeak`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum VersionLeak {
-    /// Do as if nothing were wrong.
+    /// Ignore leaks.
     Ignore,
-    /// Count and tell.
+    /// Count and report leaks.
     #[default]
     Report,
-    /// Count, tell and stop.
+    /// Count and report leaks, and pause.
     Pause,
     /// Hold the old revision by a partition, so that nothing leaks.
     Prevent,

@@ -15,19 +15,19 @@ mod grow;
 
 pub use facts::{Bounds, Deployment, ReplicaSet};
 
-/// What is to be done about the sizes.
+/// The next scaling decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
     /// One write.
     Write(ReplicaSetWrite),
-    /// The sizes are not as wanted; what is waited for.
+    /// The sizes are not at the target, and cannot change yet.
     Wait(Wait),
     /// The sizes are as wanted. That says nothing of Pods that are not ready yet.
     Rest,
 }
 
-/// A write of one ReplicaSet. With its size goes what it was sized for (`desired-replicas`), and the
-/// most Pods there may be (`max-replicas`), as the Deployment's own controller keeps them.
+/// A write to one ReplicaSet. Besides the size, it sets the Deployment size it was computed for
+/// (`desired-replicas`) and the Pod limit (`max-replicas`), as the Deployment controller does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplicaSetWrite {
     /// Create the new ReplicaSet at this size.
@@ -35,7 +35,7 @@ pub enum ReplicaSetWrite {
         /// Pods.
         size: u32,
     },
-    /// Give a ReplicaSet this size; the one it has already, where only what it was sized for is new.
+    /// Scale a ReplicaSet. The size is unchanged if only the annotations need updating.
     Size {
         /// Name.
         name: String,
@@ -56,7 +56,7 @@ pub enum Wait {
     /// Paused: only a change of the Deployment's own replicas is followed.
     #[error("paused, no Pod is updated")]
     Paused,
-    /// The ReplicaSet's controller has not seen the last write, so its counts are of before.
+    /// The ReplicaSet controller has not observed the last write, so the counts are stale.
     #[error("ReplicaSet {0} has not been seen by its controller yet")]
     Unseen(String),
     /// One Pod fewer would be one too few.
@@ -67,15 +67,15 @@ pub enum Wait {
     Available {
         /// Pods that are available.
         available: u32,
-        /// Pods that have to be, by replicas and maxUnavailable.
+        /// The required minimum, from replicas and maxUnavailable.
         least: u32,
     },
-    /// As many Pods as may be at once.
+    /// The surge limit is reached.
     #[error("{pods} Pods, of at most {most} with maxSurge: no more are added until one is removed")]
     Surge {
-        /// Pods there are.
+        /// Current number of Pods.
         pods: u32,
-        /// Pods there may be.
+        /// Maximum number of Pods.
         most: u32,
     },
 }
@@ -101,9 +101,9 @@ pub fn next(deployment: &Deployment) -> Next {
     }
 }
 
-/// What a ReplicaSet was sized for is kept current, or the Deployment's own controller, once it has its
-/// work back, takes the difference for scaling and rolls nothing. The new one's tells its share as
-/// long as it is to shrink.
+/// Keeps `desired-replicas` current. Otherwise, after the hand-back, the Deployment controller would mistake
+/// the difference for scaling and roll nothing. While the new ReplicaSet has to shrink, its value records its
+/// share.
 fn record(deployment: &Deployment, rests: bool) -> Option<ReplicaSetWrite> {
     let stale = |set: &&ReplicaSet| set.size > 0 && set.sized_for != deployment.replicas;
     let new = deployment.new.as_ref().filter(|_| rests);
