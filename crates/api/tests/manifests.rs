@@ -245,7 +245,7 @@ fn what_a_rule_refuses_validation_refuses_too() {
     refuse(
         &with(&format!("{SPEC}/updateStrategy/rollingUpdate"), json!({"partition": 1})),
         "is only allowed with type RollingUpdate",
-        "spec.statefulset.spec.updateStrategy.rollingUpdate: goes with",
+        "spec.statefulset.spec.updateStrategy.rollingUpdate: is only allowed with",
     );
 }
 
@@ -299,7 +299,7 @@ fn what_no_rule_can_say_validation_says() {
                 {"key": "app", "operator": "NotIn", "values": ["bedrock-tester-sts-dev"]},
             ]),
         ),
-        "matchExpressions[0]: does not hold",
+        "matchExpressions[0]: does not match",
     );
     find(&with("percent", json!(101)), "spec.percent: is 101, but must be from 0 to 100");
     find(&with("percent", json!("25")), "spec.percent: must be a whole number");
