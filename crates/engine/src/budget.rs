@@ -9,7 +9,7 @@ use crate::quantity::IntOrPercent;
 use crate::traits::First;
 use crate::world::{Budget, BudgetLimit, Discovery, Outcome, Pod, PodManagement, PodPhase};
 
-/// Room for ready Pods to go.
+/// How many ready Pods may be disrupted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Allowance {
     /// How many may go now.
@@ -26,7 +26,7 @@ impl Allowance {
     }
 }
 
-/// The room that budgets, Pods on their way and the set's own order leave.
+/// The allowance left by budgets, Pods in flight and the set's ordering.
 pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allowance {
     let (facts, limits) = (&inputs.facts, &inputs.limits);
     let busy = busy(facts.outcome, now).map(|(_, cause)| cause.about(facts.object()));
@@ -72,7 +72,7 @@ fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
         .remedy((!slot.ready()).then_some(Remedy::FixPod))
 }
 
-/// That the API server asked to be left alone: no write at all is made until then.
+/// The hold for a backoff that the API server requested. No write is made until it ends.
 pub(crate) fn busy(outcome: &Outcome, now: Timestamp) -> Option<(Timestamp, Cause)> {
     let until = outcome.hold_until.filter(|until| *until > now)?;
     Some((until, Cause::ApiServerBusy { until }))
@@ -106,7 +106,7 @@ pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Optio
     (broken.count() > tolerated).then(|| waiting(account))
 }
 
-/// As many as may be on their way, less those that are.
+/// The in-flight limit, minus the Pods in flight.
 fn without_budget(unbudgeted: u32, account: &Account<'_>) -> Allowance {
     let pacing = (unbudgeted == 1).then_some(Pacing::NoBudget);
     match unbudgeted.saturating_sub(account.awaited()) {
@@ -217,8 +217,8 @@ pub(crate) fn waiting(account: &Account<'_>) -> Hold {
         .about(account.workload.clone())
 }
 
-/// That the workload's own controller has yet to come to Pods that it may replace. One that goes by ordinals
-/// counts whatever is not ready as unavailable, and comes to none while that uses up its `maxUnavailable`.
+/// The hold while the workload's controller has yet to replace open Pods. An ordinal-based controller counts
+/// every unready Pod as unavailable, and replaces none while those use up its `maxUnavailable`.
 pub(crate) fn its_turn(inputs: &Inputs<'_>, account: &Account<'_>, opened: usize) -> Hold {
     if account.worst().is_some() {
         return waiting(account);

@@ -26,7 +26,7 @@ pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {
         Holds::Any | Holds::Living | Holds::Nothing => {
             let old = count(slots, Slot::movable);
             let coming = count(slots, comes);
-            // What comes fills up what is to be held, and then what is not.
+            // New Pods fill the held share first, then the rest.
             let back = match facts.traits.holds {
                 Holds::Any if !one_revision => partition.saturating_sub(old).min(coming),
                 _ => 0,
@@ -34,7 +34,7 @@ pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {
             let updated = count(slots, |slot| slot.updated().is_some());
             let open = workload.replicas.saturating_sub(partition);
             let open = open.saturating_sub(updated).saturating_sub(coming - back);
-            // One that goes leaves one fewer to be held, and comes back for it.
+            // Deleting a held Pod leaves the held share one short, so its replacement is held too.
             let back_too = facts.traits.holds == Holds::Any && !one_revision && old <= partition;
             for slot in slots.iter_mut() {
                 slot.returns_updated = comes(slot) || !(back_too && slot.movable());
@@ -51,9 +51,8 @@ fn all(slots: &mut [Slot<'_>], open: bool) {
     }
 }
 
-/// `back` of those that come are as before, and `open` of those that stay may go; which ones makes no
-/// difference to the counts, so those are taken that most likely are, and where nobody knows those that cost
-/// most.
+/// Marks `back` pending Pods as returning at the old revision, and `open` remaining Pods as replaceable. The
+/// choice does not affect the counts, so pick the likeliest Pods, or the costliest if the order is unknown.
 fn any(slots: &mut [Slot<'_>], back: u32, open: u32, first: First) {
     let (mut back, mut open) = (back, open);
     for slot in slots.iter_mut().filter(|slot| comes(slot)) {
@@ -68,7 +67,7 @@ fn any(slots: &mut [Slot<'_>], back: u32, open: u32, first: First) {
     }
 }
 
-/// Whether its Pod is gone or going, and another comes.
+/// Whether the slot's Pod is missing or terminating and will be replaced.
 fn comes(slot: &Slot<'_>) -> bool {
     use PodState::{Evicting, Missing, Recreating, Terminating};
     matches!(slot.state, Evicting | Terminating | Recreating | Missing)

@@ -7,7 +7,7 @@ use crate::inputs::Facts;
 use crate::traits::Places;
 use crate::world::Pod;
 
-/// A place.
+/// The position of one desired Pod.
 pub(super) struct Place<'a> {
     /// The ordinal; where names are never used again, a running number.
     pub(super) number: u32,
@@ -15,7 +15,7 @@ pub(super) struct Place<'a> {
     pub(super) pod: Option<&'a Pod>,
 }
 
-/// All of them, in order.
+/// All places, in order.
 pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     match facts.traits.places {
         Places::Ordinals => ordinals(facts),
@@ -23,7 +23,7 @@ pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     }
 }
 
-/// Pods that bear the same names again.
+/// Places for kinds that reuse Pod names.
 fn ordinals<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     let by_ordinal: BTreeMap<u32, &Pod> = facts.pods.iter().map(|pod| (pod.ordinal, pod)).collect();
     let place = |number| Place {
@@ -34,12 +34,12 @@ fn ordinals<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     facts.workload.ordinals().map(place).collect()
 }
 
-/// Pods by name, and what is still to come.
+/// Existing Pods by name, plus places for Pods not created yet.
 fn names<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     let mut pods: Vec<&Pod> = facts.pods.iter().collect();
     let wanted = usize::try_from(facts.workload.replicas).unwrap_or(usize::MAX);
-    // A successor may come before its predecessor is gone, and takes its place; after what goes because fewer
-    // are wanted none comes.
+    // A replacement may appear before its predecessor is gone, and takes its place. A Pod removed by a
+    // scale-down has no replacement.
     pods.sort_by_key(|pod| (pod.deletion.is_some(), &pod.name));
     let stay = pods.iter().filter(|pod| pod.deletion.is_none()).count();
     pods.truncate(stay.max(wanted));

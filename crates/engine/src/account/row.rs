@@ -22,7 +22,7 @@ pub struct PodRow {
     pub ready: bool,
     /// Passing in service discovery; `None` where it is not asked.
     pub discovery_ready: Option<bool>,
-    /// Where it stands.
+    /// The Pod's state.
     pub state: PodState,
     /// Since when, for Pods in motion or in trouble.
     pub since: Option<Timestamp>,
@@ -39,7 +39,7 @@ names!(
         OldUnready,
         /// We are about to evict it, or have.
         Evicting,
-        /// Going, but not because of us.
+        /// Terminating, but not because of us.
         Terminating,
         /// Gone because of us, its successor not yet seen.
         Recreating,

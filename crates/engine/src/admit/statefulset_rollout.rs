@@ -9,7 +9,7 @@ use crate::front::statefulset_rollout::{Rollout, VersionLeak, World};
 use crate::reason::Reason;
 use crate::world::PodManagement;
 
-/// A rollout that asks to be let in.
+/// An admission request for a rollout.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Admission {
     /// What it was before; `None` when it is new.
@@ -19,12 +19,12 @@ pub struct Admission {
 /// The answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Let in, with what its author ought to know.
+    /// Allow, with any warnings.
     Allow {
         /// One sentence each.
         warnings: Vec<String>,
     },
-    /// Kept out.
+    /// Reject.
     Deny {
         /// JSON path of the field that is at fault.
         field: &'static str,
@@ -55,7 +55,7 @@ pub fn admit(admission: &Admission, world: &World, now: Timestamp) -> Verdict {
         if before.is_none_or(|before| before.workload_name != rollout.workload_name) {
             return Verdict::Deny { field: "spec.statefulset.metadata.name", message };
         }
-        // It is in already, and does nothing; keeping its author from changing it would not help.
+        // The rollout already exists and is inactive; rejecting edits would not help.
         warnings.insert(0, message);
     }
     Verdict::Allow { warnings }

@@ -12,7 +12,7 @@
 pub struct Update {
     /// Kind, namespace and name, for messages: `Deployment shop/web`.
     pub name: String,
-    /// Pods that are asked for.
+    /// Desired number of Pods.
     pub replicas: u32,
     /// Whether the workload is being deleted.
     pub deleting: bool,
@@ -20,9 +20,9 @@ pub struct Update {
     pub template: bool,
     /// Whether the annotation `rollouts.kruise.io/rollout-id` changes to another id.
     pub id: bool,
-    /// What stood on it for a release.
+    /// Release marks before the update.
     pub before: Marks,
-    /// What would stand on it.
+    /// Release marks after the update.
     pub after: Marks,
     /// How its own controller would carry the change out.
     pub strategy: Strategy,
@@ -30,7 +30,7 @@ pub struct Update {
     pub running: Option<bool>,
 }
 
-/// What stands on a workload for a release.
+/// The release marks on a workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Marks {
     /// `rollouts.kruise.io/in-progressing`.
@@ -40,7 +40,7 @@ pub struct Marks {
 }
 
 impl Update {
-    /// What stood on it, and would not stand on it any more.
+    /// The marks that this update removes.
     fn gone(&self) -> Marks {
         Marks {
             in_progressing: self.before.in_progressing && !self.after.in_progressing,
@@ -66,12 +66,12 @@ pub enum Strategy {
     OnDelete,
 }
 
-/// Who has a release of the workload.
+/// The Rollout and BatchRelease that manage the workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Around {
-    /// It cannot be said yet: why, in words.
+    /// Not known yet, with the reason.
     Unknown(String),
-    /// By what the caches hold.
+    /// According to the caches.
     Known {
         /// The Rollout that names it and has come first.
         leader: Option<Leader>,
@@ -80,12 +80,12 @@ pub enum Around {
     },
 }
 
-/// A BatchRelease that a workload bears the name of.
+/// The state of the BatchRelease that the workload's control-info names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Release {
     /// There is none, or none any more.
     None,
-    /// It is being deleted, or is to let the workload go.
+    /// Being deleted, or asked to hand the workload back.
     Ending,
     /// It holds the workload.
     GoesOn,
@@ -108,14 +108,14 @@ pub struct Leader {
 /// The answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Let in as it is.
+    /// Allow unchanged.
     Pass,
-    /// Let in with the mark of this Rollout, and held before anything moves.
+    /// Allow, adding this Rollout's mark and a hold before any Pod moves.
     Hold {
         /// Its name.
         rollout: String,
     },
-    /// Let in, with what lets go of it taken back.
+    /// Allow, but revert the parts that would remove the hold.
     KeepHeld {
         /// The template has changed again: whatever was opened is closed.
         restart: bool,
@@ -124,9 +124,9 @@ pub enum Verdict {
         /// Control-info stays.
         control: bool,
     },
-    /// Kept out.
+    /// Reject.
     Deny {
-        /// Whether it may be let in when asked again.
+        /// Whether a retry may succeed.
         later: bool,
         /// Object, reason and remedy.
         message: String,
@@ -154,19 +154,19 @@ fn known(update: &Update, leader: Option<&Leader>, release: Release) -> Verdict 
         };
     }
     if leader.is_none() && release == Release::None {
-        // Whoever held it is gone: it is its owner's again.
+        // The release that held the workload is gone, so its owner controls it again.
         return Verdict::Pass;
     }
     let (led, releasing) = (holds.is_some_and(|leader| !leader.ending), release == Release::GoesOn);
     if update.template && (holds.is_some() || releasing) {
-        // Not even one that is about to be given back: it would be given back with another template.
+        // This applies even just before a hand-back, which would otherwise release a different template.
         return Verdict::KeepHeld {
             restart: true,
             mark: gone.in_progressing && holds.is_some(),
             control: gone.control && releasing,
         };
     }
-    // The mark is the last that goes, and with whoever set it.
+    // The mark is removed last, by whoever set it.
     let mark = gone.in_progressing && (led || (releasing && leader.is_some()));
     let control = gone.control && releasing;
     let given_back = gone.control || (gone.in_progressing && !before.control);
@@ -176,7 +176,7 @@ fn known(update: &Update, leader: Option<&Leader>, release: Release) -> Verdict 
     Verdict::KeepHeld { restart: false, mark, control }
 }
 
-/// The first change of a workload that nothing is on the way for.
+/// The first change to a workload with no release in progress.
 fn begin(update: &Update, leader: &Leader) -> Verdict {
     if update.replicas == 0 || update.running == Some(false) {
         // Nothing runs that could be replaced in batches.
@@ -184,7 +184,7 @@ fn begin(update: &Update, leader: &Leader) -> Verdict {
     }
     let (workload, rollout) = (&update.name, &leader.name);
     if let Some(why) = &leader.obstacle {
-        // Let in, it would go to all Pods without the steps that were asked for; held, it would stay so.
+        // Allowed, the change would skip the steps and reach all Pods. Held, it would stay held forever.
         let message = format!(
             "{workload} is managed by Rollout {rollout}, which cannot release it ({why}): fix the Rollout, \
              or disable it first"
@@ -201,7 +201,7 @@ fn begin(update: &Update, leader: &Leader) -> Verdict {
     Verdict::Hold { rollout: rollout.clone() }
 }
 
-/// By what stands on the workload alone.
+/// Decides from the workload's marks alone.
 fn unknown(update: &Update, why: &str) -> Verdict {
     let (before, gone) = (update.before, update.gone());
     if !before.any() && (update.template || update.id) {
@@ -212,7 +212,7 @@ fn unknown(update: &Update, why: &str) -> Verdict {
         );
         return Verdict::Deny { later: true, message };
     }
-    // Both at once is how a write of the whole object looks; one of them is how it is given back.
+    // Replacing the whole object removes both marks; a hand-back removes one.
     let given_back = gone.in_progressing != gone.control;
     if !before.any() || (given_back && !update.template) {
         return Verdict::Pass;

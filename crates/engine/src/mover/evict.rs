@@ -24,7 +24,7 @@ where
     let (traits, costs) = (context.inputs.facts.traits, context.inputs.facts.costs);
     slots.sort_by_key(|slot| {
         let unready = is_unready(slot);
-        // A name that is never used again says nothing: what costs least goes first, of equals the newest.
+        // Generated names imply no order: take the lowest deletion cost first, then the newest.
         let own = slot.pod.filter(|_| traits.places == Places::Names).map(|pod| {
             let started = pod.phase != PodPhase::Pending;
             let cost = costs.get(&pod.uid).copied().unwrap_or(0);
@@ -90,7 +90,7 @@ fn choose(context: &MoveContext<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
             continue;
         }
         if unbudgeted.is_some_and(|most| chosen.evict.len() >= most) {
-            // Without a budget so many move at a time, and those that are not ready have begun.
+            // Without a budget a fixed number of Pods move at a time, and unready ones count towards it.
             break;
         }
         let (room, hold) = ready_room.get_or_insert_with(|| context.ready_room(left));
@@ -107,7 +107,7 @@ fn choose(context: &MoveContext<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
     chosen
 }
 
-/// How many places of the target are kept for Pods of which nobody knows whether they are going.
+/// How much of the target is reserved for Pods whose eviction has an unknown result.
 fn reserved(order: &[&Slot<'_>]) -> u32 {
     let announced = order.iter().filter(|slot| slot.announced).count();
     u32::try_from(announced).unwrap_or(u32::MAX)

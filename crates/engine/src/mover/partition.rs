@@ -1,11 +1,10 @@
-//! A partition under `RollingUpdate`: a Pod below it comes back at the old revision, so a rollout
-//! that stands still does not drift.
+//! Moves a partition under `RollingUpdate`. A Pod below it is recreated at the old revision, so a stopped
+//! rollout does not drift.
 //!
-//! The StatefulSet controller replaces Pods at or above the partition by itself, one at a time and
-//! asking no budget; so the partition is lowered by no more than what the budget allows at that
-//! moment, and the Pods it opens are evicted together. Before the first step the set has to be at one
-//! revision with `currentRevision == updateRevision`: a held Pod comes back at `currentRevision`,
-//! which under OnDelete stays at whatever it was months ago.
+//! The StatefulSet controller replaces Pods at or above the partition one at a time, ignoring budgets. So the
+//! partition is lowered only as far as the budget currently allows, and the opened Pods are evicted together.
+//! Before the first step the set must be at one revision with `currentRevision == updateRevision`: a held Pod
+//! is recreated at `currentRevision`, which can be months old under OnDelete.
 
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::{Account, Slot};
@@ -70,7 +69,7 @@ pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -
     )
 }
 
-/// What makes a set that is at one revision ready to be held when the next template comes.
+/// Prepares a set that is at one revision to hold the next template.
 ///
 /// It is opened first: until `currentRevision` has caught up, a Pod below a partition would come back at
 /// whatever that was. Then it is closed, so that even a template that somebody else changes
@@ -183,8 +182,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     batch(evict, delete, lowest, held, context.account)
 }
 
-/// All that is left is opened at once, for the set's own controller to replace one Pod at a time. What
-/// is broken is evicted: that controller waits for it.
+/// Opens all remaining Pods for the set's controller to replace one at a time. Broken Pods are evicted, since
+/// that controller would block on them.
 fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
     let closed = context.account.slots.iter().rev().filter(|slot| !slot.open && !slot.moved());
     let left = usize::try_from(left).unwrap_or(usize::MAX);
@@ -207,8 +206,8 @@ fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
     batch(evict, delete, lowest, held, context.account)
 }
 
-/// A broken Pod that may go, and would come back as it is: by ordinal its turn comes after Pods for which
-/// the budget has no room, because of it.
+/// A broken Pod that may be evicted but would return unchanged. By ordinal it comes after Pods that cannot
+/// move, because it uses up their budget.
 fn locked_in<'a>(context: &MoveContext<'a>) -> Option<&'a str> {
     let held = &context.inputs.facts.workload.current_revision;
     let broken = |pod: &&Pod| pod.trouble.is_some() && pod.revision == *held;

@@ -66,14 +66,14 @@ fn comes_back_updated(inputs: &Inputs<'_>) -> bool {
     traits.holds == Holds::Living || (one_revision && traits.first != First::Unready)
 }
 
-/// Pods that are not ready, where one that goes comes back updated whatever is open: as many as the target
-/// allows. To wait until it is their turn would be to wait for the budget that they use up.
+/// Selects unready Pods, up to the target, on kinds that recreate Pods updated regardless of the partition.
+/// Waiting for their turn would mean waiting for the budget that they use up.
 fn sick(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
     let account = context.account;
     let mut sick: Vec<&Slot<'_>> =
         account.slots.iter().rev().filter(|slot| is_unready(slot) && !slot.open).collect();
-    // What was announced may be gone already, and not seen going.
+    // An announced Pod may be gone before the cache shows it.
     sick.sort_by_key(|slot| !slot.announced);
     let mut left = account.left();
     for pod in sick.into_iter().filter_map(|slot| slot.pod) {
@@ -93,8 +93,8 @@ fn sick(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     (evict, delete, held)
 }
 
-/// Pods in trouble that use up what may be unavailable, so that the workload's own controller never comes to
-/// them where others are before them. What comes after them takes a place that is open.
+/// Failing Pods that use up `maxUnavailable`, so the workload's controller never reaches them if others come
+/// first. Their replacements take open slots.
 fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
     let traits = context.inputs.facts.traits;
@@ -117,7 +117,7 @@ fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Ho
     (evict, delete, held)
 }
 
-/// What is open and has not moved.
+/// The open Pods that have not moved.
 fn opened<'a, 'b>(account: &'b Account<'a>) -> impl Iterator<Item = &'b Slot<'a>> {
     account.slots.iter().filter(|slot| slot.open && slot.movable())
 }
@@ -147,7 +147,8 @@ where
         }
         let pod = slot.pod.filter(|_| is_unready(slot));
         match (&broken, pod) {
-            // One in no trouble may recover where it is; where others don't come up it would not.
+            // A Pod with no known failure may recover on its revision, but not on one where other Pods fail
+            // to start.
             (Some(hold), pod) if pod.is_none_or(|pod| pod.trouble.is_none()) => {
                 return (slice, Some(hold.clone()));
             }
@@ -202,7 +203,7 @@ where
     opened(context.account).chain(slots).collect()
 }
 
-/// What has not moved and is not open, in the order in which its own controller would replace it.
+/// The held Pods that have not moved, in the order that the workload's controller would replace them.
 fn closed_ones<'a, 'b>(traits: KindTraits, account: &'a Account<'b>) -> Vec<&'a Slot<'b>> {
     let closed = account.slots.iter().filter(|slot| !slot.open && !slot.moved());
     let mut slots: Vec<&Slot<'_>> = match traits.holds {
@@ -225,9 +226,9 @@ fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) ->
         _ => replicas.saturating_sub(moved),
     };
     let whole = inputs.facts.traits.percent && moved >= account.target;
-    // What a plan of this share leaves is right for any other number of Pods too.
+    // The remaining percentage stays correct at any replica count.
     let left = inputs.limits.percent.filter(|_| whole).map(|share| 100_u32.saturating_sub(share));
-    // As it is read: parts count as a whole one, and of several Pods one is left to move.
+    // Mirror how the percentage is read: round up, but leave one of several Pods to move.
     let comes_to = |percent: u32| IntOrPercent::Percent(percent).of_deployment(replicas);
     let percent = left.filter(|percent| comes_to(*percent) == partition);
     Action::Open { partition, percent }

@@ -128,7 +128,7 @@ fn waiting(
     hold.map(|cause| pending(Some(Box::new(cause)), pod))
 }
 
-/// The batch is as wanted: the next one, if it is allowed.
+/// The batch is ready: starts the next one if allowed.
 fn ready(world: &World, status: &mut Status, now: Timestamp) -> Progress {
     let release = &world.release;
     let allowed = release.batch_partition.unwrap_or(0).min(last_batch(release));

@@ -18,7 +18,7 @@ pub(super) fn begin(world: &World) -> Status {
     let phase = *status.phase.get_or_insert(Phase::Preparing);
     let other_plan = !status.plan_hash.is_empty() && status.plan_hash != release.plan_hash;
     if other_plan && phase == Phase::Progressing {
-        // Another id: every batch is gone through again, for its labels.
+        // A new id repeats every batch, to relabel the Pods.
         let same_id = status.observed_rollout_id == release.rollout_id;
         let allowed = release.batch_partition.unwrap_or(0);
         let batch = if same_id { allowed } else { 0 };

@@ -30,23 +30,23 @@ pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Op
     until
 }
 
-/// Whether it is a write that may have been refused for what it says; evictions are refused Pod by Pod.
+/// Whether the write could be rejected for its content. Evictions are refused per Pod instead.
 fn writes(action: &Action) -> bool {
     !matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }))
 }
 
-/// So long after something, if that is still to come.
+/// The end of a delay after `at`, if it is in the future.
 fn after(at: Option<Timestamp>, pause: SignedDuration, now: Timestamp) -> Option<Timestamp> {
     at?.checked_add(pause).ok().filter(|at| *at > now)
 }
 
-/// What was written is not in the caches: what it would be decided on is of before. After a while it must
-/// be, or the cluster was set back to an earlier state.
+/// While the caches lack our last write, a decision would use stale data. The wait is bounded, because the
+/// cluster may have been restored to an earlier state.
 fn unseen(world: &World, now: Timestamp) -> Option<Timestamp> {
     after(world.outcome.acted_at.filter(|_| world.unseen), world.settings.slow, now)
 }
 
-/// Whether the release waits for something that it may wait for too long.
+/// Whether the current wait is subject to the progress deadline.
 fn awaits(status: &Status, progress: &Progress) -> bool {
     let goes_on = matches!(status.phase, Some(Phase::Progressing | Phase::Finalizing));
     let ready = status.batch_state == Some(BatchState::Ready);
@@ -54,7 +54,7 @@ fn awaits(status: &Status, progress: &Progress) -> bool {
     goes_on && !paused && !(ready && status.phase == Some(Phase::Progressing))
 }
 
-/// The clock runs while a batch is not ready, and starts again with each Pod that gets on.
+/// The clock runs while a batch is not ready, and restarts whenever a Pod makes progress.
 pub(super) fn run_clock(status: &mut Status, world: &World, progress: &Progress, now: Timestamp) {
     if !awaits(status, progress) {
         status.last_progress = None;
@@ -69,7 +69,7 @@ pub(super) fn run_clock(status: &mut Status, world: &World, progress: &Progress,
     }
 }
 
-/// When the batch is called stuck, if nothing gets on until then.
+/// When the batch counts as stuck unless it makes progress.
 pub(super) fn stuck_at(world: &World, status: &Status) -> Option<Timestamp> {
     status.last_progress?.checked_add(world.release.progress_deadline).ok()
 }

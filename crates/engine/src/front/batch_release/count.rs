@@ -14,7 +14,7 @@ use crate::health::HealthCheck;
 use crate::traits::Places;
 use crate::world::Pod;
 
-/// Pods at the update revision that are not going.
+/// Pods at the update revision that are not terminating.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Count {
     /// All of them.
@@ -37,7 +37,7 @@ impl Count {
     }
 }
 
-/// The Pods at the update revision that are not going, in the order of their names' numbers or of birth.
+/// The non-terminating Pods at the update revision, ordered by ordinal or creation time.
 pub(super) fn updated<'a>(world: &'a World, body: &Body) -> Vec<&'a Pod> {
     let workload = &body.workload;
     let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == Places::Ordinals);

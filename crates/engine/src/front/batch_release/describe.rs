@@ -17,7 +17,7 @@ use crate::explain::Remedy;
 use crate::reason::Reason;
 use crate::world::{Pod, Uid};
 
-/// Writes the intent down: the UIDs that are about to go, beside those that have not been seen going.
+/// Records the UIDs about to be evicted, along with earlier ones whose deletion has not been observed.
 pub(super) fn announce(
     status: &mut Status,
     world: &World,
@@ -59,7 +59,7 @@ fn victims(action: Option<&Action>) -> &[Victim] {
     }
 }
 
-/// That the user's own strategy cannot be given back as it was, what will be instead, and what to do.
+/// Reports that the user's strategy cannot be restored, with the fallback and the remedy.
 fn lost(world: &World) -> Option<Remark> {
     let Target::Found(body) = &world.target else { return None };
     let annotation = body.spoilt.as_ref().filter(|_| body.control == Control::Ours)?;

@@ -16,11 +16,11 @@ use super::take::{is_held, original};
 use super::world::{Body, Control, World};
 use crate::world::Strategy;
 
-/// Gives the workload back, or says that it is.
+/// Hands the workload back, or reports that this is done.
 pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
     let release = &world.release;
 
-    // Taken away by somebody else in mid-release, our name says nothing.
+    // Missing control-info proves nothing: someone may have removed it mid-release.
     let ours = body.control == Control::Ours || world.status.phase == Some(Phase::Progressing);
     // A Rollout that replaces one release by another holds the workload all the while.
     let replaced = release.batch_partition.is_some() && body.in_progressing;
@@ -29,7 +29,8 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     // Held for the release that comes next: its template would go out without steps.
     let released = &status.update_revision;
     let other = !released.is_empty() && !body.is_at(released);
-    // What goes back half-way is a roll back, and goes at once; once all had moved it is another release.
+    // Reverting mid-release is a rollback and happens at once. After all Pods have moved, it is a new
+    // release.
     let at_once = back && (!through(world, released) || original(body) == ON_DELETE);
     let changed = body.in_progressing && other && !at_once;
     if replaced || changed || (world.keep_paused && release.immediate && !back) {
@@ -43,8 +44,8 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
     if !ours && !is_held(body) {
         return completed(status, world.explain(ReleaseCause::HandedBack));
     }
-    // What bears no name of ours and a Rollout's mark is the Rollout's: what we wrote to it would be taken
-    // for somebody who lets go of it.
+    // A workload with a Rollout's mark but without our control-info belongs to the Rollout. A write from us
+    // would look like an attempt to remove the hold.
     if body.control == Control::Free && body.in_progressing {
         return completed(status, world.explain(ReleaseCause::LeftToRollout));
     }
@@ -84,7 +85,7 @@ pub(super) fn after_abort(
         .unwrap_or_else(|| completed(status, world.explain(ReleaseCause::Aborted { done: true })))
 }
 
-/// The user's own strategy by which nobody moves a Pod.
+/// The user strategy under which no controller replaces Pods.
 const ON_DELETE: Original = Original::Strategy(Strategy::OnDelete);
 
 /// Whether every Pod runs what was released.
@@ -92,7 +93,7 @@ fn through(world: &World, released: &str) -> bool {
     world.pods.iter().all(|pod| pod.revision == released && pod.deletion.is_none())
 }
 
-/// What nobody would move once the workload is given back.
+/// Moves the Pods that no controller would move after the hand-back.
 fn first(
     world: &World,
     status: &Status,

@@ -54,7 +54,7 @@ pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
     let there = status.no_need_update.unwrap_or(0);
     let pods = updated(world, body);
     let said = u32::try_from(pods.iter().filter(|pod| stayed(pod)).count()).unwrap_or(u32::MAX);
-    // One that was updated in place since still says so of an earlier roll back under the same id.
+    // A Pod since updated in place still has the label from an earlier rollback with the same id.
     let moved = u32::try_from(pods.len()).unwrap_or(u32::MAX) - said.min(there);
     let due = target(release, status, body, status.current_batch).saturating_sub(there);
     let all_moved = moved >= due;
@@ -71,7 +71,7 @@ pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
     labels
 }
 
-/// Pods that are where a roll back in batches is to bring them, and don't say so yet.
+/// Pods already at a batched rollback's target revision that are not labelled as such yet.
 pub(super) fn no_need_update(world: &World, body: &Body) -> Vec<Label> {
     let id = &label::value(&world.release.rollout_id);
     let says =

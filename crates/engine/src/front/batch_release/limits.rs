@@ -17,13 +17,13 @@ const REMEDIES: Remedies = Remedies {
     cannot_hold: Remedy::RollBack,
 };
 
-/// How many Pods a batch comes to by now, as it is labelled: its own and those of the batches before.
+/// A batch's current size for labelling, including all earlier batches.
 pub(super) fn planned(release: &Release, body: &Body, batch: u32) -> u32 {
     step(release, batch).map_or(0, |step| share(step, body, body.workload.replicas))
 }
 
-/// How many Pods ought to run the update revision in a batch: what needs no update does so already, and
-/// the batch is of the others.
+/// How many Pods should run the update revision in a batch. Pods that need no update already do; the batch
+/// size applies to the rest.
 pub(super) fn target(release: &Release, status: &Status, body: &Body, batch: u32) -> u32 {
     let step = step(release, batch).unwrap_or(IntOrPercent::Int(0));
     pods_of(step, status, body)
@@ -76,13 +76,13 @@ pub(super) fn last_batch(release: &Release) -> u32 {
     u32::try_from(release.batches.len()).unwrap_or(u32::MAX).saturating_sub(1)
 }
 
-/// How many of the updated Pods may be unready: `failureThreshold` of them, parts counting as a whole one;
-/// without it the workload's `maxUnavailable` of them, parts not counting.
+/// How many updated Pods may be unready: `failureThreshold` of them rounded up, or else the workload's
+/// `maxUnavailable` of them rounded down.
 pub(super) fn tolerated(release: &Release, body: &Body, updated: u32) -> u32 {
     health::tolerated(release.failure_threshold, body.max_unavailable, updated)
 }
 
-/// The ground of a release over Pods that are moved one by one.
+/// The mover inputs for a workload whose Pods are moved individually.
 pub(super) fn inputs<'a>(
     world: &'a World,
     status: &'a Status,
@@ -121,7 +121,7 @@ pub(super) fn inputs<'a>(
             _ => None,
         },
         own_pace: traits.replaced == Replaced::OneByOne && traits.holds == Holds::Lowest,
-        // Of what we evict; what its own controller replaces that one counts.
+        // Caps our evictions only; the workload's controller limits its own replacements.
         most: traits.loses().then_some(quota.max(1)),
         tolerated: tolerated(&world.release, body, status.updated),
         probation: if aborted { Probation::NONE } else { world.release.probation },

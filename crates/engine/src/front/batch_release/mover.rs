@@ -84,8 +84,8 @@ impl<'a> BatchMover<'a> {
         }
     }
 
-    /// What keeps everything where it is: what is open and has not moved is closed; a Deployment that is
-    /// scaled is followed.
+    /// The write that stops the release in place: closes open Pods that have not moved, or follows a
+    /// Deployment's scaling.
     pub(super) fn freeze(&self) -> Option<(Remark, Action)> {
         match self {
             Self::Pods(inputs, account, now) => {
@@ -124,7 +124,7 @@ impl<'a> BatchMover<'a> {
         next(account, MoveContext { inputs, account, now: *now }.broken())
     }
 
-    /// The Pod to name when it does not get on.
+    /// The Pod to name when the release stalls.
     pub(super) fn worst(&self) -> Option<Box<PodProblem>> {
         self.account()?.1.worst().map(PodProblem::of_slot)
     }

@@ -18,7 +18,7 @@ pub(super) enum Course {
     Rest,
     /// When somebody else has done something: a budget, an approval, a pause.
     Held,
-    /// Not before somebody has put right what is wrong.
+    /// Only after someone fixes the problem.
     Degraded,
 }
 
@@ -58,7 +58,7 @@ pub(super) struct Progress {
     pub(super) action: Option<Action>,
     /// Whether the status has to be seen as it is before it goes on.
     pub(super) again: bool,
-    /// That more Pods have moved than are asked for.
+    /// Set when more Pods have moved than requested.
     pub(super) surplus: Option<Surplus>,
 }
 

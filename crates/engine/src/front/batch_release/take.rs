@@ -16,7 +16,7 @@ const ABOVE_ALL: u32 = 32767;
 
 /// The write that is still missing; `None` where the workload is ours and held.
 ///
-/// `fresh` says that no release holds it yet, so that what stands there is the user's own.
+/// `fresh` means that no release holds the workload yet, so its current fields are the user's.
 pub(super) fn missing(
     body: &Body,
     account: Option<(&Inputs<'_>, &Account<'_>)>,
@@ -58,12 +58,12 @@ fn whole(inputs: &Inputs<'_>) -> Strategy {
     Strategy::RollingUpdate { partition: inputs.facts.workload.replicas }
 }
 
-/// What is to be kept of the user's own: never what a release put there.
+/// The user's fields to save, never values that a release wrote.
 fn keep(body: &Body, fresh: bool) -> Option<Original> {
     match &body.mechanism {
         Mechanism::Pods { traits, saved: None } => {
             let own = match body.workload.strategy {
-                // It is what holds the Pods, and so may be a release's.
+                // This strategy holds the Pods, so a release may have set it.
                 Strategy::OnDelete if traits.holds == Holds::Nothing && !fresh => rolling(),
                 Strategy::RollingUpdate { partition } if !fresh || partition >= ABOVE_ALL => {
                     rolling()
@@ -79,7 +79,7 @@ fn keep(body: &Body, fresh: bool) -> Option<Original> {
     }
 }
 
-/// The user's own fields, as they are to stand when the workload is given back, by whichever front.
+/// The user's fields to restore when any front hands the workload back.
 pub fn original(body: &Body) -> Original {
     match &body.mechanism {
         Mechanism::Pods { traits, saved } => {
@@ -96,7 +96,7 @@ pub fn original(body: &Body) -> Original {
     }
 }
 
-/// Whether a release, or the webhook before it, holds the workload still, though it bears no name.
+/// Whether a release or the webhook still holds the workload, even without control-info.
 pub fn is_held(body: &Body) -> bool {
     match (&body.mechanism, body.workload.strategy) {
         (Mechanism::Deployment(deployment), _) => {
@@ -110,7 +110,7 @@ pub fn is_held(body: &Body) -> bool {
     }
 }
 
-/// What nothing holds.
+/// The strategy that holds no Pods.
 fn rolling() -> Strategy {
     Strategy::RollingUpdate { partition: 0 }
 }

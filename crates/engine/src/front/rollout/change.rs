@@ -57,7 +57,7 @@ fn rolls_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     Flow::Again
 }
 
-/// Takes the template of now for what is released.
+/// Makes the current template the one being released.
 pub(super) fn take(cx: &mut Reconcile<'_>, workload: &Workload) {
     if let Some(canary) = &mut cx.status.canary {
         canary.canary_revision.clone_from(&workload.update_revision);
@@ -66,8 +66,8 @@ pub(super) fn take(cx: &mut Reconcile<'_>, workload: &Workload) {
     }
 }
 
-/// Another change on top: the BatchRelease goes, without letting the workload go, and all begins again.
-/// The old revision stays in the status until then, so that a crash in between changes nothing.
+/// Handles a second change mid-release: deletes the BatchRelease without a hand-back and starts over. The
+/// status keeps the old revision until then, so a crash in between is harmless.
 fn released_again(cx: &mut Reconcile<'_>) -> Flow {
     if let Some(release) = cx.release() {
         cx.status.message = cx.explain(Stage::Restarting).to_string();
@@ -80,8 +80,8 @@ fn released_again(cx: &mut Reconcile<'_>) -> Flow {
     cx.go_on(Stage::Restarting)
 }
 
-/// Other steps: on with the first that is not behind what the batches allow already, the current one
-/// before all others.
+/// Handles changed steps: continues at the first step that is not behind the batches already allowed,
+/// preferring the current one.
 fn planned_again(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     let (steps, count) = (cx.steps(), cx.step_count());
     let allowed = cx.release().and_then(|release| {
@@ -103,8 +103,7 @@ fn planned_again(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     go_to(cx, workload, step)
 }
 
-/// To this step, forwards or backwards. Where as many Pods are updated as it asks for, it only has to
-/// be waited for.
+/// Jumps forwards or backwards to a step. If its Pods are already updated, only the wait remains.
 pub(super) fn go_to(cx: &mut Reconcile<'_>, workload: &Workload, step: u32) -> Flow {
     let next = cx.after(step);
     let index = usize::try_from(step.saturating_sub(1)).unwrap_or(usize::MAX);

@@ -8,7 +8,7 @@ use super::status::Finalising;
 use super::world::Policy;
 use super::{Action, Reconcile, ReleasePhase, change, release};
 
-/// Why it is given back.
+/// Why the workload is handed back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FinaliseCause {
     /// All steps are done.
@@ -17,12 +17,12 @@ pub(super) enum FinaliseCause {
     RolledBack,
     /// `disabled: true`.
     Disabled,
-    /// The Rollout goes.
+    /// The Rollout is being deleted.
     Deleted,
 }
 
-/// Gives the workload back, one write at a time; whether that is done. It is read off what is there, not
-/// off the status.
+/// Hands the workload back, one write at a time, and returns whether that is done. Progress is derived from
+/// the cluster, not the status.
 pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
     let policy = if why == FinaliseCause::Deleted { Policy::Immediate } else { Policy::WaitResume };
     let freeze = why == FinaliseCause::Deleted && cx.world.settings.freeze_on_deletion;
@@ -62,8 +62,8 @@ fn at(cx: &mut Reconcile<'_>, step: Finalising) {
     }
 }
 
-/// Who ends a release half-way has the workload's own controller go on with it: told with the first step
-/// of the end.
+/// Warns, at the first finalising step, that the workload's controller will continue a release that is ended
+/// early.
 fn warn(cx: &mut Reconcile<'_>, why: FinaliseCause, freeze: bool) {
     let step = cx.status.canary.as_ref().and_then(|canary| canary.finalising);
     if matches!(step, Some(Finalising::ResumeWorkload | Finalising::ReleaseWorkloadControl)) {

@@ -4,7 +4,7 @@ use super::Reconcile;
 use super::status::{ConditionKind, Phase};
 use crate::reason::Reason;
 
-/// Keeps the condition Blocked, as far as it speaks of the BatchRelease, and the message beside it.
+/// Maintains the Blocked condition and the message, for causes from the BatchRelease.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
     let of_release = |status: &super::Status| {
         status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
@@ -24,7 +24,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     }
 }
 
-/// Only while something is waited for of it, and of what is asked for now.
+/// The BatchRelease's hold, but only while the Rollout waits for it and it reflects the current plan.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     if let Some(hold) = &cx.unhealthy {
         return hold.reason().blocks().then(|| (hold.reason(), hold.to_string()));

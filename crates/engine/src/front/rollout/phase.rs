@@ -26,7 +26,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         return terminate(cx);
     }
     if !rollout.finalizer {
-        // First of all: what comes after it has to be given back.
+        // The finalizer comes first, because everything after it needs cleanup.
         return cx.act(Action::Adopt);
     }
     let phase = cx.status.phase.unwrap_or(Phase::Initial);
@@ -59,8 +59,8 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         return cx.act(Action::Label);
     }
     if seen.is_none() {
-        // A workload whose partition is opened every second is hardly ever seen as it is, and is stopped all
-        // the same.
+        // A workload whose partition changes every second is rarely fully observed, but must still be
+        // stoppable.
         let rolls = cx.status.condition(ConditionKind::Progressing);
         let rolls = rolls.is_some_and(|it| matches!(it.reason, Reason::InRolling | Reason::Paused));
         let stop = rollout.paused && rolls && phase == Phase::Progressing;
@@ -71,7 +71,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     }
     match phase {
         Phase::Initial | Phase::Disabled => {
-            // What changed while it was disabled, or was made anew, was nobody's business.
+            // Changes made while the Rollout was disabled or being recreated were unmanaged.
             change::take(cx, workload);
             cx.enter(Phase::Healthy, HEALTHY)
         }
@@ -92,7 +92,7 @@ pub(super) fn stand_aside(cx: &mut Reconcile<'_>, manager: &str) {
     cx.status.say(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
 }
 
-/// What a user has to mend first.
+/// A problem that the user must fix first.
 fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     let rollout = &cx.world.rollout;
     if let Some(what) = &rollout.not_served {
@@ -110,7 +110,7 @@ fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     if let Some(why) = &workload.unsupported {
         return Some(cx.explain(Obstacle::UnsupportedWorkload { error: why.clone() }));
     }
-    // The label first: by it the webhook is asked, which refuses such a change.
+    // Add the label first: it enables the webhook, which rejects such a change.
     if workload.recreates && workload.labelled {
         let cause = Obstacle::Recreates { workload: rollout.workload.clone() };
         return Some(cx.explain(cause).remedy(Remedy::UseRollingUpdate));
@@ -132,15 +132,15 @@ fn missing(cx: &mut Reconcile<'_>, phase: Phase) -> Flow {
     Flow::Rest
 }
 
-/// What hid the message is gone.
+/// Restores the message once the problem that replaced it is gone.
 fn speak_again(cx: &mut Reconcile<'_>, phase: Phase) {
     let release = cx.status.condition(ConditionKind::Progressing);
     let release = release.filter(|_| phase == Phase::Progressing);
     cx.status.message = release.map_or(HEALTHY, |condition| &condition.message).to_owned();
 }
 
-/// As long as the revision stays, generation and id may change. A roll back keeps its id to its end, though
-/// nothing is left to roll back then: under another one its batches would be gone through again.
+/// Generation and id may change while the revision stays. A rollback keeps its id to the end, even with
+/// nothing left to roll back, because a new id would repeat its batches.
 fn refresh(cx: &mut Reconcile<'_>, workload: &Workload) {
     let under_way = cx.status.phase == Some(Phase::Progressing);
     let Some(canary) = &mut cx.status.canary else { return };
@@ -225,7 +225,7 @@ fn terminate(cx: &mut Reconcile<'_>) -> Flow {
     if done { cx.act(Action::Forget) } else { Flow::Rest }
 }
 
-/// What may wait until there is nothing else to do.
+/// Housekeeping that can wait until the Rollout is idle.
 pub(super) fn upkeep(cx: &mut Reconcile<'_>) {
     let rollout = &cx.world.rollout;
     let stale = rollout.marked_hash.as_ref() != Some(&rollout.hash);

@@ -29,7 +29,7 @@ fn initialise(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
         return hold_again(cx);
     }
     if let Some(release) = cx.release() {
-        // Of a release before this one.
+        // Left over from an earlier release.
         return release::delete(cx, release);
     }
     if let Some(flow) = change::taken_back(cx, workload) {
@@ -84,11 +84,11 @@ fn roll(cx: &mut Reconcile<'_>, workload: &Workload, was_paused: bool) -> Flow {
     step::next(cx, workload)
 }
 
-/// All steps are done. What the last of them left over goes on by itself, and is awaited.
+/// All steps are done. Waits for any remaining Pods to update without further action.
 fn complete(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     let held = cx.release().is_some_and(|it| it.plan.partition.is_some() && !it.deleting);
     if held && change::changed(cx, workload) {
-        // Another change before this one was let go: letting go would let that one go too.
+        // Another change arrived before the hand-back, which would now release that change too.
         return cx.go_on(Stage::Rolling);
     }
     end(cx, workload, FinaliseCause::Succeeded)

@@ -28,11 +28,11 @@ fn wanted(cx: &Reconcile<'_>, workload: &Workload) -> Option<ReleasePlan> {
     })
 }
 
-/// Has the BatchRelease be as the current step asks; `None` where it is.
+/// Syncs the BatchRelease with the current step; `None` if it already matches.
 pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
     let wanted = wanted(cx, workload)?;
     let Some(release) = cx.release() else { return Some(cx.act(Action::Create(wanted))) };
-    // One that lets the workload go cannot be held back any more.
+    // A BatchRelease that is handing the workload back can no longer be stopped.
     let over = matches!(release.phase, Some(ReleasePhase::Finalizing | ReleasePhase::Completed));
     if release.deleting || over {
         return Some(delete(cx, release));
@@ -40,7 +40,7 @@ pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> 
     (!release.as_written || release.plan != wanted).then(|| cx.act(Action::Update(wanted)))
 }
 
-/// Has the current step be reached; `None` where it is, and its Pods are ready.
+/// Drives the current step; `None` once it is reached and its Pods are ready.
 pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
     if let Some(flow) = keep(cx, workload) {
         return Some(flow);
@@ -66,7 +66,7 @@ pub(super) fn delete(cx: &mut Reconcile<'_>, release: &BatchRelease) -> Flow {
     }
 }
 
-/// Has the batch that is under way stop where it is.
+/// Pauses the current batch in place.
 pub(super) fn pause(cx: &mut Reconcile<'_>) -> Flow {
     match cx.release() {
         Some(release) if !release.plan.paused && !release.deleting => {
@@ -76,7 +76,7 @@ pub(super) fn pause(cx: &mut Reconcile<'_>) -> Flow {
     }
 }
 
-/// Takes over what the BatchRelease says.
+/// Copies the BatchRelease's progress into the status.
 pub(super) fn read(cx: &mut Reconcile<'_>, workload: &Workload) {
     let Some(release) = cx.release() else { return };
     let Some(canary) = &mut cx.status.canary else { return };
@@ -91,8 +91,7 @@ pub(super) fn read(cx: &mut Reconcile<'_>, workload: &Workload) {
     }
 }
 
-/// In the original's words. While a batch is not ready, why not; a ready one has nothing to add but that it
-/// has got further than it was asked to.
+/// Uses the wording of OpenKruise Rollouts. An unready batch reports why; a ready one reports only a surplus.
 fn message(release: &BatchRelease) -> String {
     let BatchRelease { batch_state, observed_rollout_id, current_batch, message, .. } = release;
     let ready = *batch_state == Some(BatchState::Ready);

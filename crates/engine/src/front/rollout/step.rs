@@ -38,7 +38,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     }
 }
 
-/// Another `nextStepIndex` than the one that follows is a jump there; one that cannot be is put right.
+/// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected.
 fn jump(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
     let count = cx.step_count();
     let canary = cx.status.canary.as_mut()?;
@@ -72,7 +72,7 @@ fn stands(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
     cx.set_stage(Stage::Step { step: index, of: cx.step_count(), activity });
 }
 
-/// Waits for approval or for the clock, but for the end of a plan that ends with all Pods.
+/// Waits for approval or the timer, except after a final step that covers all Pods.
 fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -> Flow {
     let last = index == cx.step_count();
     if last && step.replicas == IntOrPercent::ALL {
@@ -104,8 +104,7 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
     release::keep(cx, workload).unwrap_or(Flow::Rest)
 }
 
-/// Approved. What was approved before its Pods were ready goes on when they are: an approval skips the
-/// pause, and nothing else.
+/// The step is approved. An approval only skips the pause, so the step still waits for its Pods to be ready.
 fn ready(cx: &mut Reconcile<'_>, workload: &Workload, index: u32) -> Flow {
     let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
     if let Some(flow) = release::reach(cx, workload).or(unhealthy) {

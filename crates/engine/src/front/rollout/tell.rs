@@ -4,7 +4,7 @@ use super::Reconcile;
 use super::status::{Canary, ConditionKind, Phase, Status, StepState};
 use crate::reason::Reason;
 
-/// Adds what follows from the status before and after.
+/// Adds the Events for the status change.
 pub(super) fn news(cx: &mut Reconcile<'_>) {
     let (old, new) = (&cx.world.status, cx.status.clone());
     let began = |reason: Reason| is(&new, reason) && !is(old, reason);

@@ -11,7 +11,7 @@ use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::reason::Reason;
 use crate::world::Workload;
 
-/// The StatefulSet stands as asked: reached, paused, or the next move.
+/// With the StatefulSet matching the spec, decides between done, paused and the next move.
 pub(super) fn advance(
     world: &World,
     context: &MoveContext<'_>,
@@ -36,7 +36,7 @@ pub(super) fn advance(
             let cause = PhaseCause::Settling { revision: workload.update_revision.clone() };
             return Assessment::act(world.explain(cause), action);
         }
-        // What cannot be seen is not yet true.
+        // Health that service discovery cannot confirm does not count.
         if let Some(why) = budget::unseen(inputs).filter(|_| account.moved() > 0) {
             return Assessment::new(Phase::InProgress, why.into());
         }
@@ -90,8 +90,8 @@ fn acting(context: &MoveContext<'_>, action: &Action, pacing: Option<Pacing>) ->
     PhaseCause::Updating { names, partition, updated, replicas, target, budget, pacing }
 }
 
-/// That the hold was lost is known from the status alone: no look in between may write another word
-/// over it, or the scale-up that shows the loss would end the pause.
+/// Only the status records that the hold was lost. No reconcile may overwrite that reason, or the scale-up
+/// that reveals the loss would end the pause.
 pub(super) fn still_lost(world: &World, assessment: Assessment) -> Assessment {
     let rollout = &world.rollout;
     if rollout.version_leak != VersionLeak::Prevent

@@ -4,8 +4,8 @@ use jiff::Timestamp;
 
 use super::{Phase, World};
 
-/// A change of percent, StatefulSet or identity begins a new rollout: the clocks start again, what was
-/// given up is taken up again. `None` where nothing begins.
+/// A change of percent, StatefulSet or identity starts a new rollout, which resets the clocks and retries
+/// after a failure. `None` if none starts.
 pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
     let (rollout, status) = (&world.rollout, &world.status);
     let template = status.desired_hash != rollout.desired_hash;
@@ -24,7 +24,7 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
     let mut renewed = world.clone();
     let asked = first || template || identity || percent || recreate;
     if asked {
-        // What was refused before is asked for again.
+        // Retry a previously rejected apply.
         renewed.outcome.apply_refused = None;
     }
     let status = &mut renewed.status;
@@ -36,7 +36,7 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
         status.stable_revision.clone_from(&status.update_revision);
     }
     if asked && world.workload.is_none() && !status.workload_name.is_empty() {
-        // Whatever was there is not missed: it is to be created, and what was applied went with it.
+        // Forget the old StatefulSet and its last apply, so that it is created rather than reported missing.
         status.workload_name.clear();
         renewed.outcome.applied = None;
     }

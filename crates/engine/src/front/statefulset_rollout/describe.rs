@@ -11,7 +11,7 @@ use crate::account::{Account, may_take_effect};
 use crate::action::Action;
 use crate::world::{Discovery, Pod, Uid};
 
-/// The part of the status that says what is.
+/// Fills in the status fields that describe observed state.
 pub(super) fn describe_world(
     status: &mut Status,
     world: &World,
@@ -38,7 +38,7 @@ pub(super) fn describe_world(
         status.spec_current = false;
         status.pods.clear();
         status.evicting.clear();
-        // Revisions are those of one StatefulSet: what is made in its place has its own.
+        // Revisions belong to one StatefulSet; a recreated one has its own.
         status.stable_revision.clear();
         status.update_revision.clear();
         (status.replicas, status.target_replicas, status.updated_replicas) = (0, 0, 0);
@@ -48,8 +48,8 @@ pub(super) fn describe_world(
     };
     status.workload_name.clone_from(&rollout.workload_name);
     let asked = applied(world).filter(|applied| applied.hash == rollout.desired_hash);
-    // What the server made of our apply is what was asked for, whatever it dropped or put in its own
-    // words: an unknown field, a default that a webhook insists on.
+    // The result of our apply counts as matching, even if the server dropped an unknown field or a webhook
+    // forced a default.
     let taken = asked.is_some_and(|applied| applied.generation == workload.generation);
     status.spec_current = asked.is_some() && (workload.matches || taken);
     if status.spec_current
@@ -75,7 +75,7 @@ pub(super) fn describe_world(
             .to_owned();
     }
     status.update_revision.clone_from(&workload.update_revision);
-    // Until the template that is asked for stands, the revisions are those of the one before.
+    // Until the desired template is applied, the revisions refer to the previous one.
     let current = workload.template_matches || taken;
     status.updated_replicas = if current { account.updated() } else { 0 };
     status.leaked_replicas = match rollout.version_leak {
@@ -85,7 +85,7 @@ pub(super) fn describe_world(
     status.pods = rows(account, &world.status.pods, current, now);
 }
 
-/// Writes the intent down: the UIDs that are about to go, beside those that have not been seen going.
+/// Records the UIDs about to be evicted, along with earlier ones whose deletion has not been observed.
 pub(super) fn announce(
     status: &mut Status,
     world: &World,
@@ -114,7 +114,7 @@ pub(super) fn announce(
     status.evicting = evicting.into_iter().collect();
     let ready =
         |uid: &Uid| world.pods.iter().any(|pod| pod.uid == *uid && pod.ready_since.is_some());
-    // What is opened, the StatefulSet controller takes at once.
+    // The StatefulSet controller starts replacing opened Pods at once.
     let opens = matches!(action, Some(Action::Open { .. }));
     if opens || victims.iter().any(|victim| ready(&victim.uid)) {
         status.last_eviction = Some(now);

@@ -9,7 +9,7 @@ use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::traits::KindTraits;
 use crate::world::{Uid, Workload};
 
-/// By ordinal alone: a StatefulSet's Pods go by nothing that they ask for themselves.
+/// A StatefulSet's Pods are ordered by ordinal alone, so deletion costs do not apply.
 static NO_COSTS: BTreeMap<Uid, i32> = BTreeMap::new();
 
 const REMEDIES: Remedies = Remedies {
@@ -18,7 +18,7 @@ const REMEDIES: Remedies = Remedies {
     cannot_hold: Remedy::StopPreventingLeaks,
 };
 
-/// The ground of a rollout over its StatefulSet.
+/// The mover inputs for a rollout's StatefulSet.
 pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
     let World { rollout, status, .. } = world;
     let facts = Facts {

@@ -6,14 +6,14 @@
 use super::{ConditionKind, Phase, Status};
 use crate::reason::Reason;
 
-/// One thing that is so and ought to be known.
+/// A current fact to report to users.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// About what; a new notice of a topic supersedes the one before.
+    /// The topic. A new notice supersedes the previous one on its topic.
     pub topic: Topic,
     /// CamelCase word for Events.
     pub reason: String,
-    /// Whether a person ought to look.
+    /// Whether the notice is a warning.
     pub warning: bool,
     /// A sentence.
     pub text: String,
@@ -30,12 +30,12 @@ pub enum Topic {
     Blocked,
     /// Which Pods leaked.
     Leaked,
-    /// What it names and this operator does not serve.
+    /// Integrations that the rollout names but this operator does not provide.
     NotGated,
 }
 
-/// Whether it cannot be said yet what it is a phase of: until the StatefulSet controller has seen the
-/// template, the revision in the status is that of the rollout before.
+/// Whether the phase's revision is still unknown. Until the StatefulSet controller observes the template, the
+/// status has the previous rollout's revision.
 fn unnamed(phase: Phase, status: &Status) -> bool {
     match (phase, status.reason_code) {
         (Phase::Pending, _) => true,
@@ -88,8 +88,8 @@ pub fn levels(status: &Status) -> Vec<Notice> {
     notices
 }
 
-/// The levels of `new` that `old` did not have. A phase is told again when what it is a phase of has
-/// changed, a block when its reason has, and not for every number in its sentence.
+/// The levels in `new` but not in `old`. A phase is reported again when its subject changes, and a block when
+/// its reason does, not whenever a number in the message changes.
 pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
     let before = levels(old);
     let same_rollout = old.update_revision == new.update_revision

@@ -13,8 +13,7 @@ use crate::world::{Discovery, Uid};
 
 /// The rows of `status.Pods`, from the account and what the rows said before.
 ///
-/// `current` says whether the template that is asked for is the one that the account speaks of; as
-/// long as it is not, no Pod runs it.
+/// `current` says whether the account refers to the desired template. If not, no Pod runs that template.
 pub(super) fn rows(
     account: &Account<'_>,
     old: &[PodRow],
@@ -112,7 +111,8 @@ pub(super) fn conditions(
     conditions
 }
 
-/// What the rollout names and this operator cannot serve: it gates nothing, but is said.
+/// Integrations that the rollout names but this operator does not provide. They are reported and block
+/// nothing.
 fn ungated(world: &World) -> Vec<String> {
     let mut said = Vec::new();
     if world.discovery == Discovery::NotConfigured {

@@ -9,15 +9,15 @@ use crate::explain::{Explanation, Remedy};
 use crate::mover::{self, MoveContext, partition};
 use crate::world::{Applied, ApplyRefused, Claim, Strategy};
 
-/// What was last applied to this StatefulSet, by the latest word.
+/// The most recent record of an apply to this StatefulSet.
 pub(super) fn applied(world: &World) -> Option<&Applied> {
     let words = [&world.outcome.applied, &world.status.applied];
     let this = |applied: &&Applied| world.workload.as_ref().is_none_or(|w| w.uid == applied.uid);
     words.into_iter().flatten().find(this)
 }
 
-/// Whether the caches must have seen our last write by now. What they hold is older than that write
-/// only because the cluster was set back to an earlier state.
+/// Whether the caches must have seen our last write by now. If they are still older, the cluster was restored
+/// to an earlier state.
 pub(super) fn caught_up(world: &World, now: Timestamp) -> bool {
     world.outcome.acted_at.is_none_or(|at| now.duration_since(at) >= world.settings.slow)
 }
@@ -26,8 +26,8 @@ pub(super) fn apply_refused(world: &World) -> Option<&ApplyRefused> {
     world.outcome.apply_refused.as_ref().filter(|r| r.hash == world.rollout.desired_hash)
 }
 
-/// That a write to the StatefulSet is tried again. It is cheap and may help; the pace is that of
-/// `too_early`.
+/// Reports that a write to the StatefulSet is being retried. Retries are cheap and may help; `too_early`
+/// paces them.
 pub(super) fn tried_again(
     world: &World,
     assessment: &Assessment,
@@ -47,7 +47,7 @@ pub(super) fn absent(world: &World, now: Timestamp) -> Assessment {
     let was_there =
         !world.status.workload_name.is_empty() && world.status.phase != Some(Phase::Pending);
     let made = world.outcome.applied.as_ref().is_some_and(|a| a.hash == rollout.desired_hash);
-    // One that was seen since is not on its way: somebody deleted it.
+    // If the StatefulSet has been observed since, it is not pending: someone deleted it.
     let seen = world.status.workload_name == rollout.workload_name;
     if made && !seen && !caught_up(world, now) {
         return Assessment::new(Phase::InProgress, world.explain(PhaseCause::Created));
@@ -91,8 +91,8 @@ pub(super) fn apply(world: &World, context: &MoveContext<'_>) -> Option<Assessme
     }
     let grows = rollout.replicas.is_some_and(|replicas| replicas > workload.replicas);
     if workload.template_matches && !grows {
-        // There is nothing to hold that is not held: drawn up above Pods that have moved, the partition
-        // would bring a lost one of them back at the old revision.
+        // Nothing more needs holding. With the partition raised above moved Pods, a lost one would be
+        // recreated at the old revision.
         let strategy = mover::keep(context.inputs, account);
         return Some(Assessment::act(why, Action::Apply { strategy }));
     }

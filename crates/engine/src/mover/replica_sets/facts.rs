@@ -2,7 +2,7 @@
 
 use crate::quantity::IntOrPercent;
 
-/// A Deployment as its ReplicaSets are sized by.
+/// The input for sizing a Deployment's ReplicaSets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deployment {
     /// `spec.replicas`.
@@ -43,7 +43,7 @@ pub struct ReplicaSet {
 }
 
 impl ReplicaSet {
-    /// Pods that are sure to stay available: what is still to be removed takes the others first.
+    /// Pods that are sure to stay available, given that a pending scale-down removes unavailable ones first.
     pub(super) fn sound(&self) -> u32 {
         self.available.min(self.size)
     }
@@ -97,7 +97,7 @@ impl Deployment {
         self.new_size().saturating_add(self.old_size())
     }
 
-    /// Pods there may be at once.
+    /// The maximum number of Pods.
     pub(super) fn most(&self) -> u32 {
         self.replicas.saturating_add(self.bounds.surge)
     }

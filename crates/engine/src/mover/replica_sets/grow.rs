@@ -8,9 +8,8 @@ pub(super) fn new(deployment: &Deployment) -> Option<ReplicaSetWrite> {
     let goal = goal(deployment);
     let size = deployment.new_size();
     let room = deployment.most().saturating_sub(deployment.pods());
-    // Never empty, though the surge be none: with a single ReplicaSet that has Pods, the Deployment's own
-    // controller gives it all of them, and takes back what has been taken away. Where there are more Pods
-    // than replicas, some go first.
+    // Never create it empty, even without a surge: if only one ReplicaSet has Pods, the Deployment controller
+    // scales it to all replicas and undoes our scale-down. If Pods exceed replicas, remove some first.
     let begins = goal > 0 && (room > 0 || deployment.pods() <= deployment.replicas);
     match &deployment.new {
         None if begins => Some(ReplicaSetWrite::Create { size: room.clamp(1, goal) }),

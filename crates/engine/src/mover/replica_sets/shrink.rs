@@ -4,7 +4,7 @@
 use super::facts::{Deployment, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};
 
-/// The next ReplicaSet to shrink; none where none has to; an error where one has to and may not.
+/// The next ReplicaSet to shrink; `None` if none needs to, or an error if one needs to but is blocked.
 pub(super) fn next(deployment: &Deployment) -> Result<Option<ReplicaSetWrite>, Wait> {
     let old = deployment.kept_old().saturating_sub(deployment.wanted_old());
     let new = deployment.new_size().saturating_sub(deployment.wanted_new());
