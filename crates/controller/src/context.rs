@@ -18,7 +18,7 @@ pub struct ControllerSettings {
     /// The engine's settings.
     pub engine: engine::world::Settings,
     /// The engine's settings for Rollouts.
-    pub rollout: engine::front::rollout::Settings,
+    pub rollout: engine::front::rollout::RolloutSettings,
     /// The feature gates.
     pub gates: Gates,
     /// The namespace to serve; `None` for all.
@@ -35,7 +35,7 @@ impl Default for ControllerSettings {
     fn default() -> Self {
         Self {
             engine: engine::world::Settings::default(),
-            rollout: engine::front::rollout::Settings::default(),
+            rollout: engine::front::rollout::RolloutSettings::default(),
             gates: Gates::default(),
             namespace: None,
             concurrency: 16,

@@ -4,7 +4,7 @@
 
 use engine::account::{PodRow, PodState};
 use engine::front::statefulset_rollout as inner;
-use engine::front::statefulset_rollout::{Build, Rollout};
+use engine::front::statefulset_rollout::{Build, PercentRollout};
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::world::{Applied, Uid};
@@ -25,10 +25,12 @@ use super::version::pod_version;
 const SHORT_ROWS_FROM: usize = 100;
 
 /// Converts the spec for the engine, and builds the desired StatefulSet.
-pub fn engine_rollout(resource: &StatefulsetRollout) -> Result<(Rollout, Desired), DesiredError> {
+pub fn engine_rollout(
+    resource: &StatefulsetRollout,
+) -> Result<(PercentRollout, Desired), DesiredError> {
     let desired = desired(resource)?;
     let spec = &resource.spec;
-    let rollout = Rollout {
+    let rollout = PercentRollout {
         namespace: desired.namespace().to_owned(),
         name: resource.name_any(),
         uid: Uid(resource.uid().unwrap_or_default()),

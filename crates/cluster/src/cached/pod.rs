@@ -1,7 +1,7 @@
 //! Cached Pods, decoded straight into the engine's type so that a full Pod is never stored.
 
 use api::bedrock::version::image_version;
-use engine::front::batch_release::Marks;
+use engine::front::batch_release::PodMarks;
 use engine::world::{Pod, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -21,12 +21,12 @@ pub struct CachedPod {
     /// The Pod as the engine sees it.
     pub pod: Pod,
     /// Its batch release labels.
-    pub marks: Marks,
+    pub marks: PodMarks,
     /// Its annotation `controller.kubernetes.io/pod-deletion-cost`.
     pub cost: Option<i32>,
     /// The `controller-revision-hash` label of a Deployment's Pod. OpenKruise sets it, but it is
     /// not that Pod's revision.
-    pub also_called: String,
+    pub aliases: String,
 }
 
 impl CachedPod {
@@ -45,8 +45,8 @@ impl CachedPod {
     pub fn is_equivalent(&self, other: &Self) -> bool {
         let same_version =
             Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
-        (&self.owner, &self.marks, self.cost, &self.also_called)
-            == (&other.owner, &other.marks, other.cost, &other.also_called)
+        (&self.owner, &self.marks, self.cost, &self.aliases)
+            == (&other.owner, &other.marks, other.cost, &other.aliases)
             && same_version == other.pod
     }
 }
@@ -187,7 +187,7 @@ impl From<Raw> for CachedPod {
         let owner = metadata.owner_references.into_iter().find(|owner| owner.controller);
         let of_deployment = owner.as_ref().is_some_and(|owner| owner.kind == "ReplicaSet");
         let labels = metadata.labels;
-        let (revision, also_called) = match of_deployment {
+        let (revision, aliases) = match of_deployment {
             true => (labels.template_hash, labels.revision),
             false => (labels.revision, String::new()),
         };
@@ -196,7 +196,7 @@ impl From<Raw> for CachedPod {
             true => image_version(image).to_owned(),
             false => labels.version,
         };
-        let marks = Marks {
+        let marks = PodMarks {
             rollout_id: labels.rollout_id,
             batch: labels.batch.parse().ok(),
             no_need_update: labels.no_need_update,
@@ -229,7 +229,7 @@ impl From<Raw> for CachedPod {
             pod,
             marks,
             cost: metadata.annotations.cost.parse().ok(),
-            also_called,
+            aliases,
         }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{self, BatchRelease};
 use api::bedrock::OWNER_ANNOTATION;
-use engine::front::batch_release::{Body, Control, Marks, Target, World};
+use engine::front::batch_release::{Control, PodMarks, Target, TargetWorkload, World};
 use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::Value;
@@ -107,7 +107,7 @@ pub fn observe(
     outcome
         .accepted
         .retain(|uid| pods.iter().any(|seen| seen.pod.uid == *uid && seen.pod.deletion.is_none()));
-    let marked = pods.iter().filter(|seen| seen.marks != Marks::default());
+    let marked = pods.iter().filter(|seen| seen.marks != PodMarks::default());
     let deadline = deadline(live.as_ref().map(|live| &live.object["spec"]));
     let mut asked = batches::engine_release(&release, deadline);
     if let Some(workload) = &seen.workload {
@@ -150,7 +150,7 @@ pub fn observe(
 /// A workload with its Pods.
 struct Found<'a> {
     live: LiveWorkload,
-    body: Body,
+    body: TargetWorkload,
     pods: Vec<&'a CachedPod>,
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::batches;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
-use engine::front::statefulset_rollout::{Rollout, World};
+use engine::front::statefulset_rollout::{PercentRollout, World};
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Pod, Settings, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -95,7 +95,7 @@ pub fn observe(
 }
 
 /// The rollout that manages the StatefulSet `set`, and the StatefulSet that it asks for.
-pub fn manager(caches: &Caches, set: Key) -> Option<(Rollout, Desired)> {
+pub fn manager(caches: &Caches, set: Key) -> Option<(PercentRollout, Desired)> {
     let stores = caches.lock();
     let set = WorkloadKey::new(Kind::StatefulSet, set);
     let owner = stores.workload(&set)?.meta.annotations.get(OWNER_ANNOTATION)?;
@@ -145,7 +145,7 @@ struct Related<'a> {
     stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
-    asked: Rollout,
+    asked: PercentRollout,
     desired: Result<Desired, String>,
     set: Option<Snapshot<'a>>,
     drift: Vec<String>,
@@ -211,7 +211,10 @@ impl Related<'_> {
 }
 
 /// The spec for the engine, and the desired StatefulSet or why it cannot be built.
-fn asked(key: &Key, rollout: &StatefulsetRollout) -> Option<(Rollout, Result<Desired, String>)> {
+fn asked(
+    key: &Key,
+    rollout: &StatefulsetRollout,
+) -> Option<(PercentRollout, Result<Desired, String>)> {
     let error = match bedrock::engine_rollout(rollout) {
         Ok((asked, desired)) => return Some((asked, Ok(desired))),
         Err(error) => error,

@@ -1,7 +1,7 @@
 //! Advanced DaemonSets, those of Kruise: held and moved by their partition, a count of Pods or a part of them;
 //! under OnDelete by eviction.
 
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::traits::KindTraits;
 use engine::world::Strategy;
 use serde_json::Value;
@@ -28,7 +28,7 @@ static PATCHER: ByPartition = ByPartition {
 struct AdvancedDaemonSets;
 
 impl Reader for AdvancedDaemonSets {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let object = &snapshot.object;
         let saved = PATCHER.own(object);
         let partitioned_scaling = match saved {
@@ -40,9 +40,10 @@ impl Reader for AdvancedDaemonSets {
         let traits = KindTraits { partitioned_scaling, ..KindTraits::ADVANCED_DAEMON_SET };
         let mechanism = Mechanism::Pods { traits, saved };
         let (strategy, most) = (PATCHER.strategy(object), PATCHER.max_unavailable(object));
-        let spoilt = PATCHER.corrupt_annotation(&snapshot.object);
-        let body = revisions::body(snapshot, strategy, most, mechanism, claimed, spoilt);
-        Body { stopped: PATCHER.stopped(&snapshot.object), ..body }
+        let corrupt_annotation = PATCHER.corrupt_annotation(&snapshot.object);
+        let body =
+            revisions::body(snapshot, strategy, most, mechanism, claimed, corrupt_annotation);
+        TargetWorkload { stopped: PATCHER.stopped(&snapshot.object), ..body }
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::traits::KindTraits;
 use engine::world::Workload;
 use jiff::SignedDuration;
@@ -29,7 +29,7 @@ static PATCHER: ByPartition = ByPartition {
 struct AdvancedStatefulSets;
 
 impl Reader for AdvancedStatefulSets {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let traits = match unordered(snapshot.spec()) {
             true => KindTraits::UNORDERED_STATEFUL_SET,
             false => KindTraits::ADVANCED_STATEFUL_SET,

@@ -2,7 +2,7 @@
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
-use engine::admit::workload::{Around, Leader, Release};
+use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -16,7 +16,7 @@ use crate::subject::WorkloadKey;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Surroundings {
     /// Who has a release of it.
-    pub around: Around,
+    pub around: Owners,
     /// Deployments: whether a ReplicaSet of it has Pods.
     pub running: Option<bool>,
     /// Deployments: pod-template-hash of the ReplicaSet to go back to from `new`.
@@ -34,11 +34,11 @@ pub fn surroundings(
     let waiting = stores.waiting_for();
     if !waiting.is_empty() {
         let why = format!("not yet listed: {}", waiting.join(", "));
-        return Surroundings { around: Around::Unknown(why), running: None, stable_revision: None };
+        return Surroundings { around: Owners::Unknown(why), running: None, stable_revision: None };
     }
     let leader = leader(&stores, workload, annotation(old, IN_PROGRESSING));
     let release = release(&stores, workload, annotation(old, CONTROL_INFO));
-    let around = Around::Known { leader: leader.map(described), release };
+    let around = Owners::Known { leader: leader.map(described), release };
     let uid = old["metadata"]["uid"].as_str().unwrap_or_default();
     let sets: Vec<&CachedReplicaSet> = stores.replica_sets.owned_by(uid).collect();
     let OwnedReplicaSets { running, stable } = workload.kind.adapter(old).reader.before(&sets, new);
@@ -79,7 +79,7 @@ pub(crate) fn leader<'a>(
     stores.named_by::<Rollout>(workload).min_by_key(rank)
 }
 
-fn described(seen: &Resource<Rollout>) -> Leader {
+fn described(seen: &Resource<Rollout>) -> ManagingRollout {
     let status = seen.object.as_ref().ok().and_then(|rollout| rollout.status.as_ref());
     let conditions = status.map(|status| status.conditions.as_slice()).unwrap_or_default();
     let reason = conditions.iter().find(|one| one.type_ == "Progressing");
@@ -91,7 +91,7 @@ fn described(seen: &Resource<Rollout>) -> Leader {
         _ => false,
     };
     let name = seen.meta.name.clone();
-    Leader { name, idle: is_idle(seen), ending, obstacle: obstacle(seen) }
+    ManagingRollout { name, idle: is_idle(seen), ending, obstacle: obstacle(seen) }
 }
 
 fn phase(seen: &Resource<Rollout>) -> &str {
@@ -116,13 +116,13 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
 }
 
 /// The BatchRelease that control-info names.
-fn release(stores: &Stores, workload: &WorkloadKey, control: Option<&str>) -> Release {
+fn release(stores: &Stores, workload: &WorkloadKey, control: Option<&str>) -> ReleaseState {
     let owner: Value =
         control.and_then(|owner| serde_json::from_str(owner).ok()).unwrap_or_default();
     let key = Key::new(&*workload.key.namespace, owner["name"].as_str().unwrap_or_default());
-    let Some(seen) = stores.releases.get(&key) else { return Release::None };
+    let Some(seen) = stores.releases.get(&key) else { return ReleaseState::None };
     if owner["uid"] != seen.meta.uid.as_str() {
-        return Release::None;
+        return ReleaseState::None;
     }
     let hands_back = |release: &BatchRelease| {
         let phase = release.status.as_ref().map(|status| status.phase.as_str());
@@ -130,8 +130,8 @@ fn release(stores: &Stores, workload: &WorkloadKey, control: Option<&str>) -> Re
     };
     let ending = seen.object.as_ref().is_ok_and(|release| hands_back(release));
     match ending || seen.meta.deletion_timestamp.is_some() {
-        true => Release::Ending,
-        false => Release::GoesOn,
+        true => ReleaseState::Ending,
+        false => ReleaseState::GoesOn,
     }
 }
 
@@ -199,11 +199,11 @@ mod tests {
         WorkloadKey::new(Kind::Deployment, Key::new("shop", "web"))
     }
 
-    fn around(caches: &Caches, annotations: &Value) -> (Option<Leader>, Release) {
+    fn around(caches: &Caches, annotations: &Value) -> (Option<ManagingRollout>, ReleaseState) {
         let object = json!({"metadata": {"uid": "u", "annotations": annotations}});
         match surroundings(caches, &web(), &object, &object).around {
-            Around::Known { leader, release } => (leader, release),
-            Around::Unknown(why) => panic!("{why}"),
+            Owners::Known { leader, release } => (leader, release),
+            Owners::Unknown(why) => panic!("{why}"),
         }
     }
 
@@ -262,7 +262,7 @@ mod tests {
 
     #[test]
     fn control_info_counts_for_as_long_as_its_release_is_there() {
-        fn check(release: &Value, uid: &str, expect: Release) {
+        fn check(release: &Value, uid: &str, expect: ReleaseState) {
             let caches = caches(&[], std::slice::from_ref(release), &[]);
             let control = json!({"name": "web", "uid": uid}).to_string();
             let found = around(&caches, &json!({CONTROL_INFO: control})).1;
@@ -280,15 +280,15 @@ mod tests {
                 "status": {"phase": phase, "canaryStatus": {"currentBatch": 0}},
             })
         };
-        check(&release(json!(0), "Progressing"), "r", Release::GoesOn);
-        check(&release(json!(0), "Progressing"), "another", Release::None);
-        check(&release(json!(0), "Completed"), "r", Release::Ending);
-        check(&release(Value::Null, "Progressing"), "r", Release::Ending);
+        check(&release(json!(0), "Progressing"), "r", ReleaseState::GoesOn);
+        check(&release(json!(0), "Progressing"), "another", ReleaseState::None);
+        check(&release(json!(0), "Completed"), "r", ReleaseState::Ending);
+        check(&release(Value::Null, "Progressing"), "r", ReleaseState::Ending);
         let mut deleted = release(json!(0), "Progressing");
         deleted["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:09:00Z");
-        check(&deleted, "r", Release::Ending);
+        check(&deleted, "r", ReleaseState::Ending);
         let free = around(&caches(&[], &[], &[]), &json!({}));
-        assert_eq!(free, (None, Release::None));
+        assert_eq!(free, (None, ReleaseState::None));
     }
 
     #[test]

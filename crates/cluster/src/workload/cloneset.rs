@@ -4,7 +4,7 @@
 //! The two API versions have different update strategies, so each has its adapter. One release can meet both:
 //! the webhook sees the version of the request, the controller the newest that is served.
 
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::traits::{First, KindTraits};
 use engine::world::Workload;
 use serde_json::{Value, json};
@@ -71,7 +71,7 @@ fn nest(mut strategy: Value) -> Value {
 struct CloneSets(ByPartition);
 
 impl Reader for CloneSets {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let named = named(snapshot);
         let replicas = number(&snapshot.spec()["replicas"], 1);
         let workload = Workload {
@@ -83,7 +83,7 @@ impl Reader for CloneSets {
         let mut body = status::body(&self.0, snapshot, workload, &named, mechanism, claimed);
         let others = [&snapshot.seen.status.update_revision, short(snapshot, &named.update)];
         let others = others.into_iter().filter(|it| **it != *named.update && !it.is_empty());
-        body.also_called = others.map(|it| it.to_owned()).collect();
+        body.aliases = others.map(|it| it.to_owned()).collect();
         body
     }
 

@@ -4,7 +4,7 @@ use api::batches::names::{
     CONTROL_INFO, DAEMONSET_ADVANCED_CONTROL, DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION,
     IN_PROGRESSING,
 };
-use engine::front::batch_release::{Body, HoldBy, Mechanism, Original};
+use engine::front::batch_release::{HoldBy, Mechanism, Original, TargetWorkload};
 use engine::traits::KindTraits;
 use engine::world::Strategy;
 use serde_json::{Value, json};
@@ -21,14 +21,14 @@ pub(super) const ADAPTER: Adapter = Adapter { reader: &DaemonSets, patcher: &Dae
 struct DaemonSets;
 
 impl Reader for DaemonSets {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let strategy = read(kind(&snapshot.object));
         let saved = annotation(&snapshot.object, DAEMONSET_ORIGINAL_STRATEGY).map(read);
         let max_unavailable =
             count(&snapshot.spec()["updateStrategy"]["rollingUpdate"]["maxUnavailable"]);
         let mechanism = Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved };
-        let spoilt = self.corrupt_annotation(&snapshot.object);
-        revisions::body(snapshot, strategy, max_unavailable, mechanism, claimed, spoilt)
+        let corrupt_annotation = self.corrupt_annotation(&snapshot.object);
+        revisions::body(snapshot, strategy, max_unavailable, mechanism, claimed, corrupt_annotation)
     }
 
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts {

@@ -7,9 +7,9 @@ use api::batches::names::{
     CONTROL_INFO, CONTROLLED_BY_ADVANCED, DEPLOYMENT_EXTRA_STATUS, DEPLOYMENT_STRATEGY,
     IN_PROGRESSING, STABLE_REVISION,
 };
-use engine::admit::workload::Strategy as Carried;
+use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{
-    Body, Deployment, ExtraStatus, HoldBy, Mechanism, Original, Rolling,
+    Deployment, ExtraStatus, HoldBy, Mechanism, Original, Rolling, TargetWorkload,
 };
 use engine::world::Strategy;
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ pub(super) const ADAPTER: Adapter = Adapter { reader: &Deployments, patcher: &De
 struct Deployments;
 
 impl Reader for Deployments {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let Snapshot { object: live, sets, pods, .. } = snapshot;
         let spec = &live["spec"];
         let template = fingerprint(&spec["template"]);
@@ -42,14 +42,14 @@ impl Reader for Deployments {
         let saved = saved(live).as_ref().and_then(bounds);
         let facts = |set: &CachedReplicaSet| replica_sets::facts(set, replicas);
         let stable_set = stable.as_ref().and_then(|hash| old.iter().find(|set| set.hash() == hash));
-        Body {
+        TargetWorkload {
             workload: engine(snapshot, replicas, Strategy::RollingUpdate { partition: 0 }, &update),
-            also_called: also_called(&template, &update, pods),
+            aliases: aliases(&template, &update, pods),
             control: claimed.control,
             in_progressing: claimed.in_progressing,
             max_unavailable: saved.or(rolling).map(|rolling| rolling.max_unavailable),
             stopped: false,
-            spoilt: self.corrupt_annotation(live),
+            corrupt_annotation: self.corrupt_annotation(live),
             mechanism: Mechanism::Deployment(Deployment {
                 paused: spec["paused"] == true,
                 recreate: recreates(live),
@@ -86,8 +86,8 @@ impl Reader for Deployments {
         }
     }
 
-    fn update_type(&self, object: &Value) -> Carried {
-        if recreates(object) { Carried::Recreate } else { Carried::Rolling }
+    fn update_type(&self, object: &Value) -> UpdateMode {
+        if recreates(object) { UpdateMode::Recreate } else { UpdateMode::Rolling }
     }
 
     fn before(&self, sets: &[&CachedReplicaSet], new: &Value) -> OwnedReplicaSets {
@@ -241,10 +241,10 @@ fn has_pods(set: &CachedReplicaSet) -> bool {
 
 /// Other words for the revision: what it would be called before its ReplicaSet is made, and what another
 /// manager has labelled its Pods with.
-fn also_called(template: &str, update: &str, pods: &[&CachedPod]) -> Vec<String> {
+fn aliases(template: &str, update: &str, pods: &[&CachedPod]) -> Vec<String> {
     let planned = (0..NAMES).map(|nth| replica_sets::hash(template, nth));
     let of_it = pods.iter().filter(|pod| pod.pod.revision == update);
-    let labelled = of_it.map(|pod| pod.also_called.clone()).filter(|label| !label.is_empty());
+    let labelled = of_it.map(|pod| pod.aliases.clone()).filter(|label| !label.is_empty());
     let words: BTreeSet<String> = planned.chain(labelled).filter(|word| word != update).collect();
     words.into_iter().collect()
 }

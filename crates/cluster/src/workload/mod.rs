@@ -39,8 +39,8 @@ pub use template::template_differs;
 use std::collections::BTreeSet;
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
-use engine::admit::workload::Strategy as Carried;
-use engine::front::batch_release::{Body, Control, HoldBy, Original};
+use engine::admit::workload::UpdateMode;
+use engine::front::batch_release::{Control, HoldBy, Original, TargetWorkload};
 use engine::quantity::IntOrPercent;
 use engine::world::{Claim, PodManagement, Strategy, Uid, Workload};
 use jiff::SignedDuration;
@@ -144,7 +144,7 @@ pub struct ExtraMetadata {
 /// The half of an adapter that reads.
 pub(crate) trait Reader: Sync {
     /// The workload as a BatchRelease sees it.
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body;
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload;
 
     /// The workload as a Rollout sees it. `stable` is the revision that the current release began with.
     fn read(&self, snapshot: &Snapshot<'_>, stable: Option<&str>) -> WorkloadCounts;
@@ -155,10 +155,10 @@ pub(crate) trait Reader: Sync {
     }
 
     /// How the workload's own controller rolls out a change.
-    fn update_type(&self, object: &Value) -> Carried {
+    fn update_type(&self, object: &Value) -> UpdateMode {
         match object["spec"]["updateStrategy"]["type"].as_str() {
-            Some("OnDelete") => Carried::OnDelete,
-            _ => Carried::Rolling,
+            Some("OnDelete") => UpdateMode::OnDelete,
+            _ => UpdateMode::Rolling,
         }
     }
 
@@ -283,7 +283,7 @@ impl Kind {
     }
 
     /// How the workload's own controller rolls out a change.
-    pub fn update_type(self, object: &Value) -> Carried {
+    pub fn update_type(self, object: &Value) -> UpdateMode {
         self.adapter(object).reader.update_type(object)
     }
 

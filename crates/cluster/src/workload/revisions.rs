@@ -2,7 +2,7 @@
 //! status does not say what they ran before; that of a native DaemonSet not even what its template is called.
 
 use api::batches::names::{CONTROL_INFO, DAEMONSET_REVISION, IN_PROGRESSING};
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy;
 use serde_json::Value;
@@ -18,8 +18,8 @@ pub(super) fn body(
     max_unavailable: Option<IntOrPercent>,
     mechanism: Mechanism,
     claimed: Ownership,
-    spoilt: Option<String>,
-) -> Body {
+    corrupt_annotation: Option<String>,
+) -> TargetWorkload {
     let update = update(snapshot);
     let hash = update.as_deref().unwrap_or_default();
     let named = snapshot.revisions.iter().filter(|it| !hash.is_empty() && it.hash() == hash);
@@ -29,15 +29,15 @@ pub(super) fn body(
         // Its status speaks of a revision that the watch has not brought yet.
         workload.observed_generation = -1;
     }
-    Body {
+    TargetWorkload {
         workload,
-        also_called: named.map(|revision| revision.meta.name.clone()).collect(),
+        aliases: named.map(|revision| revision.meta.name.clone()).collect(),
         stable_revision: stable(snapshot, hash),
         control: claimed.control,
         in_progressing: claimed.in_progressing,
         max_unavailable,
         stopped: false,
-        spoilt,
+        corrupt_annotation,
         mechanism,
     }
 }

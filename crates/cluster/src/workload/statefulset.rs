@@ -1,6 +1,6 @@
 //! StatefulSets: held and moved by their partition; under OnDelete by eviction.
 
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::traits::KindTraits;
 use engine::world::{Claim, PodManagement, Workload};
 use serde_json::Value;
@@ -25,7 +25,7 @@ static PATCHER: ByPartition = ByPartition {
 struct StatefulSets;
 
 impl Reader for StatefulSets {
-    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> Body {
+    fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let saved = PATCHER.own(&snapshot.object);
         let mechanism = Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved };
         status::body(

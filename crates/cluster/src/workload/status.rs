@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::front::batch_release::{Body, Mechanism};
+use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::world::{Pod, Workload};
 
 use super::partition::ByPartition;
@@ -32,18 +32,18 @@ pub(super) fn body(
     named: &StatusRevisions,
     mechanism: Mechanism,
     claimed: Ownership,
-) -> Body {
+) -> TargetWorkload {
     let stable = stable(by, snapshot, named, None);
-    Body {
+    TargetWorkload {
         workload,
         // A status of the original names it by its ControllerRevision, which is what its Pods carry.
-        also_called: Vec::new(),
+        aliases: Vec::new(),
         stable_revision: Some(stable).filter(|it| !it.is_empty()),
         control: claimed.control,
         in_progressing: claimed.in_progressing,
         max_unavailable: by.max_unavailable(&snapshot.object),
         stopped: by.stopped(&snapshot.object),
-        spoilt: by.corrupt_annotation(&snapshot.object),
+        corrupt_annotation: by.corrupt_annotation(&snapshot.object),
         mechanism,
     }
 }

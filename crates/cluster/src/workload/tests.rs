@@ -218,13 +218,18 @@ fn a_held_statefulset_stays_held_and_what_is_asked_for_is_kept() {
 #[test]
 fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is_applied() {
     fn check(kind: Kind, name: &str, object: &Value, asked: Value) {
-        let spoilt = with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
+        let corrupt_annotation =
+            with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
         let patcher = kind.adapter(object).patcher;
-        assert_eq!(patcher.corrupt_annotation(&spoilt).as_deref(), Some(name), "{kind:?}");
-        let new = with(&spoilt, json!({ "spec": asked }));
-        let found = with(&new, kind.keep_held(&spoilt, &new, KeepHeld::default()));
+        assert_eq!(
+            patcher.corrupt_annotation(&corrupt_annotation).as_deref(),
+            Some(name),
+            "{kind:?}"
+        );
+        let new = with(&corrupt_annotation, json!({ "spec": asked }));
+        let found = with(&new, kind.keep_held(&corrupt_annotation, &new, KeepHeld::default()));
         assert_eq!(patcher.corrupt_annotation(&found), None, "{kind:?}: {found}");
-        let gone = with(&spoilt, json!({"metadata": {"annotations": {name: null}}}));
+        let gone = with(&corrupt_annotation, json!({"metadata": {"annotations": {name: null}}}));
         assert_eq!(
             patcher.corrupt_annotation(&gone),
             None,

@@ -88,7 +88,7 @@ impl Stage {
 
     fn look(&self) -> Observed {
         let key = Key::new("shop", "web");
-        let seen = observe(&self.caches, &key, &engine::front::rollout::Settings::default());
+        let seen = observe(&self.caches, &key, &engine::front::rollout::RolloutSettings::default());
         seen.expect("the Rollout can be looked at")
     }
 

@@ -3,7 +3,7 @@
 use cluster::observe::{batch_release, rollout, statefulset_rollout};
 use cluster::{Front, Key, PendingWrites};
 use engine::admit::ending;
-use engine::front::rollout::{Settings, World};
+use engine::front::rollout::{RolloutSettings, World};
 use engine::world::Outcome;
 use serde_json::Value;
 
@@ -48,7 +48,7 @@ pub(super) fn disabled(admission: &Webhook, object: &Value) -> Vec<String> {
 
 fn rollout_world(admission: &Webhook, key: &Key) -> Option<World> {
     let freeze_on_deletion = admission.gates.keep_workload_paused_on_rollout_deletion;
-    let settings = Settings { freeze_on_deletion, ..Settings::default() };
+    let settings = RolloutSettings { freeze_on_deletion, ..RolloutSettings::default() };
     rollout::observe(&admission.triggers.caches, key, &settings).map(|it| it.world)
 }
 

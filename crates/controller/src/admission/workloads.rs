@@ -5,7 +5,7 @@ use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID};
 use cluster::kind::Owns;
 use cluster::workload::{HoldRequest, KeepHeld, annotation, surroundings, template_differs};
 use cluster::{Key, Kind, WorkloadKey};
-use engine::admit::workload::{Marks, Update, Verdict, judge as decide};
+use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as decide};
 use serde_json::Value;
 
 use super::Webhook;
@@ -35,13 +35,13 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         return ReviewResult::default();
     }
     match decide(&asked, &around.around) {
-        Verdict::Pass => ReviewResult::default(),
-        Verdict::Hold { rollout } => {
+        WorkloadVerdict::Pass => ReviewResult::default(),
+        WorkloadVerdict::Hold { rollout } => {
             let stable_revision = around.stable_revision.as_deref();
             let by = HoldRequest { stable_revision, ..HoldRequest::before(&rollout) };
             changed(kind.hold(new, &by), "held")
         }
-        Verdict::KeepHeld { restart, mark, control } => {
+        WorkloadVerdict::KeepHeld { restart, mark, control } => {
             let keep = KeepHeld { restart, mark, control };
             let change = kind.keep_held(old, new, keep);
             // Warn a user who unpauses or lowers the partition, or they would wait for Pods in
@@ -50,8 +50,8 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
             let warnings = taken_back.then(|| stays_held(&workload, old)).into_iter().collect();
             ReviewResult { warnings, ..changed(change, "kept-held") }
         }
-        Verdict::Deny { later: true, message } => ReviewResult::unavailable(message),
-        Verdict::Deny { later: false, message } => ReviewResult::invalid(message),
+        WorkloadVerdict::Deny { later: true, message } => ReviewResult::unavailable(message),
+        WorkloadVerdict::Deny { later: false, message } => ReviewResult::invalid(message),
     }
 }
 
@@ -89,7 +89,7 @@ fn asked(workload: &WorkloadKey, old: &Value, new: &Value, running: Option<bool>
     }
 }
 
-fn marks(object: &Value) -> Marks {
+fn marks(object: &Value) -> WorkloadMarks {
     let has = |name| annotation(object, name).is_some();
-    Marks { in_progressing: has(IN_PROGRESSING), control: has(CONTROL_INFO) }
+    WorkloadMarks { in_progressing: has(IN_PROGRESSING), control: has(CONTROL_INFO) }
 }

@@ -5,7 +5,7 @@ use cluster::kind::Owns;
 use cluster::kruise_manager::Running;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
 use cluster::{Key, Proceed, Subject, status};
-use engine::front::rollout::{Action, Change, Phase, Settings, Status, decide};
+use engine::front::rollout::{Action, Change, Phase, RolloutSettings, Status, decide};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
@@ -35,7 +35,7 @@ pub(super) async fn reconcile(
     let caches = &*context.triggers.caches;
     caches.prune_pending(&mut state.unseen);
     let gates = context.settings.gates;
-    let settings = Settings {
+    let settings = RolloutSettings {
         freeze_on_deletion: gates.keep_workload_paused_on_rollout_deletion,
         ..context.settings.rollout
     };

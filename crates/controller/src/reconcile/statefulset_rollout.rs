@@ -4,7 +4,7 @@ use cluster::act::statefulset_rollout::act;
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Event, Front, Key, Proceed, Subject, status};
 use engine::action::Action;
-use engine::front::statefulset_rollout::notice::{self, Notice, Topic};
+use engine::front::statefulset_rollout::notice::{self, Topic, TopicNotice};
 use engine::front::statefulset_rollout::{Decision, Phase, Status, manual_edit};
 use jiff::Timestamp;
 use tracing::{debug, info};
@@ -126,7 +126,7 @@ fn log(key: &Key, before: &Status, after: &Status) {
     info!(rollout = %key, from = name(before.phase), to = name(after.phase), reason, "phase changed");
 }
 
-fn to_event(notice: Notice) -> Event {
+fn to_event(notice: TopicNotice) -> Event {
     let action = match notice.topic {
         Topic::Phase => "Rollout",
         Topic::Group => "MovePods",

@@ -21,18 +21,18 @@ pub struct Update {
     /// Whether the annotation `rollouts.kruise.io/rollout-id` changes to another id.
     pub id: bool,
     /// Release marks before the update.
-    pub before: Marks,
+    pub before: WorkloadMarks,
     /// Release marks after the update.
-    pub after: Marks,
+    pub after: WorkloadMarks,
     /// How its own controller would carry the change out.
-    pub strategy: Strategy,
+    pub strategy: UpdateMode,
     /// Deployments: whether a ReplicaSet of it has Pods; `None` of other kinds, and where it is not known.
     pub running: Option<bool>,
 }
 
 /// The release marks on a workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Marks {
+pub struct WorkloadMarks {
     /// `rollouts.kruise.io/in-progressing`.
     pub in_progressing: bool,
     /// `batchrelease.rollouts.kruise.io/control-info`.
@@ -41,15 +41,15 @@ pub struct Marks {
 
 impl Update {
     /// The marks that this update removes.
-    fn gone(&self) -> Marks {
-        Marks {
+    fn gone(&self) -> WorkloadMarks {
+        WorkloadMarks {
             in_progressing: self.before.in_progressing && !self.after.in_progressing,
             control: self.before.control && !self.after.control,
         }
     }
 }
 
-impl Marks {
+impl WorkloadMarks {
     fn any(self) -> bool {
         self.in_progressing || self.control
     }
@@ -57,7 +57,7 @@ impl Marks {
 
 /// How a workload's own controller carries a change out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Strategy {
+pub enum UpdateMode {
     /// Some Pods after the others.
     Rolling,
     /// All at once.
@@ -68,21 +68,21 @@ pub enum Strategy {
 
 /// The Rollout and BatchRelease that manage the workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Around {
+pub enum Owners {
     /// Not known yet, with the reason.
     Unknown(String),
     /// According to the caches.
     Known {
         /// The Rollout that names it and has come first.
-        leader: Option<Leader>,
+        leader: Option<ManagingRollout>,
         /// The BatchRelease of its control-info.
-        release: Release,
+        release: ReleaseState,
     },
 }
 
 /// The state of the BatchRelease that the workload's control-info names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Release {
+pub enum ReleaseState {
     /// There is none, or none any more.
     None,
     /// Being deleted, or asked to hand the workload back.
@@ -93,7 +93,7 @@ pub enum Release {
 
 /// A Rollout.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Leader {
+pub struct ManagingRollout {
     /// Its name.
     pub name: String,
     /// Whether it does not hold changes: `disabled`, or being deleted.
@@ -107,7 +107,7 @@ pub struct Leader {
 
 /// The answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum WorkloadVerdict {
     /// Allow unchanged.
     Pass,
     /// Allow, adding this Rollout's mark and a hold before any Pod moves.
@@ -134,33 +134,38 @@ pub enum Verdict {
 }
 
 /// Judges the update of a workload.
-pub fn judge(update: &Update, around: &Around) -> Verdict {
+pub fn judge(update: &Update, around: &Owners) -> WorkloadVerdict {
     if update.deleting {
-        return Verdict::Pass;
+        return WorkloadVerdict::Pass;
     }
     match around {
-        Around::Unknown(why) => unknown(update, why),
-        Around::Known { leader, release } => known(update, leader.as_ref(), *release),
+        Owners::Unknown(why) => unknown(update, why),
+        Owners::Known { leader, release } => known(update, leader.as_ref(), *release),
     }
 }
 
-fn known(update: &Update, leader: Option<&Leader>, release: Release) -> Verdict {
+fn known(
+    update: &Update,
+    leader: Option<&ManagingRollout>,
+    release: ReleaseState,
+) -> WorkloadVerdict {
     let (before, gone) = (update.before, update.gone());
     let holds = leader.filter(|leader| !leader.idle);
     if !before.any() {
         return match holds {
             Some(leader) if update.template || update.id => begin(update, leader),
-            _ => Verdict::Pass,
+            _ => WorkloadVerdict::Pass,
         };
     }
-    if leader.is_none() && release == Release::None {
+    if leader.is_none() && release == ReleaseState::None {
         // The release that held the workload is gone, so its owner controls it again.
-        return Verdict::Pass;
+        return WorkloadVerdict::Pass;
     }
-    let (led, releasing) = (holds.is_some_and(|leader| !leader.ending), release == Release::GoesOn);
+    let (led, releasing) =
+        (holds.is_some_and(|leader| !leader.ending), release == ReleaseState::GoesOn);
     if update.template && (holds.is_some() || releasing) {
         // This applies even just before a hand-back, which would otherwise release a different template.
-        return Verdict::KeepHeld {
+        return WorkloadVerdict::KeepHeld {
             restart: true,
             mark: gone.in_progressing && holds.is_some(),
             control: gone.control && releasing,
@@ -171,16 +176,16 @@ fn known(update: &Update, leader: Option<&Leader>, release: Release) -> Verdict 
     let control = gone.control && releasing;
     let given_back = gone.control || (gone.in_progressing && !before.control);
     if given_back && !mark && !control {
-        return Verdict::Pass;
+        return WorkloadVerdict::Pass;
     }
-    Verdict::KeepHeld { restart: false, mark, control }
+    WorkloadVerdict::KeepHeld { restart: false, mark, control }
 }
 
 /// The first change to a workload with no release in progress.
-fn begin(update: &Update, leader: &Leader) -> Verdict {
+fn begin(update: &Update, leader: &ManagingRollout) -> WorkloadVerdict {
     if update.replicas == 0 || update.running == Some(false) {
         // Nothing runs that could be replaced in batches.
-        return Verdict::Pass;
+        return WorkloadVerdict::Pass;
     }
     let (workload, rollout) = (&update.name, &leader.name);
     if let Some(why) = &leader.obstacle {
@@ -189,20 +194,20 @@ fn begin(update: &Update, leader: &Leader) -> Verdict {
             "{workload} is managed by Rollout {rollout}, which cannot release it ({why}): fix the Rollout, \
              or disable it first"
         );
-        return Verdict::Deny { later: false, message };
+        return WorkloadVerdict::Deny { later: false, message };
     }
-    if update.strategy == Strategy::Recreate && update.template {
+    if update.strategy == UpdateMode::Recreate && update.template {
         let message = format!(
             "{workload} is released in batches by Rollout {rollout}, and its strategy Recreate replaces all \
              Pods at once: set spec.strategy.type to RollingUpdate, or disable the Rollout first"
         );
-        return Verdict::Deny { later: false, message };
+        return WorkloadVerdict::Deny { later: false, message };
     }
-    Verdict::Hold { rollout: rollout.clone() }
+    WorkloadVerdict::Hold { rollout: rollout.clone() }
 }
 
 /// Decides from the workload's marks alone.
-fn unknown(update: &Update, why: &str) -> Verdict {
+fn unknown(update: &Update, why: &str) -> WorkloadVerdict {
     let (before, gone) = (update.before, update.gone());
     if !before.any() && (update.template || update.id) {
         let message = format!(
@@ -210,12 +215,16 @@ fn unknown(update: &Update, why: &str) -> Verdict {
              a Rollout manages it ({why}): try again",
             update.name
         );
-        return Verdict::Deny { later: true, message };
+        return WorkloadVerdict::Deny { later: true, message };
     }
     // Replacing the whole object removes both marks; a hand-back removes one.
     let given_back = gone.in_progressing != gone.control;
     if !before.any() || (given_back && !update.template) {
-        return Verdict::Pass;
+        return WorkloadVerdict::Pass;
     }
-    Verdict::KeepHeld { restart: update.template, mark: gone.in_progressing, control: gone.control }
+    WorkloadVerdict::KeepHeld {
+        restart: update.template,
+        mark: gone.in_progressing,
+        control: gone.control,
+    }
 }

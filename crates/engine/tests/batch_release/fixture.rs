@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use engine::front::batch_release::{
-    Baseline, BatchState, Body, Control, Decision, Deployment, Marks, Mechanism, Phase, Release,
-    Rolling, Status, Target, World, decide,
+    Baseline, BatchState, Control, Decision, Deployment, Mechanism, Phase, PodMarks, Release,
+    Rolling, Status, Target, TargetWorkload, World, decide,
 };
 use engine::health::Probation;
 use engine::quantity::IntOrPercent;
@@ -70,15 +70,15 @@ fn release(kind: &str) -> Release {
 
 fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
     let replicas = workload.replicas;
-    let body = Body {
+    let body = TargetWorkload {
         workload,
-        also_called: vec!["web-v2".into()],
+        aliases: vec!["web-v2".into()],
         stable_revision: Some("v1".into()),
         control: Control::Ours,
         in_progressing: true,
         max_unavailable: None,
         stopped: false,
-        spoilt: None,
+        corrupt_annotation: None,
         mechanism,
     };
     let world = World {
@@ -184,7 +184,7 @@ impl Fixture {
         self
     }
 
-    pub(crate) fn body(mut self, change: impl FnOnce(&mut Body)) -> Self {
+    pub(crate) fn body(mut self, change: impl FnOnce(&mut TargetWorkload)) -> Self {
         let Target::Found(body) = &mut self.world.target else { panic!("no workload") };
         change(body);
         self
@@ -278,7 +278,7 @@ impl Fixture {
             let mut pods = self.world.pods.iter();
             let pod = pods.find(|pod| pod.ordinal == *number).expect("a Pod of that number");
             let marks = self.world.marks.entry(pod.uid.clone()).or_default();
-            *marks = Marks { rollout_id: id.into(), batch: Some(*batch), ..marks.clone() };
+            *marks = PodMarks { rollout_id: id.into(), batch: Some(*batch), ..marks.clone() };
         }
         self
     }

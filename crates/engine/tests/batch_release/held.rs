@@ -2,12 +2,12 @@
 //! worst, and in another way than the engine does.
 
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, Body, Mechanism, World};
+use engine::front::batch_release::{Action, Mechanism, TargetWorkload, World};
 use engine::traits::{First, Holds, KindTraits, Places};
 use engine::world::{Pod, Strategy, Uid};
 
 /// The update strategy that stands after a write.
-pub(crate) fn strategy_after(body: &Body, action: &Action) -> Strategy {
+pub(crate) fn strategy_after(body: &TargetWorkload, action: &Action) -> Strategy {
     match action {
         Action::Move(PodAction::Open { partition, .. }) => {
             Strategy::RollingUpdate { partition: *partition }
@@ -17,7 +17,7 @@ pub(crate) fn strategy_after(body: &Body, action: &Action) -> Strategy {
     }
 }
 
-fn traits(body: &Body) -> Option<KindTraits> {
+fn traits(body: &TargetWorkload) -> Option<KindTraits> {
     match body.mechanism {
         Mechanism::Pods { traits, .. } => Some(traits),
         Mechanism::Deployment(_) => None,
@@ -25,7 +25,7 @@ fn traits(body: &Body) -> Option<KindTraits> {
 }
 
 /// The place of a Pod of an ordered set among those that there ought to be.
-fn index(body: &Body, pod: &Pod) -> Option<usize> {
+fn index(body: &TargetWorkload, pod: &Pod) -> Option<usize> {
     body.workload.ordinals().position(|ordinal| ordinal == pod.ordinal)
 }
 
@@ -35,7 +35,12 @@ struct Staying<'a> {
     old: Vec<&'a Pod>,
 }
 
-fn staying<'a>(world: &'a World, body: &Body, traits: KindTraits, taken: &[Uid]) -> Staying<'a> {
+fn staying<'a>(
+    world: &'a World,
+    body: &TargetWorkload,
+    traits: KindTraits,
+    taken: &[Uid],
+) -> Staying<'a> {
     let stays = |pod: &&Pod| {
         let goes = pod.deletion.is_some()
             || world.outcome.accepted.contains(&pod.uid)
@@ -52,7 +57,7 @@ fn staying<'a>(world: &'a World, body: &Body, traits: KindTraits, taken: &[Uid])
 
 /// The old Pods that the workload's own controller may replace under a strategy; where it is not known which,
 /// ready ones.
-pub(crate) fn open(world: &World, body: &Body, strategy: Strategy) -> Vec<Uid> {
+pub(crate) fn open(world: &World, body: &TargetWorkload, strategy: Strategy) -> Vec<Uid> {
     let (Strategy::RollingUpdate { partition }, Some(traits)) = (strategy, traits(body)) else {
         return Vec::new();
     };
@@ -80,7 +85,7 @@ pub(crate) fn open(world: &World, body: &Body, strategy: Strategy) -> Vec<Uid> {
 /// How many are updated, and how many will come up so, where Pods are counted alone.
 fn come(
     world: &World,
-    body: &Body,
+    body: &TargetWorkload,
     taken: &[Uid],
     partition: u32,
     traits: KindTraits,
@@ -97,7 +102,12 @@ fn come(
 }
 
 /// How many end up at the update revision if these are taken and nobody does anything more.
-pub(crate) fn moved(world: &World, body: &Body, taken: &[Uid], strategy: Strategy) -> u32 {
+pub(crate) fn moved(
+    world: &World,
+    body: &TargetWorkload,
+    taken: &[Uid],
+    strategy: Strategy,
+) -> u32 {
     let Some(traits) = traits(body) else { return 0 };
     let (partition, two) = match strategy {
         Strategy::OnDelete => (0, false),

@@ -2,7 +2,7 @@
 
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{
-    Action, Body, Decision, Mechanism, Phase, Target, World, decide,
+    Action, Decision, Mechanism, Phase, Target, TargetWorkload, World, decide,
 };
 use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::traits::Replaced;
@@ -67,7 +67,7 @@ fn stillness(world: &World, decision: &Decision, now: Timestamp) {
 }
 
 /// The old Pods that an action takes away, or leaves to the workload's own controller.
-fn disturbed(world: &World, body: &Body, action: &Action) -> Vec<Uid> {
+fn disturbed(world: &World, body: &TargetWorkload, action: &Action) -> Vec<Uid> {
     match action {
         Action::Move(PodAction::Evict { pods } | PodAction::Delete { pods }) => {
             pods.iter().map(|victim| victim.uid.clone()).collect()
@@ -82,7 +82,7 @@ fn disturbed(world: &World, body: &Body, action: &Action) -> Vec<Uid> {
 }
 
 /// What the batch that is allowed comes to.
-fn allowed(world: &World, decision: &Decision, body: &Body) -> u32 {
+fn allowed(world: &World, decision: &Decision, body: &TargetWorkload) -> u32 {
     let done = decision.status.no_need_update.unwrap_or(0).min(body.workload.replicas);
     let replicas = body.workload.replicas - done;
     let batch = world.release.batch_partition.map_or(0, |batch| batch as usize);
@@ -93,7 +93,13 @@ fn allowed(world: &World, decision: &Decision, body: &Body) -> u32 {
     }
 }
 
-fn target(world: &World, body: &Body, decision: &Decision, action: &Action, disturbed: &[Uid]) {
+fn target(
+    world: &World,
+    body: &TargetWorkload,
+    decision: &Decision,
+    action: &Action,
+    disturbed: &[Uid],
+) {
     let told = line(decision);
     if decision.status.phase != Some(Phase::Progressing) {
         return;
@@ -127,7 +133,7 @@ fn target(world: &World, body: &Body, decision: &Decision, action: &Action, dist
     }
 }
 
-fn budget(world: &World, body: &Body, action: &Action, disturbed: &[Uid], told: &str) {
+fn budget(world: &World, body: &TargetWorkload, action: &Action, disturbed: &[Uid], told: &str) {
     let ready = |uid: &Uid| {
         world
             .pods

@@ -2,8 +2,8 @@
 
 use engine::front::batch_release::{BatchState, ConditionKind, Control, Phase, is_held, original};
 use engine::front::rollout::{
-    self, Action, BatchRelease, Pause, Policy, ReleasePhase, ReleasePlan, Rollout, Step, StepState,
-    UpdatedPods, Workload,
+    self, Action, OwnedRelease, Pause, Policy, ReleasePhase, ReleasePlan, Step, StepRollout,
+    StepState, UpdatedPods, WorkloadSummary,
 };
 use engine::quantity::IntOrPercent;
 use engine::world::PodManagement;
@@ -27,7 +27,7 @@ pub(crate) fn back_in_batches(kind: Kind) -> bool {
 /// A Rollout over a cluster.
 pub(crate) struct Led {
     pub(crate) cluster: Cluster,
-    pub(crate) rollout: Rollout,
+    pub(crate) rollout: StepRollout,
     pub(crate) status: rollout::Status,
     wake: Option<Timestamp>,
     labelled: bool,
@@ -65,7 +65,7 @@ pub(crate) fn led(kind: Kind, replicas: u32, sizes: &[IntOrPercent]) -> Led {
     cluster.led = true;
     cluster.release.deleted = true;
     let steps = sizes.iter().map(|size| Step { replicas: *size, pause: Pause::Approval });
-    let rollout = Rollout {
+    let rollout = StepRollout {
         namespace: "shop".into(),
         name: "web".into(),
         generation: 1,
@@ -99,7 +99,7 @@ impl Led {
         let updated = self.cluster.kubernetes.at(template);
         let old = self.cluster.count() - updated;
         let stable = body.stable_revision.clone().unwrap_or_default();
-        let workload = Workload {
+        let workload = WorkloadSummary {
             unsupported: None,
             recreates: false,
             rolls_back_in_batches: back_in_batches(self.cluster.make.kind),
@@ -127,13 +127,13 @@ impl Led {
             release: self.exists().then(|| self.release()),
             other_manager: None,
             label_contested: false,
-            settings: rollout::Settings::default(),
+            settings: rollout::RolloutSettings::default(),
         }
     }
 
-    fn release(&self) -> BatchRelease {
+    fn release(&self) -> OwnedRelease {
         let (release, status) = (&self.cluster.release, &self.cluster.status);
-        BatchRelease {
+        OwnedRelease {
             uid: release.uid.clone(),
             ours: true,
             deleting: release.deleted,

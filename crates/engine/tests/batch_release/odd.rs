@@ -1,6 +1,6 @@
 //! Whatever stands in spec, status and workload, there is an answer.
 
-use engine::front::batch_release::{BatchState, Marks, Mechanism, Phase, decide};
+use engine::front::batch_release::{BatchState, Mechanism, Phase, PodMarks, decide};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy as Update;
 use proptest::prelude::*;
@@ -86,7 +86,7 @@ proptest! {
             if !ready {
                 it.ready_since = None;
             }
-            let marks = Marks { rollout_id: "id".into(), batch: Some(batch), ..Marks::default() };
+            let marks = PodMarks { rollout_id: "id".into(), batch: Some(batch), ..PodMarks::default() };
             fixture.world.marks.insert(it.uid.clone(), marks);
             fixture.world.pods.push(it);
         }

@@ -1,4 +1,4 @@
-use engine::front::batch_release::{Marks, Phase};
+use engine::front::batch_release::{Phase, PodMarks};
 
 use crate::fixture::{Fixture, on_delete, partition, pods, set, uid};
 use crate::said::{check, names};
@@ -18,7 +18,7 @@ fn in_batches(fixture: Fixture) -> Fixture {
 
 fn marked(mut fixture: Fixture) -> Fixture {
     for number in 0..3 {
-        let marks = Marks { no_need_update: "back".into(), ..Marks::default() };
+        let marks = PodMarks { no_need_update: "back".into(), ..PodMarks::default() };
         fixture.world.marks.insert(uid(number, "v1"), marks);
     }
     fixture

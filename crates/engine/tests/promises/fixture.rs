@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use engine::account::{PodRow, PodState};
 use engine::action::Action;
 use engine::front::statefulset_rollout::{
-    Build, Decision, Phase, Rollout, Status, VersionLeak, World,
+    Build, Decision, PercentRollout, Phase, Status, VersionLeak, World,
 };
 use engine::quantity::Percent;
 use engine::reason::Reason;
@@ -23,8 +23,8 @@ pub(crate) use crate::kubernetes::{
     ago, ahead, budget_over, noon, pod as ready_pod, seconds, trouble, uid,
 };
 
-pub(crate) fn rollout() -> Rollout {
-    Rollout {
+pub(crate) fn rollout() -> PercentRollout {
+    PercentRollout {
         namespace: "shop".into(),
         name: "web".into(),
         uid: "rollout-uid".into(),

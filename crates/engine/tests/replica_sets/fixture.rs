@@ -1,12 +1,12 @@
 //! A Deployment in a line, and the next write in a word.
 
 use engine::mover::replica_sets::{
-    Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
 };
 
 /// Ten replicas with surge 2 and 2 unavailable, the target 5, nothing moved yet.
-pub(crate) fn deployment() -> Deployment {
-    Deployment {
+pub(crate) fn deployment() -> DeploymentSizes {
+    DeploymentSizes {
         replicas: 10,
         target: 5,
         approved: None,
@@ -63,7 +63,7 @@ pub(crate) fn say(next: &Next) -> String {
 }
 
 #[track_caller]
-pub(crate) fn check(change: impl FnOnce(&mut Deployment), expect: &str) {
+pub(crate) fn check(change: impl FnOnce(&mut DeploymentSizes), expect: &str) {
     let mut deployment = deployment();
     change(&mut deployment);
     assert_eq!(say(&next(&deployment)), expect, "{deployment:#?}");

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use engine::mover::replica_sets::{Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, next};
+use engine::mover::replica_sets::{
+    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, next,
+};
 use engine::world::{Strategy, Workload};
 
 use crate::kubernetes::{Controller, Kubernetes, pod, sized, workload};
@@ -63,11 +65,11 @@ impl Model {
         format!("r{}", self.templates)
     }
 
-    pub(crate) fn deployment(&self) -> Deployment {
+    pub(crate) fn deployment(&self) -> DeploymentSizes {
         let name = format!("web-{}", self.revision());
         let (new, old): (Vec<ReplicaSet>, Vec<ReplicaSet>) =
             self.kubernetes.sets.iter().cloned().partition(|set| set.name == name);
-        Deployment {
+        DeploymentSizes {
             replicas: self.replicas,
             target: self.target(),
             approved: self.reverts.then(|| self.target()),

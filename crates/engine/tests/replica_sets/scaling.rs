@@ -1,12 +1,12 @@
 //! A Deployment that is scaled in the middle of a batch.
 
-use engine::mover::replica_sets::{Deployment, Next, ReplicaSetWrite, next};
+use engine::mover::replica_sets::{DeploymentSizes, Next, ReplicaSetWrite, next};
 use engine::quantity::IntOrPercent::{self, Int, Percent};
 
 use crate::fixture::{Described, check, deployment, set};
 
 /// Carries out write after write at once, each Pod available at once, until nothing is left to do.
-fn settle(deployment: &mut Deployment) -> Vec<(String, u32)> {
+fn settle(deployment: &mut DeploymentSizes) -> Vec<(String, u32)> {
     for _ in 0..100 {
         let Next::Write(write) = next(deployment) else { break };
         let replicas = deployment.replicas;
@@ -91,8 +91,8 @@ fn scaling_in_takes_no_available_pod_that_is_needed() {
 
 #[test]
 fn a_paused_one_follows_a_scaling_and_nothing_else() {
-    let paused = |d: &mut Deployment, replicas: u32| (d.paused, d.replicas) = (true, replicas);
-    let half = |d: &mut Deployment| (d.new, d.old) = (Some(set(2, 2)), vec![set(1, 8)]);
+    let paused = |d: &mut DeploymentSizes, replicas: u32| (d.paused, d.replicas) = (true, replicas);
+    let half = |d: &mut DeploymentSizes| (d.new, d.old) = (Some(set(2, 2)), vec![set(1, 8)]);
     check(|d| (paused(d, 20), half(d)).1, "v1 18");
     check(|d| (paused(d, 8), half(d)).1, "v1 6");
     // No new one yet: a change that came on top of an unfinished release is held.

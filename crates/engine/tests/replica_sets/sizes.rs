@@ -68,7 +68,7 @@ fn nothing_that_moved_is_turned_back() {
 
 #[test]
 fn missing_pods_come_back_as_the_stable_ones_they_were() {
-    let half = |d: &mut engine::mover::replica_sets::Deployment| d.new = Some(set(2, 5));
+    let half = |d: &mut engine::mover::replica_sets::DeploymentSizes| d.new = Some(set(2, 5));
     check(|d| (half(d), d.old = vec![set(1, 3)]).1, "v1 5");
     check(|d| (half(d), d.old = vec![set(1, 3), set(3, 1)]).1, "v1 4");
     check(

@@ -1,7 +1,7 @@
 //! Walks with random events; each write is judged, and each walk has to come to its end.
 
 use engine::mover::replica_sets::{
-    Bounds, Deployment, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
 };
 use proptest::prelude::*;
 
@@ -27,8 +27,8 @@ fn sum(sets: &[ReplicaSet], of: impl Fn(&ReplicaSet) -> u32) -> u32 {
 }
 
 /// The promises, on one write.
-pub(crate) fn judge(deployment: &Deployment, write: &ReplicaSetWrite) {
-    let Deployment { replicas, target, bounds, .. } = deployment;
+pub(crate) fn judge(deployment: &DeploymentSizes, write: &ReplicaSetWrite) {
+    let DeploymentSizes { replicas, target, bounds, .. } = deployment;
     let (least, most) = (replicas.saturating_sub(bounds.unavailable), replicas + bounds.surge);
     let sets: Vec<ReplicaSet> = deployment.new.iter().chain(&deployment.old).cloned().collect();
     let (pods, available) = (sum(&sets, |set| set.size), sum(&sets, sound));
@@ -174,7 +174,7 @@ proptest! {
         let set = |(nth, (size, available, sized_for)): (u64, (u32, u32, u32))| ReplicaSet {
             name: format!("r{nth}"), revision: nth, size, available, sized_for, seen: true,
         };
-        let deployment = Deployment {
+        let deployment = DeploymentSizes {
             replicas, target, bounds, paused,
             new: new.map(|numbers| set((9, numbers))),
             old: (1..).zip(old).map(set).collect(),

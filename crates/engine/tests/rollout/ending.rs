@@ -1,7 +1,7 @@
 //! The end of a release: the workload is given back, and the mark is the last that goes.
 
 use engine::front::rollout::{
-    ConditionKind, Phase, Reason, ReleasePhase, Settings, StepState, World,
+    ConditionKind, Phase, Reason, ReleasePhase, RolloutSettings, StepState, World,
 };
 
 use crate::fixture::{
@@ -185,7 +185,7 @@ fn deleted_together_with_its_workload_it_does_not_stay() {
 
 #[test]
 fn the_gate_freezes_what_a_deleted_rollout_leaves_and_nothing_else() {
-    let gate = Settings { freeze_on_deletion: true, ..Settings::default() };
+    let gate = RolloutSettings { freeze_on_deletion: true, ..RolloutSettings::default() };
     let mut world = waiting(1);
     (world.settings, world.rollout.deleted) = (gate, true);
     let decision = engine::front::rollout::decide(&world, crate::fixture::now());

@@ -1,9 +1,9 @@
 //! Worlds in a line, and what comes out of them in a line.
 
 use engine::front::rollout::{
-    Action, BatchRelease, BatchState, Canary, Condition, ConditionKind, Decision, Pause, Phase,
-    Policy, Reason, ReleasePhase, ReleasePlan, Rollout, Settings, Status, Step, StepState,
-    UpdatedPods, Workload, World, decide,
+    Action, BatchState, Canary, Condition, ConditionKind, Decision, OwnedRelease, Pause, Phase,
+    Policy, Reason, ReleasePhase, ReleasePlan, RolloutSettings, Status, Step, StepRollout,
+    StepState, UpdatedPods, WorkloadSummary, World, decide,
 };
 use engine::quantity::IntOrPercent::{self, Percent};
 use engine::world::Uid;
@@ -23,8 +23,8 @@ pub(crate) fn steps(sizes: &[IntOrPercent]) -> Vec<Step> {
     sizes.iter().map(|replicas| Step { replicas: *replicas, pause: Pause::Approval }).collect()
 }
 
-pub(crate) fn rollout() -> Rollout {
-    Rollout {
+pub(crate) fn rollout() -> StepRollout {
+    StepRollout {
         namespace: "shop".to_owned(),
         name: "web".to_owned(),
         generation: 2,
@@ -44,8 +44,8 @@ pub(crate) fn rollout() -> Rollout {
 }
 
 /// Five Pods at v1.
-pub(crate) fn workload() -> Workload {
-    Workload {
+pub(crate) fn workload() -> WorkloadSummary {
+    WorkloadSummary {
         unsupported: None,
         recreates: false,
         rolls_back_in_batches: false,
@@ -95,7 +95,7 @@ pub(crate) fn healthy() -> World {
         release: None,
         other_manager: None,
         label_contested: false,
-        settings: Settings::default(),
+        settings: RolloutSettings::default(),
     }
 }
 
@@ -181,8 +181,8 @@ pub(crate) fn upgrading(step: u32) -> World {
 }
 
 /// A BatchRelease whose batch is ready.
-pub(crate) fn release(step: u32, moved: u32) -> BatchRelease {
-    BatchRelease {
+pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
+    OwnedRelease {
         uid: Uid("release-1".to_owned()),
         ours: true,
         deleting: false,
@@ -212,7 +212,7 @@ pub(crate) fn release(step: u32, moved: u32) -> BatchRelease {
     }
 }
 
-pub(crate) fn set(world: &mut World, change: impl FnOnce(&mut Workload)) {
+pub(crate) fn set(world: &mut World, change: impl FnOnce(&mut WorkloadSummary)) {
     change(world.workload.as_mut().expect("a workload"));
 }
 
@@ -220,7 +220,7 @@ pub(crate) fn canary(world: &mut World, change: impl FnOnce(&mut Canary)) {
     change(world.status.canary.as_mut().expect("a release"));
 }
 
-pub(crate) fn on_release(world: &mut World, change: impl FnOnce(&mut BatchRelease)) {
+pub(crate) fn on_release(world: &mut World, change: impl FnOnce(&mut OwnedRelease)) {
     change(world.release.as_mut().expect("a BatchRelease"));
 }
 

@@ -6,8 +6,8 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use engine::front::rollout::{
-    Action, BatchRelease, Decision, Phase, ReleasePlan, Rollout, Settings, Status, StepState,
-    UpdatedPods, Workload, World, decide,
+    Action, Decision, OwnedRelease, Phase, ReleasePlan, RolloutSettings, Status, StepRollout,
+    StepState, UpdatedPods, WorkloadSummary, World, decide,
 };
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
@@ -44,7 +44,7 @@ pub(crate) struct Work {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Batches {
-    pub(crate) seen: BatchRelease,
+    pub(crate) seen: OwnedRelease,
     pub(crate) of: Template,
     pub(crate) observed: Option<ReleasePlan>,
     pub(crate) version: u64,
@@ -55,11 +55,11 @@ type Seen = (Option<Work>, Option<Batches>);
 #[derive(Clone, Debug)]
 pub(crate) struct Cluster {
     pub(crate) now: Timestamp,
-    pub(crate) rollout: Option<Rollout>,
+    pub(crate) rollout: Option<StepRollout>,
     pub(crate) status: Status,
     pub(crate) work: Option<Work>,
     pub(crate) batches: Option<Batches>,
-    pub(crate) settings: Settings,
+    pub(crate) settings: RolloutSettings,
     pub(crate) webhook_down: bool,
     pub(crate) lag: usize,
     /// In the next looks, one after the other.
@@ -81,7 +81,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(replicas: usize, rollout: Rollout) -> Self {
+    pub(crate) fn new(replicas: usize, rollout: StepRollout) -> Self {
         let work = Work {
             template: 1,
             pods: vec![1; replicas],
@@ -100,7 +100,7 @@ impl Cluster {
             status: Status::default(),
             work: Some(work),
             batches: None,
-            settings: Settings::default(),
+            settings: RolloutSettings::default(),
             webhook_down: false,
             lag: 0,
             crashes: VecDeque::new(),
@@ -159,7 +159,7 @@ impl Cluster {
             workload: work.as_ref().map(|work| project(work, self.back_in_batches)),
             release: batches.as_ref().map(|batches| {
                 let plan_seen = batches.observed.as_ref() == Some(&batches.seen.plan);
-                BatchRelease { plan_seen, ..batches.seen.clone() }
+                OwnedRelease { plan_seen, ..batches.seen.clone() }
             }),
             other_manager: None,
             label_contested: false,
@@ -266,7 +266,7 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn on_batches(&mut self, change: impl FnOnce(&mut BatchRelease)) {
+    pub(crate) fn on_batches(&mut self, change: impl FnOnce(&mut OwnedRelease)) {
         let version = self.version();
         if let Some(batches) = &mut self.batches {
             change(&mut batches.seen);
@@ -352,10 +352,10 @@ pub(crate) fn count(pods: &[Template], is: impl Fn(Template) -> bool) -> u32 {
     u32::try_from(pods.iter().filter(|pod| is(**pod)).count()).expect("few")
 }
 
-fn project(work: &Work, rolls_back_in_batches: bool) -> Workload {
+fn project(work: &Work, rolls_back_in_batches: bool) -> WorkloadSummary {
     let old = count(&work.pods, |pod| pod != work.template);
     let name = |template: Template| format!("r{template}");
-    Workload {
+    WorkloadSummary {
         generation: work.generation,
         observed_generation: work.observed,
         replicas: u32::try_from(work.pods.len()).expect("few"),

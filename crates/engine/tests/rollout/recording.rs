@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use engine::front::rollout::{
-    Action, BatchRelease, BatchState, ConditionKind, Finalising, Pause, Phase, Policy, Reason,
+    Action, BatchState, ConditionKind, Finalising, OwnedRelease, Pause, Phase, Policy, Reason,
     ReleasePhase, ReleasePlan, Status, Step, StepState, World, decide,
 };
 use engine::quantity::IntOrPercent::{self, Int, Percent};
@@ -101,7 +101,7 @@ pub(crate) fn fields(status: &Status) -> Vec<(&'static str, String)> {
 pub(crate) struct Player {
     world: World,
     /// The original's.
-    release: Option<BatchRelease>,
+    release: Option<OwnedRelease>,
     born: bool,
     wake: Option<Timestamp>,
 }
@@ -226,7 +226,7 @@ impl Player {
     }
 
     fn release(&mut self, changes: &Changes) {
-        let it: &mut BatchRelease = self.release.get_or_insert_with(|| release(1, 0));
+        let it: &mut OwnedRelease = self.release.get_or_insert_with(|| release(1, 0));
         let plan: &mut ReleasePlan = &mut it.plan;
         number(changes, "generation", &mut it.generation);
         number(changes, "observed", &mut it.observed_generation);

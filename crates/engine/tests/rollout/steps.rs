@@ -46,7 +46,7 @@ fn a_batch_release_of_before_goes_before_a_release_begins() {
 #[test]
 fn a_step_waits_until_its_batch_is_ready() {
     check(&upgrading(1), "Progressing InRolling 1>2 StepUpgrade: -");
-    let stale = |change: fn(&mut engine::front::rollout::BatchRelease)| {
+    let stale = |change: fn(&mut engine::front::rollout::OwnedRelease)| {
         let mut world = rolling(1, StepState::StepUpgrade);
         on_release(&mut world, change);
         check(&world, "Progressing InRolling 1>2 StepUpgrade: -");

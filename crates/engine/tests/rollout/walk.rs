@@ -1,6 +1,6 @@
 //! Walks over the small cluster with random events, every decision judged.
 
-use engine::front::rollout::{Pause, Phase, Rollout, Step};
+use engine::front::rollout::{Pause, Phase, Step, StepRollout};
 use engine::quantity::IntOrPercent::{Int, Percent};
 use proptest::prelude::*;
 
@@ -43,8 +43,8 @@ fn plan(which: usize) -> Vec<Step> {
     }
 }
 
-fn rollout(which: usize) -> Rollout {
-    Rollout {
+fn rollout(which: usize) -> StepRollout {
+    StepRollout {
         finalizer: false,
         marked_hash: None,
         steps: Ok(plan(which)),
@@ -54,7 +54,7 @@ fn rollout(which: usize) -> Rollout {
 }
 
 pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
-    let rollout = |cluster: &mut Cluster, change: &dyn Fn(&mut Rollout)| {
+    let rollout = |cluster: &mut Cluster, change: &dyn Fn(&mut StepRollout)| {
         if let Some(rollout) = &mut cluster.rollout {
             change(rollout);
             rollout.generation += 1;

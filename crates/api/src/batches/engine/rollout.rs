@@ -18,7 +18,7 @@ const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
 
 /// Converts the spec for the engine. `rival` names another Rollout that already manages the
 /// workload.
-pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::Rollout {
+pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepRollout {
     let spec = &resource.spec;
     let annotations = resource.metadata.annotations.as_ref();
     let canary = spec.strategy.canary.as_ref();
@@ -27,7 +27,7 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::Rollo
         None => Err("the plan has no steps".to_owned()),
     };
     let threshold = plan.as_ref().ok().and_then(|plan| plan.failure_threshold);
-    inner::Rollout {
+    inner::StepRollout {
         namespace: resource.namespace().unwrap_or_default(),
         name: resource.name_any(),
         generation: resource.metadata.generation.unwrap_or(0),
@@ -192,7 +192,7 @@ fn condition_out(
 }
 
 /// The BatchRelease of a Rollout, as the engine sees it.
-pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::BatchRelease {
+pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::OwnedRelease {
     let plan = &release.spec.release_plan;
     let status = release.status.clone().unwrap_or_default();
     let (uid, owner) = (release.uid().unwrap_or_default(), rollout.uid());
@@ -206,7 +206,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Batc
         && plan.rolling_style.as_deref() == Some(STYLE)
         && plan.enable_extra_workload_for_canary == Some(false)
         && plan.patch_pod_template_metadata.is_none();
-    inner::BatchRelease {
+    inner::OwnedRelease {
         uid: Uid(uid),
         ours,
         deleting: release.metadata.deletion_timestamp.is_some(),

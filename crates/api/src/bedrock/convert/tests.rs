@@ -119,7 +119,7 @@ fn what_is_asked_for_reaches_the_engine() {
     let (rollout, desired) = engine_rollout(&resource()).unwrap();
     assert_eq!(
         rollout,
-        Rollout {
+        PercentRollout {
             namespace: "default".into(),
             name: "tester".into(),
             uid: "u-1".into(),

@@ -8,7 +8,7 @@ use api::batches::engine::rollout as convert;
 use api::batches::names::{IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
 use api::batches::{BatchRelease, BatchReleaseSpec, Rollout};
 use api::bedrock::{OWNER_ANNOTATION, StatefulsetRollout};
-use engine::admit::workload::Strategy as Carried;
+use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{Control, Original, is_held, original};
 use engine::front::rollout as inner;
 use engine::world::Uid;
@@ -64,7 +64,7 @@ pub struct LiveWorkload {
 }
 
 /// Observes a Rollout. `None` if it is missing or unreadable, or the caches have not synced.
-pub fn observe(caches: &Caches, key: &Key, settings: &inner::Settings) -> Option<Observed> {
+pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) -> Option<Observed> {
     let stores = caches.lock();
     if !stores.waiting_for().is_empty() {
         return None;
@@ -115,7 +115,7 @@ fn read_release(
     stores: &Stores,
     seen: &Resource<BatchRelease>,
     rollout: &Rollout,
-) -> inner::BatchRelease {
+) -> inner::OwnedRelease {
     let mut release = seen.object.as_ref().map_or_else(
         |_| {
             let mut nobodys = BatchRelease::new(&seen.meta.name, BatchReleaseSpec::default());
@@ -135,7 +135,7 @@ fn workload(
     seen: &Resource<Rollout>,
     rollout: &Rollout,
     status: &inner::Status,
-) -> (Option<inner::Workload>, Option<LiveWorkload>) {
+) -> (Option<inner::WorkloadSummary>, Option<LiveWorkload>) {
     let named = &rollout.spec.workload_ref;
     let Some(workload) = &seen.workload else {
         let text = format!(
@@ -187,7 +187,7 @@ fn made(
     live: &LiveWorkload,
     counted: WorkloadCounts,
     updated_pods: inner::UpdatedPods,
-) -> inner::Workload {
+) -> inner::WorkloadSummary {
     let meta = &stands.meta;
     let WorkloadCounts { replicas, updated, old, .. } = counted;
     let kind = live.workload.kind;
@@ -204,8 +204,9 @@ fn made(
     };
     let ready = stands.status.ready_replicas.max(stands.status.number_ready);
     let stands_held = is_still_held(kind, &live.object);
-    let recreates = kind.update_type(&live.object) == Carried::Recreate && !marked && !stands_held;
-    inner::Workload {
+    let recreates =
+        kind.update_type(&live.object) == UpdateMode::Recreate && !marked && !stands_held;
+    inner::WorkloadSummary {
         unsupported: claimed(stores, seen, meta),
         recreates,
         rolls_back_in_batches: kind.facts().rolls_back_in_batches,
@@ -229,8 +230,8 @@ fn made(
 }
 
 /// A placeholder for an unsupported workload, carrying only the reason.
-fn nothing(unsupported: String) -> inner::Workload {
-    inner::Workload {
+fn nothing(unsupported: String) -> inner::WorkloadSummary {
+    inner::WorkloadSummary {
         unsupported: Some(unsupported),
         recreates: false,
         rolls_back_in_batches: false,

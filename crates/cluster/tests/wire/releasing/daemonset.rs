@@ -35,7 +35,7 @@ async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
         ("new", Some("old"))
     );
     assert_eq!((body.workload.replicas, body.max_unavailable), (3, Some(IntOrPercent::Int(2))));
-    assert_eq!(body.also_called, ["web-new"]);
+    assert_eq!(body.aliases, ["web-new"]);
     let keep = Some(Original::Strategy(partition(0)));
     let action = take(keep, HoldBy::Strategy(Strategy::OnDelete));
     let patch = patched(objects.clone(), &action, DAEMONSET).await;

@@ -12,7 +12,7 @@ async fn a_deployment_is_seen_with_its_replica_sets_and_their_pods() {
     let (observed, body) = seen(objects).await;
     assert_eq!(body.workload.update_revision, "new");
     assert_eq!(body.stable_revision.as_deref(), Some("old"));
-    assert!(body.also_called.contains(&"kruise".to_owned()), "as the original labelled its Pods");
+    assert!(body.aliases.contains(&"kruise".to_owned()), "as the original labelled its Pods");
     assert_eq!((body.control, body.max_unavailable), (Control::Free, Some(IntOrPercent::Int(0))));
     let Mechanism::Deployment(deployment) = body.mechanism else { panic!("a Deployment") };
     let facts = deployment.new.unwrap();
@@ -152,7 +152,7 @@ async fn the_new_replica_set_is_made_as_its_own_controller_would_and_under_anoth
     objects.push(("replicasets", made));
     let (_, after) = seen(objects).await;
     assert_eq!(after.workload.update_revision, hash);
-    assert!(after.also_called.contains(&before.workload.update_revision));
+    assert!(after.aliases.contains(&before.workload.update_revision));
 }
 
 #[tokio::test(start_paused = true)]

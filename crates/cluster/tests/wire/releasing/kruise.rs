@@ -191,7 +191,7 @@ async fn a_cloneset_whose_pods_bear_short_hashes_is_told_by_them() {
         (body.workload.update_revision.as_str(), body.stable_revision.unwrap()),
         ("2", "1".into())
     );
-    assert_eq!(body.also_called, ["web-2"]);
+    assert_eq!(body.aliases, ["web-2"]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -16,7 +16,7 @@ use cluster::observe::batch_release::{Observed, ReleaseSettings, observe};
 use cluster::{ActReport, Front, Key, PendingWrites, Proceed, Subject};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{
-    Action, Body, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target,
+    Action, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target, TargetWorkload,
 };
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::quantity::IntOrPercent;
@@ -135,7 +135,7 @@ fn look(played: &Played) -> Observed {
     observe(&played.caches, &key, release_settings, Outcome::default(), &mut unseen).unwrap()
 }
 
-async fn seen(objects: Objects) -> (Observed, Body) {
+async fn seen(objects: Objects) -> (Observed, TargetWorkload) {
     let played = Played::start(objects, nothing).await;
     let observed = look(&played);
     let Target::Found(body) = observed.world.target.clone() else { panic!("no workload") };

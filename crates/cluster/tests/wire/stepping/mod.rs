@@ -8,7 +8,7 @@ mod writing;
 
 use cluster::Key;
 use cluster::observe::rollout::{Observed, observe};
-use engine::front::rollout::{Settings, Workload};
+use engine::front::rollout::{RolloutSettings, WorkloadSummary};
 use serde_json::{Value, json};
 
 use super::played::{Played, nothing};
@@ -121,14 +121,14 @@ fn of_deployment(live: Value) -> Objects {
 }
 
 fn look(played: &Played) -> Observed {
-    observe(&played.caches, &Key::new("exch", "web"), &Settings::default()).unwrap()
+    observe(&played.caches, &Key::new("exch", "web"), &RolloutSettings::default()).unwrap()
 }
 
 async fn seen(objects: Objects) -> Observed {
     look(&Played::start(objects, nothing).await)
 }
 
-async fn of(objects: Objects) -> Workload {
+async fn of(objects: Objects) -> WorkloadSummary {
     seen(objects).await.world.workload.unwrap()
 }
 

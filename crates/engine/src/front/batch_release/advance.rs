@@ -8,18 +8,18 @@ use super::count::{Count, restarts, unready, worst};
 use super::decision::Action;
 use super::labels::labels;
 use super::limits::{last_batch, target};
-use super::mover::{BatchMover, Next};
+use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
 use super::take;
-use super::world::{Body, ExtraStatus, Mechanism, World};
+use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
 use crate::explain::{Hold, PodProblem, Remedy};
 
 /// The next write of the batch, or what it waits for.
 pub(super) fn advance(
     world: &World,
     status: &mut Status,
-    body: &Body,
+    body: &TargetWorkload,
     count: Count,
     now: Timestamp,
 ) -> Progress {
@@ -41,12 +41,12 @@ pub(super) fn advance(
         mover.advance()
     };
     let held = match next {
-        Next::Act(remark, action) => {
+        BatchMove::Act(remark, action) => {
             begun(status);
             return Progress::act(remark, action);
         }
-        Next::Wait(hold) => Some(hold),
-        Next::Rest => None,
+        BatchMove::Wait(hold) => Some(hold),
+        BatchMove::Rest => None,
     };
     let labels = labels(world, &seen, body);
     if !labels.missing.is_empty() {
@@ -78,7 +78,7 @@ pub(super) fn advance(
 
 /// The counts to publish before the batch is reported ready. That takes one write for each batch, and a second
 /// only if the batch was ready before its last Pods were.
-fn unpublished(body: &Body, count: Count, expected: u32) -> Option<ExtraStatus> {
+fn unpublished(body: &TargetWorkload, count: Count, expected: u32) -> Option<ExtraStatus> {
     let Mechanism::Deployment(deployment) = &body.mechanism else { return None };
     let current = deployment.extra_status.is_some_and(|published| {
         published.expected == expected && (published.ready >= expected || count.ready < expected)

@@ -2,12 +2,12 @@
 
 use super::limits::{share, unlocked};
 use super::status::{Baseline, Phase, Status};
-use super::world::{Body, Mechanism, World};
+use super::world::{Mechanism, TargetWorkload, World};
 use crate::quantity::IntOrPercent;
 use crate::world::Strategy;
 
 /// Sets the baseline on the first reconcile of a batch, and raises it as batches are approved.
-pub(super) fn record(world: &World, status: &mut Status, body: &Body) {
+pub(super) fn record(world: &World, status: &mut Status, body: &TargetWorkload) {
     let mut baseline = status.baseline.unwrap_or_else(|| first(world, status, body));
     let replicas = baseline.replicas.max(body.workload.replicas);
     for step in unlocked(&world.release) {
@@ -18,7 +18,7 @@ pub(super) fn record(world: &World, status: &mut Status, body: &Body) {
     status.baseline = Some(baseline);
 }
 
-fn first(world: &World, status: &Status, body: &Body) -> Baseline {
+fn first(world: &World, status: &Status, body: &TargetWorkload) -> Baseline {
     // Pods that were updated before a Rollout's release began slipped past the webhook. In any other case
     // somebody meant them: the author of a BatchRelease, or the operator that began this one.
     let slipped = body.in_progressing && world.status.phase != Some(Phase::Progressing);
@@ -29,7 +29,7 @@ fn first(world: &World, status: &Status, body: &Body) -> Baseline {
     }
 }
 
-fn is_safe_to_revert(world: &World, body: &Body, stable: &str) -> bool {
+fn is_safe_to_revert(world: &World, body: &TargetWorkload, stable: &str) -> bool {
     let update = &body.workload.update_revision;
     if stable.is_empty() || stable == update {
         return false;

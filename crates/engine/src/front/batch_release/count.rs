@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::cause::Shortfall;
 use super::limits::{planned, target, tolerated};
 use super::status::Status;
-use super::world::{Body, Mechanism, World};
+use super::world::{Mechanism, TargetWorkload, World};
 use crate::account::is_available;
 use crate::explain::{Hold, PodProblem};
 use crate::health::HealthCheck;
@@ -26,7 +26,7 @@ pub(super) struct Count {
 }
 
 impl Count {
-    pub(super) fn take(world: &World, body: &Body, now: Timestamp) -> Self {
+    pub(super) fn take(world: &World, body: &TargetWorkload, now: Timestamp) -> Self {
         let mut count = Self::default();
         for pod in updated(world, body) {
             count.updated += 1;
@@ -38,7 +38,7 @@ impl Count {
 }
 
 /// The non-terminating Pods at the update revision, ordered by ordinal or creation time.
-pub(super) fn updated<'a>(world: &'a World, body: &Body) -> Vec<&'a Pod> {
+pub(super) fn updated<'a>(world: &'a World, body: &TargetWorkload) -> Vec<&'a Pod> {
     let workload = &body.workload;
     let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == Places::Ordinals);
     let ordinals: BTreeSet<u32> = workload.ordinals().filter(|_| by_ordinal).collect();
@@ -57,13 +57,13 @@ pub(super) fn updated<'a>(world: &'a World, body: &Body) -> Vec<&'a Pod> {
     pods
 }
 
-fn counts(world: &World, body: &Body, pod: &Pod, now: Timestamp) -> bool {
+fn counts(world: &World, body: &TargetWorkload, pod: &Pod, now: Timestamp) -> bool {
     is_available(pod, &body.workload, now)
         && !world.release.probation.covers(pod, body.workload.min_ready, now)
 }
 
 /// Holds the release while too many updated Pods are on probation.
-pub(super) fn restarts(world: &World, body: &Body, now: Timestamp) -> Option<Hold> {
+pub(super) fn restarts(world: &World, body: &TargetWorkload, now: Timestamp) -> Option<Hold> {
     let check = HealthCheck {
         namespace: &world.release.namespace,
         pods: updated(world, body),
@@ -78,7 +78,7 @@ pub(super) fn restarts(world: &World, body: &Body, now: Timestamp) -> Option<Hol
 pub(super) fn unready(
     world: &World,
     status: &Status,
-    body: &Body,
+    body: &TargetWorkload,
     count: Count,
     labelled: u32,
 ) -> Option<Shortfall> {
@@ -104,7 +104,11 @@ pub(super) fn unready(
 }
 
 /// The Pod of the new revision to name when a batch does not get ready: one in trouble before others.
-pub(super) fn worst(world: &World, body: &Body, now: Timestamp) -> Option<Box<PodProblem>> {
+pub(super) fn worst(
+    world: &World,
+    body: &TargetWorkload,
+    now: Timestamp,
+) -> Option<Box<PodProblem>> {
     let unready = updated(world, body)
         .into_iter()
         .filter(|pod| !counts(world, body, pod, now))

@@ -62,7 +62,7 @@ fn victims(action: Option<&Action>) -> &[Victim] {
 /// Reports that the user's strategy cannot be restored, with the fallback and the remedy.
 fn lost(world: &World) -> Option<Remark> {
     let Target::Found(body) = &world.target else { return None };
-    let annotation = body.spoilt.as_ref().filter(|_| body.control == Control::Ours)?;
+    let annotation = body.corrupt_annotation.as_ref().filter(|_| body.control == Control::Ours)?;
     let cause =
         ReleaseCause::StrategyLost { annotation: annotation.clone(), fallback: original(body) };
     Some(world.explain(cause).remedy(Remedy::ReapplyStrategy))

@@ -9,15 +9,20 @@ use jiff::Timestamp;
 use super::cause::ReleaseCause;
 use super::count::restarts;
 use super::decision::{Action, Original};
-use super::mover::{BatchMover, Next};
+use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::take::{is_held, original};
-use super::world::{Body, Control, World};
+use super::world::{Control, TargetWorkload, World};
 use crate::world::Strategy;
 
 /// Hands the workload back, or reports that this is done.
-pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
+pub(super) fn finish(
+    world: &World,
+    status: &mut Status,
+    body: &TargetWorkload,
+    now: Timestamp,
+) -> Progress {
     let release = &world.release;
 
     // Missing control-info proves nothing: someone may have removed it mid-release.
@@ -72,7 +77,7 @@ pub(super) fn finish(world: &World, status: &mut Status, body: &Body, now: Times
 pub(super) fn after_abort(
     world: &World,
     status: &mut Status,
-    body: &Body,
+    body: &TargetWorkload,
     now: Timestamp,
 ) -> Progress {
     let release = &world.release;
@@ -97,7 +102,7 @@ fn through(world: &World, released: &str) -> bool {
 fn first(
     world: &World,
     status: &Status,
-    body: &Body,
+    body: &TargetWorkload,
     restore: Original,
     now: Timestamp,
 ) -> Option<Progress> {
@@ -108,17 +113,17 @@ fn first(
     let mover = BatchMover::new(world, status, body, body.workload.replicas, now);
     if restore != ON_DELETE {
         return match mover.broken() {
-            Next::Act(remark, action) => Some(Progress::act(remark, action)),
-            Next::Wait(hold) => Some(Progress::new(hold.into())),
-            Next::Rest => None,
+            BatchMove::Act(remark, action) => Some(Progress::act(remark, action)),
+            BatchMove::Wait(hold) => Some(Progress::new(hold.into())),
+            BatchMove::Rest => None,
         };
     }
     match mover.advance() {
-        Next::Act(remark, action) => Some(Progress::act(remark, action)),
-        Next::Wait(hold) if mover.moved() < body.workload.replicas => {
+        BatchMove::Act(remark, action) => Some(Progress::act(remark, action)),
+        BatchMove::Wait(hold) if mover.moved() < body.workload.replicas => {
             Some(Progress::new(hold.into()))
         }
-        Next::Wait(_) | Next::Rest => None,
+        BatchMove::Wait(_) | BatchMove::Rest => None,
     }
 }
 

@@ -8,7 +8,7 @@ use super::count::updated;
 use super::decision::{Label, Mark};
 use super::limits::{planned, target};
 use super::status::Status;
-use super::world::{Body, Marks, World};
+use super::world::{PodMarks, TargetWorkload, World};
 use crate::label;
 use crate::world::Pod;
 
@@ -19,7 +19,7 @@ pub(super) struct Labels {
 }
 
 /// The labels of the batches up to the present one.
-pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
+pub(super) fn labels(world: &World, status: &Status, body: &TargetWorkload) -> Labels {
     let release = &world.release;
     let id = &label::value(&release.rollout_id);
     let mut labels = Labels { missing: Vec::new(), carried: 0 };
@@ -33,7 +33,7 @@ pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
         places.push(pods - before);
         before = pods;
     }
-    let none = Marks::default();
+    let none = PodMarks::default();
     let marks = |pod: &Pod| world.marks.get(&pod.uid).unwrap_or(&none);
     let mut bare: Vec<&Pod> = Vec::new();
     for pod in updated(world, body) {
@@ -72,7 +72,7 @@ pub(super) fn labels(world: &World, status: &Status, body: &Body) -> Labels {
 }
 
 /// Pods already at a batched rollback's target revision that are not labelled as such yet.
-pub(super) fn no_need_update(world: &World, body: &Body) -> Vec<Label> {
+pub(super) fn no_need_update(world: &World, body: &TargetWorkload) -> Vec<Label> {
     let id = &label::value(&world.release.rollout_id);
     let says =
         |pod: &&Pod| world.marks.get(&pod.uid).is_some_and(|marks| marks.no_need_update == *id);

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 
 use super::status::{Phase, Status};
-use super::world::{Body, Mechanism, Release, World};
+use super::world::{Mechanism, Release, TargetWorkload, World};
 use crate::explain::Remedy;
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
@@ -18,19 +18,19 @@ const REMEDIES: Remedies = Remedies {
 };
 
 /// A batch's current size for labelling, including all earlier batches.
-pub(super) fn planned(release: &Release, body: &Body, batch: u32) -> u32 {
+pub(super) fn planned(release: &Release, body: &TargetWorkload, batch: u32) -> u32 {
     step(release, batch).map_or(0, |step| share(step, body, body.workload.replicas))
 }
 
 /// How many Pods should run the update revision in a batch. Pods that need no update already do; the batch
 /// size applies to the rest.
-pub(super) fn target(release: &Release, status: &Status, body: &Body, batch: u32) -> u32 {
+pub(super) fn target(release: &Release, status: &Status, body: &TargetWorkload, batch: u32) -> u32 {
     let step = step(release, batch).unwrap_or(IntOrPercent::Int(0));
     pods_of(step, status, body)
 }
 
 /// The most Pods that may stay on the update revision. More than these were never approved.
-pub(super) fn approved(release: &Release, status: &Status, body: &Body) -> u32 {
+pub(super) fn approved(release: &Release, status: &Status, body: &TargetWorkload) -> u32 {
     let steps = unlocked(release).chain(status.baseline.map(|baseline| baseline.approved));
     let current = target(release, status, body, status.current_batch);
     steps.map(|step| pods_of(step, status, body)).fold(current, u32::max)
@@ -42,13 +42,13 @@ pub(super) fn unlocked(release: &Release) -> impl Iterator<Item = IntOrPercent> 
 }
 
 /// The stable revision, while surplus and superseded Pods should go back to it.
-pub(super) fn revert_to<'a>(status: &'a Status, body: &Body) -> Option<&'a str> {
+pub(super) fn revert_to<'a>(status: &'a Status, body: &TargetWorkload) -> Option<&'a str> {
     let releasing = status.phase == Some(Phase::Progressing) && body.is_at(&status.update_revision);
     let rolls_back = status.no_need_update.is_some();
     (releasing && !rolls_back && status.baseline?.reverts).then_some(&status.stable_revision)
 }
 
-fn pods_of(step: IntOrPercent, status: &Status, body: &Body) -> u32 {
+fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
     let replicas = body.workload.replicas;
     if let Some(done) = status.no_need_update {
         let done = done.min(replicas);
@@ -60,7 +60,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &Body) -> u32 {
 }
 
 /// The size of a batch out of `pods`, rounded as OpenKruise does for this kind.
-pub(super) fn share(step: IntOrPercent, body: &Body, pods: u32) -> u32 {
+pub(super) fn share(step: IntOrPercent, body: &TargetWorkload, pods: u32) -> u32 {
     match body.mechanism {
         Mechanism::Deployment(_) => step.of_deployment(pods),
         Mechanism::Pods { .. } => step.of(pods),
@@ -78,7 +78,7 @@ pub(super) fn last_batch(release: &Release) -> u32 {
 
 /// How many updated Pods may be unready: `failureThreshold` of them rounded up, or else the workload's
 /// `maxUnavailable` of them rounded down.
-pub(super) fn tolerated(release: &Release, body: &Body, updated: u32) -> u32 {
+pub(super) fn tolerated(release: &Release, body: &TargetWorkload, updated: u32) -> u32 {
     health::tolerated(release.failure_threshold, body.max_unavailable, updated)
 }
 
@@ -86,7 +86,7 @@ pub(super) fn tolerated(release: &Release, body: &Body, updated: u32) -> u32 {
 pub(super) fn inputs<'a>(
     world: &'a World,
     status: &'a Status,
-    body: &'a Body,
+    body: &'a TargetWorkload,
     traits: KindTraits,
     target: u32,
 ) -> Inputs<'a> {

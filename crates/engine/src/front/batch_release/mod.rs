@@ -33,7 +33,8 @@ pub use status::{Baseline, BatchState, Change, Condition, ConditionKind, Phase, 
 pub use take::{is_held, original};
 pub use tell::news;
 pub use world::{
-    Body, Control, Deployment, ExtraStatus, Marks, Mechanism, Release, Rolling, Target, World,
+    Control, Deployment, ExtraStatus, Mechanism, PodMarks, Release, Rolling, Target,
+    TargetWorkload, World,
 };
 
 use advance::advance;
@@ -86,7 +87,7 @@ fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
 }
 
 /// The workload, if it can be served, and is ours or free.
-fn served(world: &World, phase: Phase) -> Result<&Body, Remark> {
+fn served(world: &World, phase: Phase) -> Result<&TargetWorkload, Remark> {
     match &world.target {
         Target::Unsupported => Err(world.explain(ReleaseCause::UnsupportedKind)),
         Target::Missing => Err(world.explain(ReleaseCause::Missing)),
@@ -125,7 +126,13 @@ fn wrong(world: &World) -> Option<Remark> {
 }
 
 /// Reconciles a workload that exists and that this release may move.
-fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timestamp) -> Progress {
+fn go(
+    world: &World,
+    status: &mut Status,
+    body: &TargetWorkload,
+    phase: Phase,
+    now: Timestamp,
+) -> Progress {
     let seen = body.workload.observed_generation >= body.workload.generation;
     let count = Count::take(world, body, now);
     if seen {
@@ -166,7 +173,12 @@ fn go(world: &World, status: &mut Status, body: &Body, phase: Phase, now: Timest
 
 /// The template changed since this release began. No Pod moves to it; whoever changed it replaces this
 /// release.
-fn superseded(world: &World, status: &mut Status, body: &Body, now: Timestamp) -> Progress {
+fn superseded(
+    world: &World,
+    status: &mut Status,
+    body: &TargetWorkload,
+    now: Timestamp,
+) -> Progress {
     let cause = ReleaseCause::Superseded {
         current: body.workload.update_revision.clone(),
         released: status.update_revision.clone(),

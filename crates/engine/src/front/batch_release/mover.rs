@@ -8,7 +8,7 @@ use super::decision::Action;
 use super::limits::{approved, inputs, revert_to};
 use super::progress::Remark;
 use super::status::Status;
-use super::world::{Body, Deployment, Mechanism, World};
+use super::world::{Deployment, Mechanism, TargetWorkload, World};
 use crate::account::Account;
 use crate::action::Action as PodAction;
 use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
@@ -22,11 +22,11 @@ pub(super) enum BatchMover<'a> {
     /// One by one.
     Pods(Box<Inputs<'a>>, Account<'a>, Timestamp),
     /// By the sizes of ReplicaSets.
-    Sizes(replica_sets::Deployment, ObjectName),
+    Sizes(replica_sets::DeploymentSizes, ObjectName),
 }
 
 /// What comes next.
-pub(super) enum Next {
+pub(super) enum BatchMove {
     Act(Remark, Action),
     Wait(Hold),
     /// As many have moved as may.
@@ -37,7 +37,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn new(
         world: &'a World,
         status: &'a Status,
-        body: &'a Body,
+        body: &'a TargetWorkload,
         target: u32,
         now: Timestamp,
     ) -> Self {
@@ -74,7 +74,7 @@ impl<'a> BatchMover<'a> {
     }
 
     /// The next write towards the target.
-    pub(super) fn advance(&self) -> Next {
+    pub(super) fn advance(&self) -> BatchMove {
         match self {
             Self::Pods(inputs, account, now) => {
                 let context = MoveContext { inputs, account, now: *now };
@@ -94,10 +94,10 @@ impl<'a> BatchMover<'a> {
                 Some((moving(account, &action), Action::Move(action)))
             }
             Self::Sizes(deployment, object) => {
-                let still = replica_sets::Deployment { paused: true, ..deployment.clone() };
+                let still = replica_sets::DeploymentSizes { paused: true, ..deployment.clone() };
                 match sized(&still, object.clone()) {
-                    Next::Act(remark, action) => Some((remark, action)),
-                    Next::Wait(_) | Next::Rest => None,
+                    BatchMove::Act(remark, action) => Some((remark, action)),
+                    BatchMove::Wait(_) | BatchMove::Rest => None,
                 }
             }
         }
@@ -105,9 +105,11 @@ impl<'a> BatchMover<'a> {
 
     /// The next write while the update revision is crashing: it gets no more Pods, but a Deployment's
     /// superseded Pods still go back.
-    pub(super) fn contain(&self) -> Next {
+    pub(super) fn contain(&self) -> BatchMove {
         let Self::Sizes(deployment, object) = self else {
-            return self.freeze().map_or(Next::Rest, |(remark, action)| Next::Act(remark, action));
+            return self
+                .freeze()
+                .map_or(BatchMove::Rest, |(remark, action)| BatchMove::Act(remark, action));
         };
         let mut capped = deployment.clone();
         capped.target = capped.target.min(self.moved());
@@ -119,8 +121,8 @@ impl<'a> BatchMover<'a> {
     }
 
     /// The eviction of broken Pods of another revision that would come back at the update revision.
-    pub(super) fn broken(&self) -> Next {
-        let Self::Pods(inputs, account, now) = self else { return Next::Rest };
+    pub(super) fn broken(&self) -> BatchMove {
+        let Self::Pods(inputs, account, now) = self else { return BatchMove::Rest };
         next(account, MoveContext { inputs, account, now: *now }.broken())
     }
 
@@ -130,11 +132,11 @@ impl<'a> BatchMover<'a> {
     }
 }
 
-fn next(account: &Account<'_>, of: Move) -> Next {
+fn next(account: &Account<'_>, of: Move) -> BatchMove {
     match of {
-        Move::Act(action) => Next::Act(moving(account, &action), Action::Move(action)),
-        Move::Wait(hold) => Next::Wait(hold),
-        Move::Rest => Next::Rest,
+        Move::Act(action) => BatchMove::Act(moving(account, &action), Action::Move(action)),
+        Move::Wait(hold) => BatchMove::Wait(hold),
+        Move::Rest => BatchMove::Rest,
     }
 }
 
@@ -143,9 +145,9 @@ fn sizes(
     replicas: u32,
     target: u32,
     approved: Option<u32>,
-) -> replica_sets::Deployment {
+) -> replica_sets::DeploymentSizes {
     let rolling = deployment.saved.or(deployment.rolling).unwrap_or_default();
-    replica_sets::Deployment {
+    replica_sets::DeploymentSizes {
         replicas,
         target,
         approved,
@@ -157,7 +159,7 @@ fn sizes(
     }
 }
 
-fn sized(deployment: &replica_sets::Deployment, object: ObjectName) -> Next {
+fn sized(deployment: &replica_sets::DeploymentSizes, object: ObjectName) -> BatchMove {
     match replica_sets::next(deployment) {
         replica_sets::Next::Write(write) => {
             let cause = match write.clone() {
@@ -171,10 +173,12 @@ fn sized(deployment: &replica_sets::Deployment, object: ObjectName) -> Next {
                     ReleaseCause::Unsaturating { name }
                 }
             };
-            Next::Act(cause.about(object), Action::Size(write))
+            BatchMove::Act(cause.about(object), Action::Size(write))
         }
-        replica_sets::Next::Wait(wait) => Next::Wait(Cause::ReplicaSets { wait }.about(object)),
-        replica_sets::Next::Rest => Next::Rest,
+        replica_sets::Next::Wait(wait) => {
+            BatchMove::Wait(Cause::ReplicaSets { wait }.about(object))
+        }
+        replica_sets::Next::Rest => BatchMove::Rest,
     }
 }
 

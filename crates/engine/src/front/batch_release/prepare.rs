@@ -11,13 +11,13 @@ use super::mover::BatchMover;
 use super::progress::Progress;
 use super::status::{Phase, Status};
 use super::take;
-use super::world::{Body, World};
+use super::world::{TargetWorkload, World};
 
 /// Takes the workload over; `None` when that is done and the first batch may begin.
 pub(super) fn prepare(
     world: &World,
     status: &mut Status,
-    body: &Body,
+    body: &TargetWorkload,
     now: Timestamp,
 ) -> Option<Progress> {
     let mover = BatchMover::new(world, status, body, 0, now);

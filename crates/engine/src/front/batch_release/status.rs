@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::world::Body;
+use super::world::TargetWorkload;
 use crate::names::names;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
@@ -92,7 +92,7 @@ pub struct Baseline {
 
 impl Status {
     /// The revision before this release: as recorded at its start, or until then as the workload reports it.
-    pub(super) fn stable<'a>(&'a self, body: &'a Body) -> Option<&'a String> {
+    pub(super) fn stable<'a>(&'a self, body: &'a TargetWorkload) -> Option<&'a String> {
         let noted = Some(&self.stable_revision).filter(|noted| !noted.is_empty());
         noted.or(body.stable_revision.as_ref())
     }

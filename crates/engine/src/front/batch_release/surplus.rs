@@ -11,7 +11,7 @@ use super::limits::{approved, revert_to, target};
 use super::mover::BatchMover;
 use super::progress::Progress;
 use super::status::Status;
-use super::world::{Body, World};
+use super::world::{TargetWorkload, World};
 use crate::action::Action as PodAction;
 use crate::explain::{Hold, pods};
 use crate::mover::{self, Move, MoveContext};
@@ -46,7 +46,7 @@ enum Outlook {
 pub(super) fn revert(
     world: &World,
     status: &Status,
-    body: &Body,
+    body: &TargetWorkload,
     mut progress: Progress,
     now: Timestamp,
 ) -> Progress {

@@ -4,7 +4,7 @@
 //! have not moved, so updated Pods keep their revision if recreated.
 
 use super::decision::{Action, HoldBy, Original};
-use super::world::{Body, Control, Mechanism, Rolling};
+use super::world::{Control, Mechanism, Rolling, TargetWorkload};
 use crate::account::Account;
 use crate::inputs::Inputs;
 use crate::mover;
@@ -18,7 +18,7 @@ const ABOVE_ALL: u32 = 32767;
 ///
 /// `fresh` means that no release holds the workload yet, so its current fields are the user's.
 pub(super) fn missing(
-    body: &Body,
+    body: &TargetWorkload,
     account: Option<(&Inputs<'_>, &Account<'_>)>,
     fresh: bool,
 ) -> Option<Action> {
@@ -29,7 +29,11 @@ pub(super) fn missing(
     Some(Action::Take { keep: keep(body, fresh), held })
 }
 
-fn held(body: &Body, account: Option<(&Inputs<'_>, &Account<'_>)>, fresh: bool) -> HoldBy {
+fn held(
+    body: &TargetWorkload,
+    account: Option<(&Inputs<'_>, &Account<'_>)>,
+    fresh: bool,
+) -> HoldBy {
     match (&body.mechanism, body.workload.strategy) {
         (Mechanism::Deployment(deployment), _) if deployment.paused && deployment.recreate => {
             HoldBy::AsItIs
@@ -59,7 +63,7 @@ fn whole(inputs: &Inputs<'_>) -> Strategy {
 }
 
 /// The user's fields to save, never values that a release wrote.
-fn keep(body: &Body, fresh: bool) -> Option<Original> {
+fn keep(body: &TargetWorkload, fresh: bool) -> Option<Original> {
     match &body.mechanism {
         Mechanism::Pods { traits, saved: None } => {
             let own = match body.workload.strategy {
@@ -80,7 +84,7 @@ fn keep(body: &Body, fresh: bool) -> Option<Original> {
 }
 
 /// The user's fields to restore when any front hands the workload back.
-pub fn original(body: &Body) -> Original {
+pub fn original(body: &TargetWorkload) -> Original {
     match &body.mechanism {
         Mechanism::Pods { traits, saved } => {
             let stands = match body.workload.strategy {
@@ -97,7 +101,7 @@ pub fn original(body: &Body) -> Original {
 }
 
 /// Whether a release or the webhook still holds the workload, even without control-info.
-pub fn is_held(body: &Body) -> bool {
+pub fn is_held(body: &TargetWorkload) -> bool {
     match (&body.mechanism, body.workload.strategy) {
         (Mechanism::Deployment(deployment), _) => {
             deployment.saved.is_some() || (body.in_progressing && deployment.paused)

@@ -26,7 +26,7 @@ pub struct World {
     /// Names of the workload's ControllerRevisions.
     pub revisions: Vec<String>,
     /// Release labels by Pod. A Pod without an entry has none.
-    pub marks: BTreeMap<Uid, Marks>,
+    pub marks: BTreeMap<Uid, PodMarks>,
     /// The annotation `controller.kubernetes.io/pod-deletion-cost` of those Pods that have one.
     pub costs: BTreeMap<Uid, i32>,
     /// The disruption budgets whose selector matches the workload's Pods.
@@ -110,12 +110,12 @@ pub enum Target {
     /// There is none of that name.
     Missing,
     /// The workload exists.
-    Found(Box<Body>),
+    Found(Box<TargetWorkload>),
 }
 
 /// A workload, of whatever kind.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Body {
+pub struct TargetWorkload {
     /// Fields common to all kinds: UID, generations, replicas (a DaemonSet's `desiredNumberScheduled`),
     /// minReadySeconds, revisions. `update_revision` is the newest template's `controller-revision-hash` or
     /// `pod-template-hash` label; if a Deployment has no ReplicaSet for it yet, the hash that one will get. A
@@ -123,7 +123,7 @@ pub struct Body {
     pub workload: Workload,
     /// What another manager may have called the update revision in a status that it left: the full name of
     /// a ControllerRevision, the label `controller-revision-hash` that it gave a Deployment's Pods.
-    pub also_called: Vec<String>,
+    pub aliases: Vec<String>,
     /// What the workload ran before this release, where its status or a mark on it tells.
     pub stable_revision: Option<String>,
     /// Which release manages the workload.
@@ -135,16 +135,16 @@ pub struct Body {
     /// Whether someone paused the workload's own controller mid-release.
     pub stopped: bool,
     /// The annotation that stores the user's strategy, if it is unreadable.
-    pub spoilt: Option<String>,
+    pub corrupt_annotation: Option<String>,
     /// What moves its Pods.
     pub mechanism: Mechanism,
 }
 
-impl Body {
+impl TargetWorkload {
     /// Whether `revision` is one of the names of the template's revision.
     pub(super) fn is_at(&self, revision: &str) -> bool {
         self.workload.update_revision == revision
-            || self.also_called.iter().any(|other| other == revision)
+            || self.aliases.iter().any(|other| other == revision)
     }
 }
 
@@ -225,7 +225,7 @@ impl Default for Rolling {
 
 /// A Pod's release labels.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Marks {
+pub struct PodMarks {
     /// Label `rollouts.kruise.io/rollout-id`.
     pub rollout_id: String,
     /// Label `rollouts.kruise.io/rollout-batch-id`, from 1; `None` where it is no number.

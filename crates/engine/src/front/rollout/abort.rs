@@ -4,12 +4,12 @@
 //! an accident, and the old template would be held and released as a new change.
 
 use super::status::{ConditionKind, Phase};
-use super::world::Workload;
+use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile, change};
 use crate::reason::Reason;
 
 /// Cancels the aborted release; `None` if there is nothing to do about an abort.
-pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     if !workload.aborted {
         return None;
     }

@@ -2,17 +2,17 @@
 
 use super::cause::Stage;
 use super::status::{ConditionKind, StepState};
-use super::world::Workload;
+use super::world::WorkloadSummary;
 use super::{Flow, Reconcile, release};
 
 /// Whether the template is another than the one that is released.
-pub(super) fn changed(cx: &Reconcile<'_>, workload: &Workload) -> bool {
+pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let canary = cx.status.canary.as_ref();
     canary.is_some_and(|canary| !workload.is_at(&canary.canary_revision))
 }
 
 /// What follows from a change; `None` where nothing changed.
-pub(super) fn seen(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+pub(super) fn seen(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     if changed(cx, workload) {
         let in_batches = cx.world.rollout.rollback_in_batch && workload.rolls_back_in_batches;
         return Some(match (workload.in_rollback, in_batches) {
@@ -27,7 +27,7 @@ pub(super) fn seen(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> 
 }
 
 /// What follows where a change is taken back before its first step; `None` where it is not.
-pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let canary = cx.status.canary.as_ref()?;
     // The release before this one has come further.
     let anchored = canary.state == StepState::BeforeStepUpgrade && canary.finalising.is_none();
@@ -37,14 +37,14 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<
 }
 
 /// Back to the stable revision, at once.
-pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     take(cx, workload);
     cx.tell("Progressing", false, "workload has been rollback, then rollout is canceled");
     cx.go_on(Stage::Cancelling)
 }
 
 /// Back to the stable revision, through the steps.
-fn rolls_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn rolls_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     take(cx, workload);
     let (next, hash, now) = (cx.after(1), cx.world.rollout.hash.clone(), cx.now);
     if let Some(canary) = &mut cx.status.canary {
@@ -58,7 +58,7 @@ fn rolls_back(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// Makes the current template the one being released.
-pub(super) fn take(cx: &mut Reconcile<'_>, workload: &Workload) {
+pub(super) fn take(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     if let Some(canary) = &mut cx.status.canary {
         canary.canary_revision.clone_from(&workload.update_revision);
         canary.observed_workload_generation = workload.generation;
@@ -82,7 +82,7 @@ fn released_again(cx: &mut Reconcile<'_>) -> Flow {
 
 /// Handles changed steps: continues at the first step that is not behind the batches already allowed,
 /// preferring the current one.
-fn planned_again(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn planned_again(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     let (steps, count) = (cx.steps(), cx.step_count());
     let allowed = cx.release().and_then(|release| {
         let batch = usize::try_from(release.plan.partition?).ok()?;
@@ -104,7 +104,7 @@ fn planned_again(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// Jumps forwards or backwards to a step. If its Pods are already updated, only the wait remains.
-pub(super) fn go_to(cx: &mut Reconcile<'_>, workload: &Workload, step: u32) -> Flow {
+pub(super) fn go_to(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, step: u32) -> Flow {
     let next = cx.after(step);
     let index = usize::try_from(step.saturating_sub(1)).unwrap_or(usize::MAX);
     let size = cx.steps().get(index).map(|step| step.replicas.of(workload.replicas));

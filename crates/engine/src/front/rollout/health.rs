@@ -8,7 +8,7 @@ use jiff::SignedDuration;
 use super::Reconcile;
 use super::cause::Awaited;
 use super::status::{Canary, ConditionKind, StepState};
-use super::world::{Pause, Rollout, Workload};
+use super::world::{Pause, StepRollout, WorkloadSummary};
 use crate::health::{HealthCheck, Probation};
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
@@ -18,7 +18,7 @@ const RECHECK: SignedDuration = SignedDuration::from_secs(5);
 
 /// The probation during the current step: its pause, but no longer than the default. A longer pause applies
 /// in full only at the step's end, or every restart would stall the update for that long.
-pub fn probation(rollout: &Rollout, canary: &Canary) -> Probation {
+pub fn probation(rollout: &StepRollout, canary: &Canary) -> Probation {
     let steps = rollout.steps.as_deref().unwrap_or_default();
     let period = |number: usize| {
         let step = steps.get(number.checked_sub(1)?)?;
@@ -39,7 +39,7 @@ pub fn probation(rollout: &Rollout, canary: &Canary) -> Probation {
 }
 
 /// Whether the updated Pods keep the release from going on. If so, records why.
-pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &Workload) -> bool {
+pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let Some(canary) = &cx.status.canary else { return false };
     // A Pod older than the pause has had its time to start. An approval doesn't change that.
     let blocked = cx.status.condition(ConditionKind::Blocked);
@@ -58,7 +58,11 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &Workload) -> bool {
 }
 
 /// Whether a timed pause must go on, because restarted Pods have not been ready for all of it.
-pub(super) fn extends(cx: &mut Reconcile<'_>, workload: &Workload, pause: SignedDuration) -> bool {
+pub(super) fn extends(
+    cx: &mut Reconcile<'_>,
+    workload: &WorkloadSummary,
+    pause: SignedDuration,
+) -> bool {
     let extends =
         check(cx, workload).restarts(Probation { period: pause, cleared: None }, cx.now).is_some();
     if extends {
@@ -67,7 +71,7 @@ pub(super) fn extends(cx: &mut Reconcile<'_>, workload: &Workload, pause: Signed
     extends
 }
 
-fn check<'a>(cx: &Reconcile<'a>, workload: &'a Workload) -> HealthCheck<'a> {
+fn check<'a>(cx: &Reconcile<'a>, workload: &'a WorkloadSummary) -> HealthCheck<'a> {
     let updated = &workload.updated_pods;
     HealthCheck {
         namespace: &cx.world.rollout.namespace,

@@ -28,7 +28,8 @@ pub use decision::{Action, Decision};
 pub use health::probation;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use world::{
-    BatchRelease, Pause, Policy, ReleasePlan, Rollout, Settings, Step, UpdatedPods, Workload, World,
+    OwnedRelease, Pause, Policy, ReleasePlan, RolloutSettings, Step, StepRollout, UpdatedPods,
+    WorkloadSummary, World,
 };
 
 use jiff::Timestamp;
@@ -150,17 +151,17 @@ impl<'a> Reconcile<'a> {
         ))
     }
 
-    fn workload(&self) -> Option<&'a Workload> {
+    fn workload(&self) -> Option<&'a WorkloadSummary> {
         self.world.workload.as_ref()
     }
 
     /// The workload, unless another Rollout manages it and so owns its mark.
-    fn led(&self) -> Option<&'a Workload> {
+    fn led(&self) -> Option<&'a WorkloadSummary> {
         self.workload().filter(|_| self.world.rollout.rival.is_none())
     }
 
     /// The BatchRelease, if it is this Rollout's.
-    fn release(&self) -> Option<&'a BatchRelease> {
+    fn release(&self) -> Option<&'a OwnedRelease> {
         self.world.release.as_ref().filter(|release| release.ours)
     }
 

@@ -2,7 +2,7 @@
 
 use super::cause::{Obstacle, Stage};
 use super::status::{Canary, ConditionKind, Phase, StepState};
-use super::world::Workload;
+use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile, abort, change, finalise, progress, protection, release};
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
 use crate::reason::Reason;
@@ -141,20 +141,21 @@ fn speak_again(cx: &mut Reconcile<'_>, phase: Phase) {
 
 /// Generation and id may change while the revision stays. A rollback keeps its id to the end, even with
 /// nothing left to roll back, because a new id would repeat its batches.
-fn refresh(cx: &mut Reconcile<'_>, workload: &Workload) {
+fn refresh(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let under_way = cx.status.phase == Some(Phase::Progressing);
     let Some(canary) = &mut cx.status.canary else { return };
     if !workload.is_at(&canary.canary_revision) {
         return;
     }
     canary.observed_workload_generation = workload.generation;
-    let back = Workload { in_rollback: true, ..workload.clone() }.id(&canary.canary_revision);
+    let back =
+        WorkloadSummary { in_rollback: true, ..workload.clone() }.id(&canary.canary_revision);
     if !(under_way && canary.observed_rollout_id == back) {
         canary.observed_rollout_id = workload.id(&canary.canary_revision);
     }
 }
 
-fn healthy(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if workload.marked {
         cx.status.unsay(ConditionKind::Succeeded);
         cx.status.phase = Some(Phase::Progressing);

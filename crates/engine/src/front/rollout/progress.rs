@@ -3,12 +3,12 @@
 use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, StepState};
-use super::world::Workload;
+use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile, change, health, release, step};
 use crate::reason::Reason;
 
 /// Where the release goes from here.
-pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     let before = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
     match before {
         Some(Reason::Initializing) => initialise(cx, workload),
@@ -24,7 +24,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// Anchors the release to what is there, at its first step.
-fn initialise(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn initialise(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if !workload.marked {
         return hold_again(cx);
     }
@@ -60,7 +60,7 @@ fn initialise(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// Goes through the steps, unless something else has come.
-fn roll(cx: &mut Reconcile<'_>, workload: &Workload, was_paused: bool) -> Flow {
+fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) -> Flow {
     release::read(cx, workload);
     if let Some(flow) = change::seen(cx, workload) {
         return flow;
@@ -85,7 +85,7 @@ fn roll(cx: &mut Reconcile<'_>, workload: &Workload, was_paused: bool) -> Flow {
 }
 
 /// All steps are done. Waits for any remaining Pods to update without further action.
-fn complete(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn complete(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     let held = cx.release().is_some_and(|it| it.plan.partition.is_some() && !it.deleting);
     if held && change::changed(cx, workload) {
         // Another change arrived before the hand-back, which would now release that change too.
@@ -94,11 +94,11 @@ fn complete(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
     end(cx, workload, FinaliseCause::Succeeded)
 }
 
-fn cancel(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+fn cancel(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     end(cx, workload, FinaliseCause::RolledBack)
 }
 
-fn end(cx: &mut Reconcile<'_>, workload: &Workload, why: FinaliseCause) -> Flow {
+fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -> Flow {
     if !finalise::give_back(cx, why) {
         return Flow::Rest;
     }

@@ -5,12 +5,12 @@
 
 use super::cause::Gap;
 use super::status::{ConditionKind, Phase};
-use super::world::Workload;
+use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile};
 use crate::explain::{Explanation, Remedy};
 
 /// Whether the label has to be written before anything else happens.
-pub(super) fn label_first(cx: &Reconcile<'_>, workload: &Workload, phase: Phase) -> bool {
+pub(super) fn label_first(cx: &Reconcile<'_>, workload: &WorkloadSummary, phase: Phase) -> bool {
     // `Healthy` promises that changes are held. But if the label never stays, the Rollout still has to record
     // the current revision, or it could not detect the next change.
     let starting = matches!(phase, Phase::Initial | Phase::Disabled) && !cx.world.label_contested;
@@ -28,7 +28,7 @@ pub(super) fn restore_label(cx: &mut Reconcile<'_>) {
 }
 
 /// Whether a write replaced the template during a release and removed the hold with it.
-pub(super) fn replaced_unheld(cx: &Reconcile<'_>, workload: &Workload) -> bool {
+pub(super) fn replaced_unheld(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let another = cx.status.canary.as_ref().is_some_and(|canary| {
         !workload.is_at(&canary.canary_revision) && !workload.is_at(&canary.stable_revision)
     });
@@ -36,7 +36,7 @@ pub(super) fn replaced_unheld(cx: &Reconcile<'_>, workload: &Workload) -> bool {
 }
 
 /// Holds a change that the workload's own controller has started to roll out.
-pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     // The workload's status lags behind its controller, so zero does not mean that no Pod was created.
     let reach = match workload.updated {
         0 => "some Pods may be starting with it".to_owned(),
@@ -51,7 +51,7 @@ pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// Reports a change that reached every Pod before the operator saw it.
-pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &Workload) {
+pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let rollout = &cx.world.rollout;
     let text = format!(
         "a change of {} was not held and skipped all steps: none of its {} Pods runs the previous version; \

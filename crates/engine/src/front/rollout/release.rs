@@ -2,11 +2,11 @@
 
 use super::cause::Awaited;
 use super::status::StepState;
-use super::world::{BatchRelease, ReleasePlan, Workload};
+use super::world::{OwnedRelease, ReleasePlan, WorkloadSummary};
 use super::{Action, BatchState, Flow, Reconcile, ReleasePhase};
 
 /// What the current step asks for.
-fn wanted(cx: &Reconcile<'_>, workload: &Workload) -> Option<ReleasePlan> {
+fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<ReleasePlan> {
     let rollout = &cx.world.rollout;
     let canary = cx.status.canary.as_ref()?;
     let rollout_id = canary.observed_rollout_id.clone();
@@ -29,7 +29,7 @@ fn wanted(cx: &Reconcile<'_>, workload: &Workload) -> Option<ReleasePlan> {
 }
 
 /// Syncs the BatchRelease with the current step; `None` if it already matches.
-pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let wanted = wanted(cx, workload)?;
     let Some(release) = cx.release() else { return Some(cx.act(Action::Create(wanted))) };
     // A BatchRelease that is handing the workload back can no longer be stopped.
@@ -41,7 +41,7 @@ pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> 
 }
 
 /// Drives the current step; `None` once it is reached and its Pods are ready.
-pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     if let Some(flow) = keep(cx, workload) {
         return Some(flow);
     }
@@ -58,7 +58,7 @@ pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow>
 }
 
 /// Deletes the BatchRelease, or waits until it is gone.
-pub(super) fn delete(cx: &mut Reconcile<'_>, release: &BatchRelease) -> Flow {
+pub(super) fn delete(cx: &mut Reconcile<'_>, release: &OwnedRelease) -> Flow {
     if release.deleting {
         cx.wait(Awaited::ReleaseDeletion)
     } else {
@@ -77,7 +77,7 @@ pub(super) fn pause(cx: &mut Reconcile<'_>) -> Flow {
 }
 
 /// Copies the BatchRelease's progress into the status.
-pub(super) fn read(cx: &mut Reconcile<'_>, workload: &Workload) {
+pub(super) fn read(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let Some(release) = cx.release() else { return };
     let Some(canary) = &mut cx.status.canary else { return };
     canary.canary_replicas = release.updated;
@@ -92,8 +92,8 @@ pub(super) fn read(cx: &mut Reconcile<'_>, workload: &Workload) {
 }
 
 /// Uses the wording of OpenKruise Rollouts. An unready batch reports why; a ready one reports only a surplus.
-fn message(release: &BatchRelease) -> String {
-    let BatchRelease { batch_state, observed_rollout_id, current_batch, message, .. } = release;
+fn message(release: &OwnedRelease) -> String {
+    let OwnedRelease { batch_state, observed_rollout_id, current_batch, message, .. } = release;
     let ready = *batch_state == Some(BatchState::Ready);
     let (step, state) =
         (current_batch.saturating_add(1), batch_state.map(BatchState::name).unwrap_or_default());

@@ -6,11 +6,11 @@ use super::cause::{Stage, StepActivity};
 use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, StepState};
-use super::world::{Pause, Step, Workload};
+use super::world::{Pause, Step, WorkloadSummary};
 use super::{Flow, Reconcile, change, health, release};
 
 /// Where the step goes from here.
-pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
+pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if let Some(flow) = jump(cx, workload) {
         return flow;
     }
@@ -39,7 +39,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &Workload) -> Flow {
 }
 
 /// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected.
-fn jump(cx: &mut Reconcile<'_>, workload: &Workload) -> Option<Flow> {
+fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let count = cx.step_count();
     let canary = cx.status.canary.as_mut()?;
     canary.current_step = canary.current_step.clamp(1, count.max(1));
@@ -73,7 +73,7 @@ fn stands(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
 }
 
 /// Waits for approval or the timer, except after a final step that covers all Pods.
-fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -> Flow {
+fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: Step) -> Flow {
     let last = index == cx.step_count();
     if last && step.replicas == IntOrPercent::ALL {
         return enter(cx, StepState::StepReady);
@@ -105,7 +105,7 @@ fn paused(cx: &mut Reconcile<'_>, workload: &Workload, index: u32, step: Step) -
 }
 
 /// The step is approved. An approval only skips the pause, so the step still waits for its Pods to be ready.
-fn ready(cx: &mut Reconcile<'_>, workload: &Workload, index: u32) -> Flow {
+fn ready(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Flow {
     let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
     if let Some(flow) = release::reach(cx, workload).or(unhealthy) {
         stands(cx, index, StepActivity::Approved);

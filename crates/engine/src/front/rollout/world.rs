@@ -14,24 +14,24 @@ use super::status::Status;
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
     /// The resource.
-    pub rollout: Rollout,
+    pub rollout: StepRollout,
     /// Its status, as read; a user may have written into it.
     pub status: Status,
     /// The workload that it names; `None` while there is none.
-    pub workload: Option<Workload>,
+    pub workload: Option<WorkloadSummary>,
     /// The BatchRelease of its name; `None` while there is none.
-    pub release: Option<BatchRelease>,
+    pub release: Option<OwnedRelease>,
     /// Describes another release manager running on this cluster: that of OpenKruise Rollouts.
     pub other_manager: Option<String>,
     /// Whether the operator recently had to restore the webhook's label on the workload more than once.
     pub label_contested: bool,
     /// Operator settings.
-    pub settings: Settings,
+    pub settings: RolloutSettings,
 }
 
 /// A Rollout as it was written.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Rollout {
+pub struct StepRollout {
     /// Namespace.
     pub namespace: String,
     /// Name.
@@ -85,7 +85,7 @@ pub enum Pause {
 
 /// A workload, whatever its kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Workload {
+pub struct WorkloadSummary {
     /// Why its kind cannot be released, in words; `None` where it can.
     pub unsupported: Option<String>,
     /// Whether its own strategy replaces all Pods at once, and no release has put that there.
@@ -139,7 +139,7 @@ pub struct UpdatedPods {
     pub max_unavailable: Option<IntOrPercent>,
 }
 
-impl Workload {
+impl WorkloadSummary {
     /// Whether the workload's controller has observed the template, so revisions and counts are current.
     pub(super) fn seen(&self) -> bool {
         self.observed_generation >= self.generation
@@ -169,7 +169,7 @@ impl Workload {
 
 /// The BatchRelease of a Rollout.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BatchRelease {
+pub struct OwnedRelease {
     /// UID.
     pub uid: Uid,
     /// Whether this Rollout is its controlling owner.
@@ -239,7 +239,7 @@ pub enum Policy {
 
 /// The operator's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Settings {
+pub struct RolloutSettings {
     /// How long a release waits before its first step, so that a plan that is changed together with the
     /// workload, and arrives after it, counts from the first step on.
     pub initial_wait: SignedDuration,
@@ -251,7 +251,7 @@ pub struct Settings {
     pub webhook: bool,
 }
 
-impl Default for Settings {
+impl Default for RolloutSettings {
     fn default() -> Self {
         Self {
             initial_wait: SignedDuration::from_secs(3),

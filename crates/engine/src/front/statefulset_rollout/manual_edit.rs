@@ -1,7 +1,7 @@
 //! Explains why a direct edit of a managed StatefulSet does not last.
 
 use super::spec::applied;
-use super::{Decision, Rollout, VersionLeak, World};
+use super::{Decision, PercentRollout, VersionLeak, World};
 use crate::action::Action;
 use crate::front::Notice;
 use crate::reason::Reason;
@@ -14,7 +14,7 @@ pub const STRATEGY: &str = "spec.updateStrategy";
 const NAMED: usize = 4;
 
 /// The admission warning for an edit of `fields`.
-pub fn warning(rollout: &Rollout, fields: &[String]) -> Option<String> {
+pub fn warning(rollout: &PercentRollout, fields: &[String]) -> Option<String> {
     explain(rollout, "will revert", fields)
 }
 
@@ -42,7 +42,7 @@ pub fn reverted(world: &World, decision: &Decision, mut drift: Vec<String>) -> O
     Some(Notice { reason: "ChangeReverted".to_owned(), warning: true, text })
 }
 
-fn explain(rollout: &Rollout, verb: &str, fields: &[String]) -> Option<String> {
+fn explain(rollout: &PercentRollout, verb: &str, fields: &[String]) -> Option<String> {
     let remedy = match fields {
         [] => return None,
         [field] if field == STRATEGY => "it chooses the strategy itself, by its spec.versionLeak",
@@ -53,7 +53,7 @@ fn explain(rollout: &Rollout, verb: &str, fields: &[String]) -> Option<String> {
     };
     let (named, rest) = fields.split_at(fields.len().min(NAMED));
     let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-    let Rollout { name, workload_name, .. } = rollout;
+    let PercentRollout { name, workload_name, .. } = rollout;
     Some(format!(
         "StatefulsetRollout {name} manages StatefulSet {workload_name} and {verb} the change of {}{more}; \
          {remedy}",

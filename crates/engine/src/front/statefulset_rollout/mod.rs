@@ -22,7 +22,7 @@ pub mod plan;
 
 pub use decision::Decision;
 pub use status::{Condition, ConditionKind, Phase, Status};
-pub use world::{Build, Rollout, VersionLeak, World};
+pub use world::{Build, PercentRollout, VersionLeak, World};
 
 use jiff::Timestamp;
 

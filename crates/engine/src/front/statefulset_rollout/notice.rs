@@ -8,7 +8,7 @@ use crate::reason::Reason;
 
 /// A current fact to report to users.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Notice {
+pub struct TopicNotice {
     /// The topic. A new notice supersedes the previous one on its topic.
     pub topic: Topic,
     /// CamelCase word for Events.
@@ -47,10 +47,10 @@ fn unnamed(phase: Phase, status: &Status) -> bool {
 }
 
 /// What a status says, topic by topic.
-pub fn levels(status: &Status) -> Vec<Notice> {
+pub fn levels(status: &Status) -> Vec<TopicNotice> {
     let mut notices = Vec::new();
     if let Some(phase) = status.phase.filter(|phase| !unnamed(*phase, status)) {
-        notices.push(Notice {
+        notices.push(TopicNotice {
             topic: Topic::Phase,
             reason: phase.name().to_owned(),
             warning: phase == Phase::Failed,
@@ -64,7 +64,7 @@ pub fn levels(status: &Status) -> Vec<Notice> {
         });
     }
     if status.reason_code == Some(Reason::Evicting) {
-        notices.push(Notice {
+        notices.push(TopicNotice {
             topic: Topic::Group,
             reason: Reason::Evicting.name().to_owned(),
             warning: false,
@@ -77,7 +77,7 @@ pub fn levels(status: &Status) -> Vec<Notice> {
         (ConditionKind::NotGated, Topic::NotGated),
     ] {
         if let Some(condition) = status.conditions.iter().find(|c| c.kind == kind && c.holds) {
-            notices.push(Notice {
+            notices.push(TopicNotice {
                 topic,
                 reason: condition.reason.name().to_owned(),
                 warning: true,
@@ -90,7 +90,7 @@ pub fn levels(status: &Status) -> Vec<Notice> {
 
 /// The levels in `new` but not in `old`. A phase is reported again when its subject changes, and a block when
 /// its reason does, not whenever a number in the message changes.
-pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
+pub fn news(old: &Status, new: &Status) -> Vec<TopicNotice> {
     let before = levels(old);
     let same_rollout = old.update_revision == new.update_revision
         && old.percent_requested == new.percent_requested
@@ -107,7 +107,7 @@ pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
         Topic::Blocked => old.reason_code == new.reason_code,
         Topic::NotGated => true,
     };
-    let told = |notice: &Notice| {
+    let told = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
     levels(new).into_iter().filter(|notice| !told(notice)).collect()

@@ -14,7 +14,7 @@ use crate::world::{
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
     /// The desired state.
-    pub rollout: Rollout,
+    pub rollout: PercentRollout,
     /// The status as last read. The next status write is conditional on its resourceVersion.
     pub status: Status,
     /// The StatefulSet under that name, if there is one.
@@ -71,7 +71,7 @@ impl World {
 
 /// A `StatefulsetRollout`: what the user asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rollout {
+pub struct PercentRollout {
     /// Namespace of the rollout, its StatefulSet and its Pods.
     pub namespace: String,
     /// Name of the rollout.

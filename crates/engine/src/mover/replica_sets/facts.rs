@@ -4,7 +4,7 @@ use crate::quantity::IntOrPercent;
 
 /// The input for sizing a Deployment's ReplicaSets.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Deployment {
+pub struct DeploymentSizes {
     /// `spec.replicas`.
     pub replicas: u32,
     /// Pods that may run the new revision by now.
@@ -80,7 +80,7 @@ impl Bounds {
     }
 }
 
-impl Deployment {
+impl DeploymentSizes {
     pub(super) fn sets(&self) -> impl Iterator<Item = &ReplicaSet> {
         self.new.iter().chain(&self.old)
     }

@@ -1,10 +1,10 @@
 //! Scales up: the new revision to the goal, and the stable revision if Pods are missing.
 
-use super::facts::{Deployment, ReplicaSet};
+use super::facts::{DeploymentSizes, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};
 
 /// The new ReplicaSet, inside the surge.
-pub(super) fn new(deployment: &Deployment) -> Option<ReplicaSetWrite> {
+pub(super) fn new(deployment: &DeploymentSizes) -> Option<ReplicaSetWrite> {
     let goal = goal(deployment);
     let size = deployment.new_size();
     let room = deployment.most().saturating_sub(deployment.pods());
@@ -25,7 +25,7 @@ pub(super) fn new(deployment: &Deployment) -> Option<ReplicaSetWrite> {
 }
 
 /// Where no other template was ever run, there is nothing to hold the rest at.
-fn goal(deployment: &Deployment) -> u32 {
+fn goal(deployment: &DeploymentSizes) -> u32 {
     let alone = deployment.old.is_empty() && !deployment.paused;
     if alone { deployment.replicas } else { deployment.goal() }
 }
@@ -33,7 +33,7 @@ fn goal(deployment: &Deployment) -> u32 {
 /// Gives an empty stable ReplicaSet its first Pod before any other shrinks, even without a surge.
 ///
 /// The Deployment controller scales a ReplicaSet to all replicas when no other has Pods, paused or not.
-pub(super) fn first_stable(deployment: &Deployment) -> Option<ReplicaSetWrite> {
+pub(super) fn first_stable(deployment: &DeploymentSizes) -> Option<ReplicaSetWrite> {
     let wanted = deployment.wanted_old() > deployment.kept_old();
     let stable = deployment.revert_to().filter(|set| wanted && set.size == 0)?;
     let all = deployment.replicas;
@@ -46,7 +46,7 @@ pub(super) fn first_stable(deployment: &Deployment) -> Option<ReplicaSetWrite> {
 }
 
 /// The stable ReplicaSet, where Pods are missing that are none of the new one's.
-pub(super) fn old(deployment: &Deployment) -> Option<ReplicaSetWrite> {
+pub(super) fn old(deployment: &DeploymentSizes) -> Option<ReplicaSetWrite> {
     let missing = deployment.wanted_old().saturating_sub(deployment.kept_old());
     let room = deployment.most().saturating_sub(deployment.pods());
     let more = missing.min(room);
@@ -56,7 +56,7 @@ pub(super) fn old(deployment: &Deployment) -> Option<ReplicaSetWrite> {
 
 /// The one that is known to be stable; else the earliest that has Pods, for what was released after it
 /// was perhaps never finished; else the latest.
-fn stable(deployment: &Deployment) -> Option<&ReplicaSet> {
+fn stable(deployment: &DeploymentSizes) -> Option<&ReplicaSet> {
     let named = |set: &&ReplicaSet| deployment.stable.as_ref() == Some(&set.name);
     let old = &deployment.old;
     let key = |set: &&ReplicaSet| (set.revision, set.name.clone());
@@ -67,7 +67,7 @@ fn stable(deployment: &Deployment) -> Option<&ReplicaSet> {
 }
 
 /// Why the new ReplicaSet is smaller than it is to be.
-pub(super) fn held(deployment: &Deployment) -> Option<Wait> {
+pub(super) fn held(deployment: &DeploymentSizes) -> Option<Wait> {
     let target = deployment.target.min(deployment.replicas);
     let behind = deployment.new_size() < target;
     if deployment.paused {

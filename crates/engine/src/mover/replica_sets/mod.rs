@@ -13,7 +13,7 @@ mod facts;
 mod shrink;
 mod grow;
 
-pub use facts::{Bounds, Deployment, ReplicaSet};
+pub use facts::{Bounds, DeploymentSizes, ReplicaSet};
 
 /// The next scaling decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,7 +81,7 @@ pub enum Wait {
 }
 
 /// The next write towards the target, or why there is none.
-pub fn next(deployment: &Deployment) -> Next {
+pub fn next(deployment: &DeploymentSizes) -> Next {
     let shrunk = shrink::next(deployment);
     if let Some(write) = grow::new(deployment).or_else(|| grow::first_stable(deployment)) {
         return Next::Write(write);
@@ -104,7 +104,7 @@ pub fn next(deployment: &Deployment) -> Next {
 /// Keeps `desired-replicas` current. Otherwise, after the hand-back, the Deployment controller would mistake
 /// the difference for scaling and roll nothing. While the new ReplicaSet has to shrink, its value records its
 /// share.
-fn record(deployment: &Deployment, rests: bool) -> Option<ReplicaSetWrite> {
+fn record(deployment: &DeploymentSizes, rests: bool) -> Option<ReplicaSetWrite> {
     let stale = |set: &&ReplicaSet| set.size > 0 && set.sized_for != deployment.replicas;
     let new = deployment.new.as_ref().filter(|_| rests);
     let old = deployment.old.iter().filter(|_| rests || !deployment.paused);

@@ -1,11 +1,11 @@
 //! Scales down: unhealthy old Pods first, then old Pods from the newest revision down. The new revision only
 //! loses its surplus.
 
-use super::facts::{Deployment, ReplicaSet};
+use super::facts::{DeploymentSizes, ReplicaSet};
 use super::{ReplicaSetWrite, Wait};
 
 /// The next ReplicaSet to shrink; `None` if none needs to, or an error if one needs to but is blocked.
-pub(super) fn next(deployment: &Deployment) -> Result<Option<ReplicaSetWrite>, Wait> {
+pub(super) fn next(deployment: &DeploymentSizes) -> Result<Option<ReplicaSetWrite>, Wait> {
     let old = deployment.kept_old().saturating_sub(deployment.wanted_old());
     let new = deployment.new_size().saturating_sub(deployment.wanted_new());
     if old == 0 && new == 0 && deployment.superseded().next().is_none() {
@@ -38,7 +38,7 @@ fn shrink(set: &ReplicaSet, by: u32) -> Option<ReplicaSetWrite> {
 
 /// Unhealthy old Pods cost nothing to remove. Yet as many stay as would be needed if they all came
 /// back, while new ones are only starting.
-fn unhealthy(deployment: &Deployment, most: u32) -> Option<ReplicaSetWrite> {
+fn unhealthy(deployment: &DeploymentSizes, most: u32) -> Option<ReplicaSetWrite> {
     let starting = deployment.new.as_ref().map_or(0, ReplicaSet::unsound);
     let kept = deployment.least().saturating_add(starting);
     let most = most.min(deployment.pods().saturating_sub(kept));
@@ -48,7 +48,7 @@ fn unhealthy(deployment: &Deployment, most: u32) -> Option<ReplicaSetWrite> {
 }
 
 /// Pods of the new revision beyond the batch, unavailable ones first.
-fn surplus(deployment: &Deployment, most: u32, spare: u32) -> Option<ReplicaSetWrite> {
+fn surplus(deployment: &DeploymentSizes, most: u32, spare: u32) -> Option<ReplicaSetWrite> {
     let set = deployment.new.as_ref()?;
     let by = most.min(revertible(deployment, set, spare));
     if by > 0 && by < most && set.size - by == deployment.replicas {
@@ -59,7 +59,7 @@ fn surplus(deployment: &Deployment, most: u32, spare: u32) -> Option<ReplicaSetW
 
 /// How many Pods `set` can lose now: its unavailable ones, and `spare` more. While the stable ReplicaSet
 /// waits for its first Pod, only as many as make room for that one.
-fn revertible(deployment: &Deployment, set: &ReplicaSet, spare: u32) -> u32 {
+fn revertible(deployment: &DeploymentSizes, set: &ReplicaSet, spare: u32) -> u32 {
     let waits = deployment.revert_to().is_some_and(|stable| stable.size == 0)
         && deployment.wanted_old() > deployment.kept_old();
     let most = if waits { deployment.pods().saturating_sub(deployment.replicas) } else { u32::MAX };
@@ -67,7 +67,7 @@ fn revertible(deployment: &Deployment, set: &ReplicaSet, spare: u32) -> u32 {
 }
 
 /// In a release on top of one that was never finished, the Pods of that one go before the stable ones.
-fn healthy(deployment: &Deployment, most: u32) -> Option<ReplicaSetWrite> {
+fn healthy(deployment: &DeploymentSizes, most: u32) -> Option<ReplicaSetWrite> {
     let old = deployment.old.iter().filter(|set| set.size > 0);
     let stable = |set: &ReplicaSet| deployment.stable.as_ref() == Some(&set.name);
     let set = old.max_by_key(|set| (!stable(set), set.revision, &set.name))?;

@@ -8,7 +8,8 @@ mod writes;
 use std::collections::BTreeMap;
 
 use engine::front::batch_release::{
-    Body, Control, Deployment, Marks, Mechanism, Phase, Release, Rolling, Status, Target, World,
+    Control, Deployment, Mechanism, Phase, PodMarks, Release, Rolling, Status, Target,
+    TargetWorkload, World,
 };
 use engine::mover::replica_sets::ReplicaSet;
 use engine::quantity::IntOrPercent;
@@ -64,12 +65,12 @@ pub(crate) struct Writes {
 /// What the operator's caches hold.
 #[derive(Clone, Debug, PartialEq)]
 struct View {
-    body: Body,
+    body: TargetWorkload,
     sets: Vec<ReplicaSet>,
     template: String,
     pods: Vec<Pod>,
     budget: Option<Budget>,
-    marks: BTreeMap<Uid, Marks>,
+    marks: BTreeMap<Uid, PodMarks>,
 }
 
 /// The cluster and the operator's loop over its one release.
@@ -80,11 +81,11 @@ pub(crate) struct Cluster {
     pub(crate) operator: Operator,
     pub(crate) release: Release,
     pub(crate) status: Status,
-    pub(crate) body: Body,
+    pub(crate) body: TargetWorkload,
     template: String,
     /// The partition as a percentage, where it is one.
     percent: Option<u32>,
-    marks: BTreeMap<Uid, Marks>,
+    marks: BTreeMap<Uid, PodMarks>,
     view: View,
     unseen: bool,
     looked_at: Option<(View, Release)>,
@@ -297,7 +298,7 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn write(&mut self, change: impl FnOnce(&mut Body)) {
+    pub(crate) fn write(&mut self, change: impl FnOnce(&mut TargetWorkload)) {
         let before = self.body.workload.strategy;
         change(&mut self.body);
         self.body.workload.generation += 1;

@@ -4,7 +4,7 @@
 mod looking;
 mod writes;
 
-use engine::front::statefulset_rollout::{Rollout, Status, World};
+use engine::front::statefulset_rollout::{PercentRollout, Status, World};
 use engine::quantity::Percent;
 use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};
 
@@ -75,12 +75,12 @@ pub(crate) struct Cluster {
     make: Make,
     pub(crate) kubernetes: Kubernetes,
     pub(crate) operator: Operator,
-    pub(crate) rollout: Rollout,
+    pub(crate) rollout: PercentRollout,
     template: String,
     set: Option<Set>,
     pub(crate) status: Status,
     view: View,
-    looked_at: Option<(View, Rollout)>,
+    looked_at: Option<(View, PercentRollout)>,
     /// Whether service discovery cannot be reached.
     pub(crate) unreachable: bool,
     /// Writes to the StatefulSet that are still forbidden.
@@ -91,8 +91,8 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Every Pod at template `a`, rolled out by us, nothing to do.
-    pub(crate) fn new(make: Make, rollout_of: impl FnOnce(&mut Rollout)) -> Self {
-        let mut asked = Rollout { generation: 1, ..rollout() };
+    pub(crate) fn new(make: Make, rollout_of: impl FnOnce(&mut PercentRollout)) -> Self {
+        let mut asked = PercentRollout { generation: 1, ..rollout() };
         asked.services = make.discovery.then(|| "web".to_owned()).into_iter().collect();
         asked.replicas = make.owns_replicas.then_some(make.replicas);
         rollout_of(&mut asked);
@@ -129,7 +129,7 @@ impl Cluster {
         self.rollout.desired_hash = format!("{}/{:?}", self.template, self.rollout.replicas);
     }
 
-    pub(crate) fn change(&mut self, change: impl FnOnce(&mut Rollout)) {
+    pub(crate) fn change(&mut self, change: impl FnOnce(&mut PercentRollout)) {
         let before = self.rollout.clone();
         change(&mut self.rollout);
         if self.rollout != before {
