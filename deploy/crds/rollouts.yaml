@@ -312,6 +312,10 @@ spec:
                       type: string
                     type: array
                 type: object
+              inheritedReplicas:
+                description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
+                format: int32
+                type: integer
               message:
                 description: A human-readable explanation of the phase.
                 type: string
@@ -657,6 +661,10 @@ spec:
                       type: string
                     type: array
                 type: object
+              inheritedReplicas:
+                description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
+                format: int32
+                type: integer
               message:
                 description: A human-readable explanation of the phase.
                 type: string

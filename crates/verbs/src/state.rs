@@ -89,7 +89,9 @@ impl RolloutState {
             Self::Beginning => "its first step".to_owned(),
             Self::Updating(step) => format!("the Pods of step {step}"),
             Self::Approval(step) => format!("an approval of step {step}"),
-            Self::TimedPause(step, None) => format!("the pause of step {step}"),
+            Self::TimedPause(step, None) => {
+                format!("the pause of step {step}, which starts when an updated Pod is ready")
+            }
             Self::TimedPause(step, Some(until)) => {
                 // A time and not what is left: a view is new only where something is.
                 format!("the pause of step {step}, until {}", until.strftime("%H:%M:%SZ"))

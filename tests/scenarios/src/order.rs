@@ -5,6 +5,7 @@ use crate::Scenario;
 /// Those that take 100 s and more, the longest first, by what the tests on the embedded cluster say with
 /// `--nocapture`: on a real cluster that isn't short of time they take as long as in virtual time.
 const LONGEST: &[&str] = &[
+    "a_fix_at_one_pod_or_none_stays_within_its_step",
     "a_night_at_one_pod_keeps_the_stable_version",
     "a_superseded_version_goes_back_to_the_stable_one",
     "back_from_zero_the_step_keeps_its_share",

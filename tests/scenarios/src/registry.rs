@@ -221,6 +221,9 @@ macro_rules! with_scenarios {
                 a_percentage_then_a_number_then_all,
             }
             surplus {
+                a_broken_canary_does_not_keep_an_ordered_set_down,
+                a_fix_at_one_pod_or_none_stays_within_its_step,
+                a_timed_step_does_not_pass_without_a_canary,
                 a_night_at_one_pod_keeps_the_stable_version,
                 back_from_zero_the_step_keeps_its_share,
                 a_single_pod_is_updated_and_growth_keeps_the_share,

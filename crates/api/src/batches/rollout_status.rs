@@ -26,6 +26,11 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
+    /// Set if the latest release superseded an unfinished one: the workload's replicas when that one began.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::small_integer")]
+    pub inherited_replicas: Option<i64>,
+
     /// Status of a blue-green release. Stored, but not supported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]

@@ -131,6 +131,9 @@ pub fn observe(
         outcome,
         unseen: !unseen.is_empty(),
         keep_paused: release_settings.keep_paused,
+        inherited_replicas: stores
+            .owner_of(seen)
+            .and_then(|rollout| rollout.status.as_ref()?.inherited_replicas?.try_into().ok()),
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
         settings: *release_settings.settings,
@@ -178,8 +181,8 @@ fn find<'a>(
     Some(Found { live, body, pods: snapshot.pods })
 }
 
-/// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete the
-/// workload alone cannot tell it from a superseded one.
+/// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete, or
+/// after all Pods were updated, the workload alone cannot tell it from a superseded one.
 fn stable_of_rollout(
     stores: &Stores,
     release: &Resource<BatchRelease>,
@@ -189,7 +192,10 @@ fn stable_of_rollout(
     let stable = &status.canary_status.as_ref()?.stable_revision;
     // A Rollout names the revisions of a CloneSet by their hash alone.
     let same = |label: &&str| label == stable || label.rsplit('-').next() == Some(stable);
-    snapshot.ran().find(same).map(str::to_owned)
+    // Without a stable Pod, go by the revisions of kinds whose status names them.
+    let named = !snapshot.seen.status.current_revision.is_empty();
+    let names = snapshot.revisions.iter().filter(|_| named).map(|it| it.meta.name.as_str());
+    snapshot.ran().chain(names).find(same).map(str::to_owned)
 }
 
 /// Which resource controls the workload. A claim by a deleted one is ignored.

@@ -79,9 +79,8 @@ fn stable(
 ) -> String {
     if by.rolls(&snapshot.object) {
         // The controller also advances `currentRevision` in the middle of a release, once every Pod is
-        // updated. That must not look like a roll back.
-        let advanced = named.current == named.update;
-        return before.filter(|_| advanced).unwrap_or(&named.current).to_owned();
+        // updated. The release keeps the one it began with.
+        return before.unwrap_or(&named.current).to_owned();
     }
     before.map_or_else(|| most(snapshot.ran(), &named.update), str::to_owned)
 }

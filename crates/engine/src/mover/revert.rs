@@ -10,7 +10,7 @@ use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::{Inputs, Limits};
 use crate::traits::Holds;
-use crate::world::Strategy;
+use crate::world::{PodManagement, Strategy};
 
 /// Whether the workload's controller can still create Pods of an old revision.
 pub fn is_possible(inputs: &Inputs<'_>) -> bool {
@@ -22,7 +22,7 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let MoveContext { inputs, account, .. } = *context;
     let workload = inputs.facts.workload;
     let Strategy::RollingUpdate { partition } = workload.strategy else { return Move::Rest };
-    let surplus = account.updated().saturating_sub(approved);
+    let surplus = account.updated().saturating_sub(approved).max(blocking(context));
     let needed = workload.replicas.saturating_sub(approved);
     if surplus > 0 && partition < needed {
         let strategy = Strategy::RollingUpdate { partition: needed };
@@ -58,6 +58,17 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
         return Move::Wait(hold.unwrap_or_else(|| budget::waiting(account)));
     }
     Move::Act(Action::Evict { pods })
+}
+
+/// Updated Pods below the partition that keep an OrderedReady set from creating its higher Pods. They go
+/// back even if the batch has room for them, or one broken canary would keep the whole set down.
+fn blocking(context: &MoveContext<'_>) -> u32 {
+    let ordered = context.inputs.facts.workload.management == PodManagement::OrderedReady;
+    let missing = context.account.slots.iter().rfind(|slot| ordered && slot.pod.is_none());
+    context.account.count(|slot| {
+        let below = missing.is_some_and(|missing| slot.index < missing.index);
+        below && !slot.open && slot.updated().is_some() && !slot.ready()
+    })
 }
 
 /// The Pods that should go back, those that are not ready first.

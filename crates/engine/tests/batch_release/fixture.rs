@@ -103,6 +103,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         unseen: false,
         keep_paused: false,
         aborted: false,
+        inherited_replicas: None,
         settings: Settings::default(),
     };
     Fixture { world, max_unavailable: None }

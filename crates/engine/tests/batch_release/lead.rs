@@ -154,6 +154,7 @@ impl Led {
             },
             as_written: true,
             surplus: None,
+            baseline: None,
             last_progress: status.last_progress,
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
                 let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;

@@ -81,6 +81,7 @@ pub(crate) fn healthy() -> World {
         ..Canary::default()
     };
     let status = Status {
+        inherited_replicas: None,
         history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
@@ -140,6 +141,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
         ),
     };
     world.status = Status {
+        inherited_replicas: None,
         history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),
@@ -208,6 +210,7 @@ pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
         message: String::new(),
         held: None,
         surplus: None,
+        baseline: None,
         last_progress: None,
     }
 }

@@ -110,8 +110,15 @@ fn target<'a>(
         Err(NoUndo::NoneFinished) => no_stable(found, workload),
         Err(NoUndo::RolledBack) => {
             let to = current.map(describe).unwrap_or_default();
-            let message =
-                format!("was already rolled back to {to}, so there is nothing to undo. {choices}");
+            let message = match current.map(|current| moves(workload, current)) {
+                Some((left @ 1.., all)) => format!(
+                    "is already rolling back to {to}, with {left} of {all} Pods to go; `sluice get` shows \
+                     what it waits for. {choices}"
+                ),
+                _ => format!(
+                    "was already rolled back to {to}, so there is nothing to undo. {choices}"
+                ),
+            };
             found.refuse(RefusalReason::AlreadyRolledBack, &message)
         }
     }

@@ -194,7 +194,7 @@ mod tests {
     fn a_pause_is_waited_for_or_waited_out() {
         check(&["paused"], &status("RolloutPaused", &json!({})), "Reached");
         check(&["done", "paused"], &status("RolloutPaused", &json!({})), "Reached");
-        check(&["done"], &status("RolloutPaused", &json!({})), "Waiting(\"paused; go on with");
+        check(&["done"], &status("RolloutPaused", &json!({})), "Waiting(\"paused; continue with");
         let leak = json!({"conditions": [
             {"type": "Progressing", "status": "False", "reason": "LeakFound"}]});
         check(&["done"], &status("RolloutPaused", &leak), "Blocked");

@@ -1,8 +1,10 @@
 //! No version keeps more Pods than its step allows: not after a night at one Pod, not after a fix on top.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
-use crate::env::{Env, Outcome, RELEASES, same};
+use crate::env::{DEPLOYMENTS, Env, Outcome, RELEASES, same};
 use crate::kinds;
 use crate::kit::{Steps, Workload, condition, steps};
 
@@ -99,5 +101,77 @@ pub(crate) async fn superseded_pods_that_cannot_go_back_get_the_fix_first(env: E
         same("reason", reason, Some("SupersededPods"))?;
         web.away().await?;
     }
+    Ok(())
+}
+
+/// Back from zero, an OrderedReady set starts with one updated Pod. A broken one must not keep the rest down.
+pub(crate) async fn a_broken_canary_does_not_keep_an_ordered_set_down(env: Env) -> Outcome {
+    for kind in kinds::that(|facts| facts.grows_new) {
+        let spec = json!({"replicas": 3, "podManagementPolicy": "OrderedReady"});
+        let web = Workload::deploy(&env, kind, "web", spec).await?;
+        let mut web = Steps::of(web, &json!([1, "100%"])).await?;
+        web.change("app:broken").await?;
+        web.until("a canary", |it| it["status"]["canaryStatus"]["canaryReplicas"] == 1).await?;
+        web.web.scale(0).await?;
+        web.no_pods().await?;
+        web.web.scale(3).await?;
+        let mut patience = env.patience(env.limit(120));
+        while web.web.running("app:v1").await?.0 < 2 {
+            patience.rest(|| "two stable Pods are ready".to_owned()).await?;
+        }
+        web.away().await?;
+    }
+    Ok(())
+}
+
+/// A fix that is applied at night inherits the stable revision and the size of the release before it.
+pub(crate) async fn a_fix_at_one_pod_or_none_stays_within_its_step(env: Env) -> Outcome {
+    for kind in kinds::scaled() {
+        let web = Workload::deploy(&env, kind, "web", kind.sized(3)).await?;
+        let mut web = Steps::of(web, &json!([1, "100%"])).await?;
+        let before = web.web.read().await?;
+        web.change("app:v2").await?;
+        web.waits(1).await?;
+        for (replicas, fix) in [(1, "app:v3"), (0, "app:v4")] {
+            web.web.scale(replicas).await?;
+            web.web.settles_at(&[("app:v1", replicas)]).await?;
+            supersede(&mut web, fix).await?;
+            web.web.runs(fix, 0).await?;
+        }
+        web.web.scale(3).await?;
+        web.web.settles_at(&[("app:v1", 2), ("app:v4", 1)]).await?;
+        web.change_again("app:v1").await?;
+        web.is_back(&before).await?;
+        web.away().await?;
+    }
+    Ok(())
+}
+
+/// A scale-down removes a canary that was never ready. Neither the timer nor a garbled index passes its step.
+pub(crate) async fn a_timed_step_does_not_pass_without_a_canary(env: Env) -> Outcome {
+    let mut web = steps(&env, DEPLOYMENTS, &json!([[1, 2], [2, 2], "100%"])).await?;
+    web.change("app:broken").await?;
+    web.until("a canary", |it| it["status"]["canaryStatus"]["canaryReplicas"] == 1).await?;
+    web.web.scale(1).await?;
+    web.waits(1).await?;
+    web.say(&json!({"currentStepIndex": 99})).await?;
+    env.stays(Duration::from_secs(10), "at step 1", || async {
+        Ok(web.read().await?["status"]["currentStepIndex"] == 1)
+    })
+    .await?;
+    // With a canary again, the timers run.
+    supersede(&mut web, "app:v2").await?;
+    web.web.scale(3).await?;
+    web.ends(true).await?;
+    web.all_run("app:v2").await
+}
+
+/// Applies a fix during a release, and waits until its first step does.
+async fn supersede(web: &mut Steps, fix: &str) -> Outcome {
+    let revision = |it: &Value| it["status"]["canaryStatus"]["canaryRevision"].clone();
+    let superseded = revision(&web.read().await?);
+    web.change_again(fix).await?;
+    web.until("the fix is released", |it| revision(it) != superseded).await?;
+    web.waits(1).await?;
     Ok(())
 }

@@ -94,15 +94,16 @@ pub fn engine_release_status(status: &BatchReleaseStatus) -> inner::Status {
         last_eviction: status.last_eviction_time,
         last_progress: status.last_progress_time,
         progressed: narrow(status.progressed_replicas),
-        baseline: status.initial_replicas.and_then(|replicas| {
-            let approved = status.approved_replicas.as_ref()?.read().ok()?;
-            Some(inner::Baseline {
-                replicas: narrow(replicas),
-                approved,
-                reverts: status.reverts_to_stable,
-            })
-        }),
+        baseline: baseline(status),
     }
+}
+
+pub(super) fn baseline(status: &BatchReleaseStatus) -> Option<inner::Baseline> {
+    Some(inner::Baseline {
+        replicas: narrow(status.initial_replicas?),
+        approved: status.approved_replicas.as_ref()?.read().ok()?,
+        reverts: status.reverts_to_stable,
+    })
 }
 
 /// The status to write. Fields that the engine doesn't know are copied from the current status.

@@ -93,6 +93,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         message: status.message.clone(),
         conditions: status.conditions.iter().filter_map(condition_in).collect(),
         canary: status.canary_status.as_ref().map(canary_in),
+        inherited_replicas: status.inherited_replicas.map(narrow),
         history: (&status.history).into(),
     }
 }
@@ -145,6 +146,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         observed_generation: status.observed_generation,
         canary_status: canary.map(|canary| canary_out(canary, kept.canary_status.as_ref())),
         blue_green_status: kept.blue_green_status,
+        inherited_replicas: status.inherited_replicas.map(i64::from),
         history: (&status.history).into(),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),
@@ -222,6 +224,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
         updated_ready: narrow(status.canary_status.updated_ready_replicas),
         last_progress: status.last_progress_time,
         held: held(&status.conditions),
+        baseline: super::batch_release::baseline(&status),
         surplus: condition(&status.conditions, "Surplus", "True").map(|it| it.message.clone()),
         observed_rollout_id: status.observed_rollout_id,
         message: status.message,

@@ -41,6 +41,9 @@ pub struct World {
     pub keep_paused: bool,
     /// `sluice abort` has handed the workload back, and the Rollout that owns this release has yet to end it.
     pub aborted: bool,
+    /// The initial size of the unfinished release that this one superseded. It also inherits that one's
+    /// stable revision.
+    pub inherited_replicas: Option<u32>,
     /// Operator settings.
     pub settings: Settings,
 }

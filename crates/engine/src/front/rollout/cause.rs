@@ -38,6 +38,9 @@ causes! {
         "wait duration({seconds} seconds) to enter the next step";
     ExtendedPause { seconds: u32 } => Reason::InRolling,
         "waits until its restarted Pods have stayed ready for {seconds} seconds";
+    NoCanary => Reason::InRolling,
+        "its pause starts when an updated Pod is ready; if the workload is too small for one, scale it up \
+         or approve the step";
     AwaitingApproval => Reason::InRolling,
         "you need manually confirm to enter the next step";
     Approved => Reason::InRolling,

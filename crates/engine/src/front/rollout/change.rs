@@ -70,6 +70,8 @@ pub(super) fn take(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
 /// status keeps the old revision until then, so a crash in between is harmless.
 fn released_again(cx: &mut Reconcile<'_>) -> Flow {
     if let Some(release) = cx.release() {
+        let replicas = release.baseline.filter(|it| it.reverts).map(|it| it.replicas);
+        cx.status.inherited_replicas = replicas.or(cx.status.inherited_replicas);
         cx.status.message = cx.explain(Stage::Restarting).to_string();
         return release::delete(cx, release);
     }

@@ -157,6 +157,7 @@ fn refresh(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
 
 fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if workload.marked {
+        cx.status.inherited_replicas = None;
         cx.status.unsay(ConditionKind::Succeeded);
         cx.status.phase = Some(Phase::Progressing);
         return cx.go_on(Stage::Initializing);

@@ -25,6 +25,8 @@ pub struct Status {
     pub canary: Option<Canary>,
     /// `history`: the revisions that finished.
     pub history: ReleaseHistory,
+    /// `inheritedReplicas`: the initial size of the unfinished release that the current one superseded.
+    pub inherited_replicas: Option<u32>,
 }
 
 /// `status.canaryStatus`.

@@ -7,7 +7,7 @@ use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, StepState};
 use super::world::{Pause, Step, WorkloadSummary};
-use super::{Flow, Reconcile, change, health, release};
+use super::{BatchState, Flow, Reconcile, change, health, release};
 
 /// Where the step goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
@@ -41,7 +41,12 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 /// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected.
 fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let count = cx.step_count();
+    let allowed = cx.release().and_then(|release| release.plan.partition).unwrap_or(0);
     let canary = cx.status.canary.as_mut()?;
+    if canary.current_step > count {
+        // A step that does not exist approves nothing.
+        canary.current_step = allowed.saturating_add(1);
+    }
     canary.current_step = canary.current_step.clamp(1, count.max(1));
     let (current, asked) = (canary.current_step, canary.next_step);
     let expected = cx.after(current);
@@ -78,10 +83,17 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
     if last && step.replicas == IntOrPercent::ALL {
         return enter(cx, StepState::StepReady);
     }
-    let since = cx.status.canary.as_ref().and_then(|canary| canary.last_update);
     match step.pause {
         Pause::Seconds(0) => return enter(cx, StepState::StepReady),
+        Pause::Seconds(_) if lacks_canary(cx, step) => {
+            // The pause starts over when there is a Pod to watch.
+            if let Some(canary) = &mut cx.status.canary {
+                canary.last_update = None;
+            }
+            stands(cx, index, StepActivity::NoCanary);
+        }
         Pause::Seconds(seconds) => {
+            let since = cx.status.canary.as_mut().map(|it| *it.last_update.get_or_insert(cx.now));
             let mut what = StepActivity::TimedPause { seconds };
             let pause = SignedDuration::from_secs(i64::from(seconds));
             let until = since.and_then(|since| since.checked_add(pause).ok());
@@ -102,6 +114,16 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
     }
     // Its id may change, or somebody delete it.
     release::keep(cx, workload).unwrap_or(Flow::Rest)
+}
+
+/// Whether a scale-down has left the step without the updated Pods that its pause is there to watch.
+fn lacks_canary(cx: &Reconcile<'_>, step: Step) -> bool {
+    cx.release().is_some_and(|release| {
+        let ready = release.batch_state == Some(BatchState::Ready);
+        let had_one = release.baseline.is_some_and(|it| step.replicas.of(it.replicas) > 0);
+        let stopped = cx.status.canary.as_ref().is_some_and(|it| it.last_update.is_none());
+        had_one && (release.updated == 0 || (stopped && !ready))
+    })
 }
 
 /// The step is approved. An approval only skips the pause, so the step still waits for its Pods to be ready.

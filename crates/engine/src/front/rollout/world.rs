@@ -2,6 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
 use crate::label;
 use crate::quantity::IntOrPercent;
@@ -204,6 +205,8 @@ pub struct OwnedRelease {
     pub message: String,
     /// The BatchRelease's message when more Pods run the new revision than the batch allows.
     pub surplus: Option<String>,
+    /// Where its release started.
+    pub baseline: Option<Baseline>,
     /// Reason and message of the Progressing condition, if the BatchRelease is waiting for someone else to
     /// act.
     pub held: Option<(Reason, String)>,
