@@ -43,7 +43,7 @@ pub struct Carried {
 
 /// Whose requests they are.
 #[derive(Clone)]
-pub struct Hand {
+pub struct ActorClient {
     /// A client that may do what the component does.
     pub client: Client,
     /// The component, as `managedFields` name it.
@@ -105,7 +105,7 @@ fn deletion(uid: Option<&str>) -> Value {
 }
 
 /// Sends the writes of one look at `key`, in order.
-pub async fn carry_out(hand: &Hand, key: &Key, writes: Vec<Sent>) -> Carried {
+pub async fn carry_out(hand: &ActorClient, key: &Key, writes: Vec<Sent>) -> Carried {
     let mut carried = Carried::default();
     for sent in writes {
         if sent.verb == Verb::Event {
@@ -125,7 +125,7 @@ pub async fn carry_out(hand: &Hand, key: &Key, writes: Vec<Sent>) -> Carried {
     carried
 }
 
-impl Hand {
+impl ActorClient {
     /// Sends one write, and says why it was refused if it was.
     async fn write(&self, sent: Sent, carried: &mut Carried) -> Option<Refusal> {
         let Sent { verb, target, uid, .. } = &sent;

@@ -15,10 +15,10 @@ use simcluster::http::Clock;
 use simcluster::object::Collection;
 use tokio::sync::watch::Sender;
 
-use crate::carry::{Carried, Hand, carry_out, request};
+use crate::carry::{ActorClient, Carried, carry_out, request};
 use crate::picture::{Owed, Picture};
 use crate::resource::Kinds;
-use crate::watch::{Told, watch};
+use crate::watch::{WatchUpdate, watch};
 
 /// Why a driver can't go on.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,7 +43,7 @@ struct Slot {
 
 /// A key that nobody looks at for now.
 #[derive(Debug, Default)]
-struct Held {
+struct InFlight {
     /// Its writes are under way.
     sending: bool,
     /// What the picture has to show first.
@@ -62,13 +62,13 @@ pub struct Driver {
     picture: Picture,
     /// Whether everything has been listed once: nobody looks before.
     whole: bool,
-    watches: SelectAll<BoxStream<'static, (Collection, Told)>>,
+    watches: SelectAll<BoxStream<'static, (Collection, WatchUpdate)>>,
     /// Asks for lists: how many have been asked for.
     lists: BTreeMap<Collection, Sender<u64>>,
     sending: FuturesUnordered<BoxFuture<'static, (Slotted, Carried)>>,
     /// Events about what was refused; nothing waits for them.
     asides: FuturesUnordered<BoxFuture<'static, ()>>,
-    held: BTreeMap<Slotted, Held>,
+    held: BTreeMap<Slotted, InFlight>,
     rng: fastrand::Rng,
 }
 
@@ -157,7 +157,7 @@ impl Driver {
         Ok(())
     }
 
-    fn hear(&mut self, collection: &Collection, told: Told) -> Result<(), Failure> {
+    fn hear(&mut self, collection: &Collection, told: WatchUpdate) -> Result<(), Failure> {
         let mut changes = self.picture.take(collection, told);
         if !self.whole {
             if !self.picture.is_whole() {
@@ -203,8 +203,8 @@ impl Driver {
         let sent = writes.map(|write| request(&self.kinds, &self.picture, write, now)).collect();
         // Events may be about what no watch tells of.
         let _ = self.picture.blind_spot();
-        let hand = Hand { client: self.client.clone(), actor };
-        self.held.insert(of.clone(), Held { sending: true, ..Held::default() });
+        let hand = ActorClient { client: self.client.clone(), actor };
+        self.held.insert(of.clone(), InFlight { sending: true, ..InFlight::default() });
         self.sending.push(
             async move {
                 let carried = carry_out(&hand, &of.1, sent).await;
@@ -244,7 +244,7 @@ impl Driver {
         let behaviour = &self.slots[of.0].behaviour;
         let Some(said) = behaviour.refused(&of.1, refusal) else { return };
         let sent = request(&self.kinds, &self.picture, said, now);
-        let hand = Hand { client: self.client.clone(), actor: behaviour.name() };
+        let hand = ActorClient { client: self.client.clone(), actor: behaviour.name() };
         self.asides.push(async move { hand.tell(&sent).await }.boxed());
     }
 

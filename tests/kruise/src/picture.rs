@@ -10,7 +10,7 @@ use simcluster::object::{self, Collection, Key, Object};
 use simcluster::store::Store;
 
 use crate::resource::revision;
-use crate::watch::Told;
+use crate::watch::WatchUpdate;
 
 /// What has to be seen before a picture shows what was written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,23 +55,23 @@ impl Picture {
     }
 
     /// Takes in what a watch tells, and says what has changed by it.
-    pub fn take(&mut self, collection: &Collection, told: Told) -> Vec<Change> {
+    pub fn take(&mut self, collection: &Collection, told: WatchUpdate) -> Vec<Change> {
         match told {
-            Told::All { objects, revision, asked } => {
+            WatchUpdate::All { objects, revision, asked } => {
                 let changes = self.replace(collection, objects);
                 let known = self.known.entry(collection.clone()).or_default();
                 (known.reached, known.listed) = (known.reached.max(revision), Some(asked));
                 changes
             }
-            Told::There(object) => {
+            WatchUpdate::There(object) => {
                 self.reach(collection, revision(&object));
                 self.show(collection, object).into_iter().collect()
             }
-            Told::Gone(object) => {
+            WatchUpdate::Gone(object) => {
                 self.reach(collection, revision(&object));
                 self.hide(Key::of(collection.clone(), &object)).into_iter().collect()
             }
-            Told::Reached(at) => {
+            WatchUpdate::Reached(at) => {
                 self.reach(collection, at);
                 Vec::new()
             }

@@ -27,7 +27,7 @@ const REST_LIMIT: Duration = Duration::from_secs(5);
 
 /// What a watch has to tell.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Told {
+pub enum WatchUpdate {
     /// All that there is as of a revision; what else was known is gone.
     All {
         /// In the server's order.
@@ -66,7 +66,7 @@ pub fn watch(
     client: Client,
     kind: Arc<Kind>,
     asked: Receiver<u64>,
-) -> impl Stream<Item = Told> + Send {
+) -> impl Stream<Item = WatchUpdate> + Send {
     let lost = true;
     let watch =
         Watch { client, kind, asked, begun: 0, reached: 0, lost, events: None, failures: 0 };
@@ -77,7 +77,7 @@ pub fn watch(
 }
 
 impl Watch {
-    async fn next(&mut self) -> Told {
+    async fn next(&mut self) -> WatchUpdate {
         loop {
             if self.lost || *self.asked.borrow() > self.begun {
                 match self.list().await {
@@ -112,12 +112,12 @@ impl Watch {
         }
     }
 
-    fn hear(&mut self, event: WatchEvent<Value>) -> Option<Told> {
+    fn hear(&mut self, event: WatchEvent<Value>) -> Option<WatchUpdate> {
         let told = match event {
-            WatchEvent::Added(object) | WatchEvent::Modified(object) => Told::There(object),
-            WatchEvent::Deleted(object) => Told::Gone(object),
+            WatchEvent::Added(object) | WatchEvent::Modified(object) => WatchUpdate::There(object),
+            WatchEvent::Deleted(object) => WatchUpdate::Gone(object),
             WatchEvent::Bookmark(mark) => {
-                Told::Reached(mark.metadata.resource_version.parse().unwrap_or_default())
+                WatchUpdate::Reached(mark.metadata.resource_version.parse().unwrap_or_default())
             }
             WatchEvent::Error(status) => {
                 tracing::debug!(kind = self.kind.kind, code = status.code, "a watch has ended");
@@ -127,9 +127,9 @@ impl Watch {
             }
         };
         let at = match &told {
-            Told::There(object) | Told::Gone(object) => revision(object),
-            Told::Reached(at) => *at,
-            Told::All { .. } => 0,
+            WatchUpdate::There(object) | WatchUpdate::Gone(object) => revision(object),
+            WatchUpdate::Reached(at) => *at,
+            WatchUpdate::All { .. } => 0,
         };
         self.reached = self.reached.max(at);
         Some(told)
@@ -154,7 +154,7 @@ impl Watch {
     }
 
     /// The whole collection; `None` if it can't be had now.
-    async fn list(&mut self) -> Option<Told> {
+    async fn list(&mut self) -> Option<WatchUpdate> {
         self.events = None;
         let asked = *self.asked.borrow_and_update();
         let (mut objects, mut next) = (Vec::new(), String::new());
@@ -184,7 +184,7 @@ impl Watch {
                     objects.iter_mut().for_each(|object| name_kind(&self.kind, object));
                     (self.begun, self.reached) = (asked, revision);
                     (self.lost, self.failures) = (false, 0);
-                    return Some(Told::All { objects, revision, asked });
+                    return Some(WatchUpdate::All { objects, revision, asked });
                 }
             }
         }

@@ -148,9 +148,9 @@ async fn carry_out(
 }
 
 fn log(key: &Key, before: &Status, after: &Status) {
-    let rollouts = |status: &Status| (status.phase, status.current_batch, status.batch_state);
+    let position = |status: &Status| (status.phase, status.current_batch, status.batch_state);
     let message = after.message.as_str();
-    if rollouts(before) == rollouts(after) {
+    if position(before) == position(after) {
         debug!(release = %key, message, "status written");
         return;
     }

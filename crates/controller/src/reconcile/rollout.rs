@@ -192,16 +192,16 @@ async fn carry_out(
 }
 
 fn log(key: &Key, before: &Status, after: &Status) {
-    let rollouts = |status: &Status| {
+    let position = |status: &Status| {
         let canary = status.canary.as_ref();
         canary.map(|canary| (canary.current_step, canary.state.name()))
     };
     let name = |phase: Option<Phase>| phase.map_or("none", Phase::name);
     let (from, to) = (name(before.phase), name(after.phase));
-    if from == to && rollouts(before) == rollouts(after) {
+    if from == to && position(before) == position(after) {
         debug!(rollout = %key, message = after.message, "status written");
         return;
     }
-    let (step, state) = rollouts(after).unwrap_or_default();
+    let (step, state) = position(after).unwrap_or_default();
     info!(rollout = %key, from, to, step, state, message = after.message, "status written");
 }

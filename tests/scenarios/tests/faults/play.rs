@@ -81,14 +81,15 @@ pub(crate) async fn play(
         .collect();
     let mut deeds = Vec::new();
     let outcome = {
-        let hands = Hands { plane, env: &env, proxy: &proxy, rng: Rng::with_seed(seed), trouble };
+        let injector =
+            FaultInjector { plane, env: &env, proxy: &proxy, rng: Rng::with_seed(seed), trouble };
         let roll = async {
             tokio::join!(rollout(&env, "report", "Report"), rollout(&env, "prevent", "Prevent"))
         };
         tokio::select! {
             biased;
             outcome = roll => outcome,
-            never = hands.make(&mut operators, &mut deeds) => match never {},
+            never = injector.make(&mut operators, &mut deeds) => match never {},
         }
     };
     let mut ending = Ending::default();
@@ -122,7 +123,7 @@ pub(crate) async fn play(
 }
 
 /// What makes the trouble.
-struct Hands<'a> {
+struct FaultInjector<'a> {
     plane: &'a Plane,
     env: &'a Env,
     proxy: &'a Proxy,
@@ -130,7 +131,7 @@ struct Hands<'a> {
     trouble: Trouble,
 }
 
-impl Hands<'_> {
+impl FaultInjector<'_> {
     /// Makes trouble until it is dropped.
     async fn make(
         mut self,

@@ -7,7 +7,7 @@ use simcluster::json::{Text, Value};
 use simcluster::object::{BUDGETS, Collection, Key, NODES, Object, PODS, REPLICASETS};
 use simcluster::server::Server;
 
-use super::kind::{Held, Kind, NATIVE};
+use super::kind::{HeldBy, Kind, NATIVE};
 use crate::pods::{self, NAME, NAMESPACE, count, is_ready, is_standing, number, ordinal};
 
 const ROLLOUTS: Collection = Collection::known("rollouts.kruise.io", "rollouts");
@@ -150,7 +150,7 @@ impl Facts {
     /// Pods that run the template, or will without anybody's doing.
     pub fn moved(&self) -> u32 {
         let replicas = self.replicas();
-        if self.kind.held == Held::Sizes {
+        if self.kind.held == HeldBy::Sizes {
             let new = self
                 .sets
                 .iter()
@@ -167,7 +167,7 @@ impl Facts {
                 // What is missing below the partition comes back at the old revision.
                 old + partition.saturating_sub(count(there))
             }
-            Some(partition) if self.kind.held == Held::Living => partition.min(self.outdated()),
+            Some(partition) if self.kind.held == HeldBy::Living => partition.min(self.outdated()),
             Some(partition) => partition.min(replicas.saturating_sub(self.updated())),
         };
         replicas.saturating_sub(held)

@@ -3,7 +3,7 @@
 use simcluster::json::Value;
 
 use super::facts::{Facts, size};
-use super::kind::Held;
+use super::kind::HeldBy;
 use crate::pods::{evicted, victim};
 use crate::witness::{Verdict, Witness};
 
@@ -96,7 +96,7 @@ fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Ve
 /// Of a Deployment: `maxSurge` and `maxUnavailable`.
 fn bounds(what: &str, before: &Facts, after: &Facts) -> Vec<String> {
     let mut broken = Vec::new();
-    if after.kind.held != Held::Sizes || !before.is_in_release() {
+    if after.kind.held != HeldBy::Sizes || !before.is_in_release() {
         return broken;
     }
     let replicas = after.replicas();

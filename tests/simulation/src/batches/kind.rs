@@ -20,7 +20,7 @@ pub struct Kind {
     /// Where it is stored.
     pub collection: Collection,
     /// What says how many of its Pods may run the template.
-    pub held: Held,
+    pub held: HeldBy,
     /// Whether it has a Pod on each Node, and no number of replicas.
     pub nodes: bool,
     /// Whether its Pods have ordinals.
@@ -29,7 +29,7 @@ pub struct Kind {
 
 /// What says how many Pods may run the template.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Held {
+pub enum HeldBy {
     /// The sizes of ReplicaSets.
     Sizes,
     /// A partition, or whoever evicts under `OnDelete`; who is lost below the partition comes back as it was.
@@ -47,7 +47,7 @@ pub static NATIVE: [Kind; 3] = [
         manifest: "Deployment",
         api_version: "apps/v1",
         collection: DEPLOYMENTS,
-        held: Held::Sizes,
+        held: HeldBy::Sizes,
         nodes: false,
         ordinals: false,
     },
@@ -56,7 +56,7 @@ pub static NATIVE: [Kind; 3] = [
         manifest: "StatefulSet",
         api_version: "apps/v1",
         collection: STATEFULSETS,
-        held: Held::Partition,
+        held: HeldBy::Partition,
         nodes: false,
         ordinals: true,
     },
@@ -65,7 +65,7 @@ pub static NATIVE: [Kind; 3] = [
         manifest: "DaemonSet",
         api_version: "apps/v1",
         collection: DAEMONSETS,
-        held: Held::OnDelete,
+        held: HeldBy::OnDelete,
         nodes: true,
         ordinals: false,
     },
@@ -78,7 +78,7 @@ pub static KRUISE: [Kind; 3] = [
         manifest: "CloneSet",
         api_version: "apps.kruise.io/v1alpha1",
         collection: CLONESETS,
-        held: Held::Partition,
+        held: HeldBy::Partition,
         nodes: false,
         ordinals: false,
     },
@@ -87,7 +87,7 @@ pub static KRUISE: [Kind; 3] = [
         manifest: "StatefulSet",
         api_version: "apps.kruise.io/v1beta1",
         collection: ADVANCED_STATEFULSETS,
-        held: Held::Partition,
+        held: HeldBy::Partition,
         nodes: false,
         ordinals: true,
     },
@@ -96,7 +96,7 @@ pub static KRUISE: [Kind; 3] = [
         manifest: "DaemonSet",
         api_version: "apps.kruise.io/v1alpha1",
         collection: ADVANCED_DAEMONSETS,
-        held: Held::Living,
+        held: HeldBy::Living,
         nodes: true,
         ordinals: false,
     },
@@ -137,7 +137,7 @@ impl Kind {
 
     /// The field of its spec that says how its Pods are replaced.
     pub fn strategy(&self) -> &'static str {
-        if self.held == Held::Sizes { "strategy" } else { "updateStrategy" }
+        if self.held == HeldBy::Sizes { "strategy" } else { "updateStrategy" }
     }
 
     /// Whether its own controller replaces what is opened, several at a time and asking no budget.
@@ -147,7 +147,7 @@ impl Kind {
 
     /// The partition that stands, in Pods that are held; none where there is none.
     pub fn partition(&self, workload: &Value, replicas: u32) -> Option<u32> {
-        if !matches!(self.held, Held::Partition | Held::Living) {
+        if !matches!(self.held, HeldBy::Partition | HeldBy::Living) {
             return None;
         }
         let strategy = &workload["spec"]["updateStrategy"];
@@ -161,7 +161,7 @@ impl Kind {
         let part = partition.as_str().is_some_and(|text| text != "100%");
         let partition = size(partition);
         Some(match self.held {
-            Held::Living => partition.of_rounded_down(replicas),
+            HeldBy::Living => partition.of_rounded_down(replicas),
             // Less than all of several leave one to be updated.
             _ if part && replicas > 1 => partition.of(replicas).min(replicas - 1),
             _ => partition.of(replicas),

@@ -9,7 +9,7 @@ use simcluster::json::{Value, json};
 
 use super::facts::{Facts, image};
 use super::judge::judge;
-use super::kind::{Held, Kind};
+use super::kind::{HeldBy, Kind};
 use super::script::{self, Script, Start, Step};
 use super::share::ApprovedSteps;
 use crate::harness::{Harness, send};
@@ -344,7 +344,7 @@ impl Play {
             Step::Meddle => {
                 let field = start.kind.strategy();
                 let mut patch = json!({"spec": {field: start.strategy}});
-                if start.kind.held == Held::Sizes {
+                if start.kind.held == HeldBy::Sizes {
                     patch["spec"]["paused"] = json!(false);
                 }
                 self.change(&patch).await;
@@ -373,7 +373,7 @@ impl Play {
 
     /// What is lost where nothing holds the old template comes back at the new one.
     fn unheld(&mut self, start: &Start) {
-        let held = matches!(start.kind.held, Held::Sizes | Held::Partition);
+        let held = matches!(start.kind.held, HeldBy::Sizes | HeldBy::Partition);
         if !held || start.strategy["type"] == "OnDelete" {
             self.allowed = self.allowed.saturating_add(1);
         }

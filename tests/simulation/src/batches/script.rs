@@ -2,7 +2,7 @@
 
 use simcluster::json::{Value, json};
 
-use super::kind::{Held, Kind};
+use super::kind::{HeldBy, Kind};
 
 /// How workload and Rollout are made at first.
 #[derive(Clone, Debug)]
@@ -169,7 +169,7 @@ fn start(rng: &mut fastrand::Rng, kinds: &'static [Kind]) -> Start {
         budget: budgets[rng.usize(..budgets.len())].clone(),
         min_ready: if rng.bool() { 0 } else { rng.u32(1..5) },
         steps: plan(rng),
-        back_in_batches: kind.held == Held::Partition && rng.bool(),
+        back_in_batches: kind.held == HeldBy::Partition && rng.bool(),
         rollout_id: rng.u8(..4) == 0,
         standby: rng.bool(),
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::quantity::IntOrPercent;
 
 use super::facts::{Facts, image, size};
-use super::kind::Held;
+use super::kind::HeldBy;
 use super::script::is_bad;
 use crate::pods::{is_standing, number};
 
@@ -48,7 +48,7 @@ impl ApprovedSteps {
         if facts.updated() <= allowed && (old.len() < 2 || !knows_stable) {
             return None;
         }
-        let no_old_pods = matches!(facts.kind.held, Held::Living | Held::OnDelete)
+        let no_old_pods = matches!(facts.kind.held, HeldBy::Living | HeldBy::OnDelete)
             || facts.workload["spec"]["updateStrategy"]["type"] == "OnDelete";
         // Pods that never come up use up maxUnavailable and the budget.
         let no_room = images.iter().any(|image| is_bad(image));

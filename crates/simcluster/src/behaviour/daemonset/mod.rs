@@ -2,7 +2,7 @@
 
 pub mod backoff;
 pub mod fit;
-pub mod hands;
+pub mod writer;
 pub mod history;
 pub mod keep;
 pub mod pods;
@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use self::backoff::Backoff;
-use self::hands::{CONTROL, Hands};
 use self::keep::{Place, Plan};
+use self::writer::{CONTROL, Writer};
 use super::{Behaviour, Change, Refusal, Step, View, Write, pod};
 use crate::object::{self, DAEMONSETS, Key, NODES, Object};
 
@@ -38,7 +38,7 @@ impl Behaviour for DaemonSets {
 
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key> {
         self.backoff.learn(change, &DAEMONSETS);
-        hands::concerns(view, change, &DAEMONSETS, pod::matters)
+        writer::concerns(view, change, &DAEMONSETS, pod::matters)
     }
 
     fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
@@ -46,24 +46,24 @@ impl Behaviour for DaemonSets {
     }
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, rng: &mut fastrand::Rng) -> Step {
-        let (mut hands, current, old) = match Hands::open(view, key, now) {
+        let (mut writer, current, old) = match Writer::open(view, key, now) {
             Ok(open) => open,
             Err(step) => return step,
         };
         let nodes: Vec<Object> = view.list(&NODES, None).cloned().collect();
-        let mut places = hands.places(&nodes, current.hash());
+        let mut places = writer.places(&nodes, current.hash());
         let counted = of_nodes(&nodes, &places);
-        let bounds = hands.bounds(&counted);
-        let mut plan = hands.keep(&counted, &self.backoff);
-        if plan == Plan::default() && hands.set["spec"]["updateStrategy"]["type"] != "OnDelete" {
+        let bounds = writer.bounds(&counted);
+        let mut plan = writer.keep(&counted, &self.backoff);
+        if plan == Plan::default() && writer.set["spec"]["updateStrategy"]["type"] != "OnDelete" {
             // Nodes that want none and have none are not counted.
             places.retain(|_, place| place.fit.runs || !place.pods.is_empty());
             plan = roll::next(&places, bounds, true, now);
         }
-        hands.carry_out(&plan, current.hash(), BURST, rng, |_| ());
-        hands.write_status(status::of(hands.set, &counted, now));
-        hands.prune(&old);
-        hands.done(&counted)
+        writer.carry_out(&plan, current.hash(), BURST, rng, |_| ());
+        writer.write_status(status::of(writer.set, &counted, now));
+        writer.prune(&old);
+        writer.done(&counted)
     }
 }
 

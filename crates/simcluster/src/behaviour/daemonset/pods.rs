@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::GENERATION;
 use super::fit::tolerations;
-use super::hands::CONTROL;
 use super::history::HASH;
 use super::keep::Seen;
+use super::writer::CONTROL;
 use crate::behaviour::pod;
 use crate::json::{Value, json};
 use crate::object::{self, Object};

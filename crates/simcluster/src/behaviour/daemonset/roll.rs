@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::hands::Bounds;
 use super::keep::{Place, Plan, Seen};
+use super::writer::Bounds;
 
 /// The one Pod of today's template and the one of another, of those that are not on their way out.
 /// `None` when there are more of either.

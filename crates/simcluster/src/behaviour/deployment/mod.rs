@@ -76,7 +76,7 @@ impl Behaviour for Deployments {
         let mut sets = claimed.objects;
         sets::sort(&mut sets);
         let new = sets::position(deployment, &sets).map(|at| sets.remove(at));
-        let look = Look {
+        let look = Reconcile {
             view,
             key,
             deployment,
@@ -112,7 +112,7 @@ fn waits_for_end(view: &dyn View, change: &Change) -> Vec<Key> {
 
 /// One look at one Deployment. Whatever is written on the way (a revision, a condition) ends it:
 /// the change brings the next look.
-struct Look<'a> {
+struct Reconcile<'a> {
     view: &'a dyn View,
     key: &'a Key,
     deployment: &'a Object,
@@ -126,7 +126,7 @@ struct Look<'a> {
     writes: Vec<Write>,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn step(mut self) -> Step {
         if object::is_terminating(self.deployment) {
             if self.noted() {

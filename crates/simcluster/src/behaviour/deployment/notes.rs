@@ -1,13 +1,13 @@
 //! What a Deployment and its new ReplicaSet keep of each other, from the making of the set on.
 
 use super::sizes::Size;
-use super::{Look, sets, sizes, status};
+use super::{Reconcile, sets, sizes, status};
 use crate::behaviour::statefulset::revision;
 use crate::behaviour::{Verb, Write};
 use crate::json::{Value, json};
 use crate::object::{self, Key, REPLICASETS};
 
-impl Look<'_> {
+impl Reconcile<'_> {
     /// Says that the Deployment is paused, or resumed. Of one that has failed nothing is said.
     pub(super) fn pause(&mut self) -> bool {
         let reason = status::progress_reason(self.deployment);

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::sizes::{Resize, Size};
-use super::{Look, sets, sizes, status};
+use super::{Reconcile, sets, sizes, status};
 use crate::behaviour::{Write, pod};
 use crate::json::Value;
 use crate::object::{self, Key, Object, PODS, REPLICASETS};
 
-impl Look<'_> {
+impl Reconcile<'_> {
     /// Whether an active set got its size when another number of Pods was wanted.
     pub(super) fn is_scaled(&self) -> bool {
         let active = self.old.iter().chain(&self.new).map(|set| sets::size(set));

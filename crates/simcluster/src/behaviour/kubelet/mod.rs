@@ -27,11 +27,11 @@ const BACK_OFF_LIMIT: i64 = 300;
 pub struct Kubelets {
     start_up: SignedDuration,
     seed: u64,
-    memory: Mutex<BTreeMap<String, Memory>>,
+    memory: Mutex<BTreeMap<String, ContainerTimes>>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Memory {
+struct ContainerTimes {
     /// Since when the containers are in the state that they are in.
     since: Option<Timestamp>,
     /// Since when they are being stopped.
@@ -44,7 +44,7 @@ impl Kubelets {
         Self { start_up, seed, memory: Mutex::default() }
     }
 
-    fn memory(&self) -> MutexGuard<'_, BTreeMap<String, Memory>> {
+    fn memory(&self) -> MutexGuard<'_, BTreeMap<String, ContainerTimes>> {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -89,21 +89,21 @@ impl Behaviour for Kubelets {
         let mut memory = self.memory();
         let memory = memory.entry(object::uid(pod).to_owned()).or_default();
         let script = Script::of(pod, self.start_up, self.seed);
-        Look { key, pod, node, now, script, memory, writes: Vec::new() }.step()
+        Reconcile { key, pod, node, now, script, memory, writes: Vec::new() }.step()
     }
 }
 
-struct Look<'a> {
+struct Reconcile<'a> {
     key: &'a Key,
     pod: &'a Object,
     node: &'a Object,
     now: Timestamp,
     script: Script,
-    memory: &'a mut Memory,
+    memory: &'a mut ContainerTimes,
     writes: Vec<Write>,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn step(mut self) -> Step {
         let wake = if object::is_terminating(self.pod) {
             self.stop()

@@ -1,6 +1,6 @@
 //! The StatefulSet controller.
 
-pub mod hands;
+pub mod writer;
 pub mod replica;
 pub mod revision;
 pub mod revisions;
@@ -12,12 +12,12 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use self::hands::Hands;
 use self::replica::Hold;
 use self::revisions::Revisions;
 use self::seen::{Counts, Seen};
 use self::sync::Act;
 use self::want::Want;
+use self::writer::Writer;
 use super::{Behaviour, Change, Refusal, Step, View, Write, pod};
 use crate::json::json;
 use crate::object::{self, Key, STATEFULSETS};
@@ -32,47 +32,47 @@ impl Behaviour for StatefulSets {
     }
 
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key> {
-        hands::concerns(view, change, &STATEFULSETS, pod::matters)
+        writer::concerns(view, change, &STATEFULSETS, pod::matters)
     }
 
     fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
-        hands::refused(key, refusal)
+        writer::refused(key, refusal)
     }
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, _: &mut fastrand::Rng) -> Step {
         let Some(set) = view.get(key) else { return Step::default() };
-        Look { hands: Hands::new(view, key, set), now, want: Want::of(set) }.step()
+        Reconcile { writer: Writer::new(view, key, set), now, want: Want::of(set) }.step()
     }
 }
 
 /// One look at one set.
-struct Look<'a> {
-    hands: Hands<'a>,
+struct Reconcile<'a> {
+    writer: Writer<'a>,
     now: Timestamp,
     want: Want,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn step(mut self) -> Step {
-        if self.hands.may_not_act() {
+        if self.writer.may_not_act() {
             return Step::default();
         }
-        let revisions = self.hands.revisions();
-        let owned = self.hands.pods();
-        let seconds = self.hands.set["spec"]["minReadySeconds"].as_i64().unwrap_or(0);
+        let revisions = self.writer.revisions();
+        let owned = self.writer.pods();
+        let seconds = self.writer.set["spec"]["minReadySeconds"].as_i64().unwrap_or(0);
         let pods: BTreeMap<i64, Seen> =
             owned.iter().map(|(ordinal, pod)| (*ordinal, Seen::of(pod, seconds))).collect();
         let update = revisions.update_name();
         let (acts, rolled) = sync::acts(&self.want, &pods, update, self.now);
-        let hold = Hold::of(self.hands.set, &self.want);
+        let hold = Hold::of(self.writer.set, &self.want);
         for act in acts {
             match act {
                 Act::Create(ordinal) => {
                     let held = hold.keeps_current(self.want.below(ordinal));
                     let from = if held { &revisions.current } else { &revisions.update };
-                    self.hands.create(from, ordinal, |_| ());
+                    self.writer.create(from, ordinal, |_| ());
                 }
-                Act::Delete(ordinal) => self.hands.delete(ordinal, !self.want.has(ordinal)),
+                Act::Delete(ordinal) => self.writer.delete(ordinal, !self.want.has(ordinal)),
             }
         }
         let mut counts = seen::count(&pods, revisions.current_name(), update, self.now);
@@ -80,8 +80,8 @@ impl Look<'_> {
             counts.current -= 1;
         }
         self.write_status(counts, &revisions);
-        self.hands.prune(&revisions, &owned);
-        Step { writes: self.hands.writes, wake: seen::wake(&pods, self.now) }
+        self.writer.prune(&revisions, &owned);
+        Step { writes: self.writer.writes, wake: seen::wake(&pods, self.now) }
     }
 
     /// `currentRevision` advances only when a RollingUpdate is complete; under OnDelete never.
@@ -97,7 +97,7 @@ impl Look<'_> {
             current = update;
         }
         let mut status = json!({
-            "observedGeneration": object::generation(self.hands.set),
+            "observedGeneration": object::generation(self.writer.set),
             "replicas": counts.replicas, "availableReplicas": counts.available,
             "currentRevision": current, "updateRevision": update,
             "collisionCount": revisions.collisions,
@@ -112,7 +112,7 @@ impl Look<'_> {
                 status[field] = count.into();
             }
         }
-        self.hands.write_status(status);
+        self.writer.write_status(status);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The volume claims of a CloneSet: one for each template and Pod, tied to the Pod by its instance id.
 
-use super::{INSTANCE, KIND, Look};
+use super::{INSTANCE, KIND, Reconcile};
 use crate::behaviour::statefulset::replica;
 use crate::behaviour::{View, Write, own};
 use crate::json::{Value, json};
@@ -12,7 +12,7 @@ pub(super) fn owned(view: &dyn View, set: &Value) -> Vec<Object> {
     claims.filter(|claim| !object::is_terminating(claim)).cloned().collect()
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     /// Creates the claims that a new Pod lacks, and adds their volumes to it.
     pub(super) fn create_claims(&mut self, pod: &mut Value, id: &str) {
         let name = object::name(pod);

@@ -71,7 +71,7 @@ impl Behaviour for CloneSets {
         let writes = write.into_iter().collect();
         let strategy = super::conversion::flat_strategy(&set["spec"]);
         let claims = claims::owned(view, set);
-        Look { key, set, now, strategy, claims, bounds: Bounds::of(set), writes, revisions }
+        Reconcile { key, set, now, strategy, claims, bounds: Bounds::of(set), writes, revisions }
             .step(&claimed.objects, rng)
     }
 }
@@ -124,7 +124,7 @@ impl<'a> Seen<'a> {
 }
 
 /// One look at one set.
-struct Look<'a> {
+struct Reconcile<'a> {
     key: &'a Key,
     set: &'a Object,
     now: Timestamp,
@@ -136,7 +136,7 @@ struct Look<'a> {
     writes: Vec<Write>,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn step(mut self, pods: &[Object], rng: &mut fastrand::Rng) -> Step {
         let spec = &self.set["spec"];
         let listed = spec["scaleStrategy"]["podsToDelete"].as_array().cloned().unwrap_or_default();

@@ -1,14 +1,14 @@
 //! A CloneSet's Pods brought to the update revision.
 
 use super::sizes::Sizes;
-use super::{Look, MARK, Seen, order};
+use super::{MARK, Reconcile, Seen, order};
 use crate::behaviour::Write;
 use crate::behaviour::kruise::in_place;
 use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::json::Value;
 use crate::object::{self, Key, PODS};
 
-impl Look<'_> {
+impl Reconcile<'_> {
     /// Brings Pods that have been made or updated to work; if there are none, updates some.
     pub(super) fn roll(&mut self, sizes: &Sizes, all: &[Seen<'_>]) {
         let before = self.writes.len();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::sizes::Sizes;
-use super::{INSTANCE, Look, Seen, order, pods};
+use super::{INSTANCE, Reconcile, Seen, order, pods};
 use crate::behaviour::Write;
 use crate::object::{self, Key, PODS};
 
@@ -23,7 +23,7 @@ fn surplus<'a, 'b>(sizes: &Sizes, all: &'b [Seen<'a>], now: Timestamp) -> Vec<&'
     chosen
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     /// Makes what is missing, or deletes what is marked, or what is too many. Says whether there was
     /// anything: nothing is updated then.
     pub(super) fn scale(

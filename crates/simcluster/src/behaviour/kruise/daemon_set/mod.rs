@@ -9,9 +9,9 @@ use jiff::Timestamp;
 use super::conversion::{PARTITIONED_SCALING, V1ALPHA1};
 use super::{ADVANCED_DAEMONSETS, in_place};
 use crate::behaviour::daemonset::backoff::Backoff;
-use crate::behaviour::daemonset::hands::{self, CONTROL, Hands};
 use crate::behaviour::daemonset::history::HASH;
 use crate::behaviour::daemonset::keep::{Place, Plan};
+use crate::behaviour::daemonset::writer::{self, CONTROL, Writer};
 use crate::behaviour::daemonset::{self, BURST, status};
 use crate::behaviour::share::scaled;
 use crate::behaviour::{Behaviour, Change, Refusal, Step, View, Write, select};
@@ -31,7 +31,7 @@ impl Behaviour for AdvancedDaemonSets {
 
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key> {
         self.backoff.learn(change, &ADVANCED_DAEMONSETS);
-        hands::concerns(view, change, &ADVANCED_DAEMONSETS, in_place::matters)
+        writer::concerns(view, change, &ADVANCED_DAEMONSETS, in_place::matters)
     }
 
     fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
@@ -39,30 +39,31 @@ impl Behaviour for AdvancedDaemonSets {
     }
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, rng: &mut fastrand::Rng) -> Step {
-        let (mut hands, current, old) = match Hands::open(view, key, now) {
+        let (mut writer, current, old) = match Writer::open(view, key, now) {
             Ok(open) => open,
             Err(step) => return step,
         };
-        if hands.rolling["rollingUpdateType"] == "Surging" && hands.rolling["maxSurge"].is_null() {
+        if writer.rolling["rollingUpdateType"] == "Surging" && writer.rolling["maxSurge"].is_null()
+        {
             // What the older word for it means.
-            hands.rolling["maxSurge"] = 1.into();
+            writer.rolling["maxSurge"] = 1.into();
         }
         let nodes: Vec<Object> = view.list(&NODES, None).cloned().collect();
         let hash = current.hash().to_owned();
-        let places = daemonset::of_nodes(&nodes, &hands.places(&nodes, &hash));
+        let places = daemonset::of_nodes(&nodes, &writer.places(&nodes, &hash));
         let revisions = old.iter().map(|one| &**one).chain([current.object()]).collect();
         let (begun, written) = (BTreeSet::new(), BTreeSet::new());
-        let mut look = Look { hands, nodes, hash, revisions, begun, written };
+        let mut look = Reconcile { writer, nodes, hash, revisions, begun, written };
         look.refresh();
         look.act(&places, &self.backoff, rng);
-        look.hands.prune(&old);
-        look.hands.done(&places)
+        look.writer.prune(&old);
+        look.writer.done(&places)
     }
 }
 
 /// One look at one DaemonSet.
-struct Look<'a> {
-    hands: Hands<'a>,
+struct Reconcile<'a> {
+    writer: Writer<'a>,
     nodes: Vec<Object>,
     /// The hash of today's template.
     hash: String,
@@ -74,13 +75,13 @@ struct Look<'a> {
     written: BTreeSet<String>,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn spec(&self) -> &Value {
-        &self.hands.set["spec"]
+        &self.writer.set["spec"]
     }
 
     fn works_in_place(&self) -> bool {
-        self.hands.rolling["rollingUpdateType"] == "InPlaceIfPossible"
+        self.writer.rolling["rollingUpdateType"] == "InPlaceIfPossible"
     }
 
     /// Brings updates in place forward.
@@ -88,18 +89,18 @@ impl Look<'_> {
         let step = |pod: &Object| {
             let updated = object::label(pod, HASH) == Some(&self.hash);
             let update = || self.in_place(pod);
-            let (begun, write) = in_place::proceed(pod, updated, update, self.hands.now)?;
+            let (begun, write) = in_place::proceed(pod, updated, update, self.writer.now)?;
             Some((object::name(pod).to_owned(), begun, write))
         };
         let stays = |pod: &&Object| !object::is_terminating(pod);
         let steps: Vec<(String, bool, Write)> =
-            self.hands.pods.iter().filter(stays).filter_map(step).collect();
+            self.writer.pods.iter().filter(stays).filter_map(step).collect();
         for (name, begun, write) in steps {
             if begun {
                 self.begun.insert(name.clone());
             }
             self.written.insert(name);
-            self.hands.writes.push(write);
+            self.writer.writes.push(write);
         }
     }
 
@@ -110,7 +111,7 @@ impl Look<'_> {
         }
         let hash = object::label(pod, HASH)?;
         let old = self.revisions.iter().find(|one| object::label(one, HASH) == Some(hash))?;
-        in_place::update(pod, old, self.revisions.last()?, self.hands.now)
+        in_place::update(pod, old, self.revisions.last()?, self.writer.now)
     }
 
     fn act(
@@ -120,13 +121,13 @@ impl Look<'_> {
         rng: &mut fastrand::Rng,
     ) {
         let rolls = self.spec()["updateStrategy"]["type"] != "OnDelete";
-        let mut plan = self.hands.keep(places, backoff);
-        let partition = self.hands.rolling["partition"].clone();
+        let mut plan = self.writer.keep(places, backoff);
+        let partition = self.writer.rolling["partition"].clone();
         if rolls && scaled(&partition, 100, true) > 0 && self.goes_step_by_step() {
             plan.create.truncate(roll::makes(places, &partition));
         }
         let kept = plan == Plan::default();
-        if kept && rolls && self.hands.rolling["paused"] != true {
+        if kept && rolls && self.writer.rolling["paused"] != true {
             plan = self.roll(places, &partition);
         }
         let in_place = self.works_in_place();
@@ -136,17 +137,17 @@ impl Look<'_> {
             }
         };
         let burst = self.burst();
-        self.hands.carry_out(&plan, &self.hash, burst, rng, dress);
+        self.writer.carry_out(&plan, &self.hash, burst, rng, dress);
         self.write_status(places, kept);
     }
 
     fn goes_step_by_step(&self) -> bool {
-        object::annotation(self.hands.set, PARTITIONED_SCALING) == Some("true")
+        object::annotation(self.writer.set, PARTITIONED_SCALING) == Some("true")
             || self.spec()["scaleStrategy"]["partitionedScaling"] == true
     }
 
     fn burst(&self) -> usize {
-        let desired = self.hands.set["status"]["desiredNumberScheduled"].as_i64().unwrap_or(0);
+        let desired = self.writer.set["status"]["desiredNumberScheduled"].as_i64().unwrap_or(0);
         let burst = &self.spec()["burstReplicas"];
         if burst.is_null() {
             return BURST;
@@ -156,7 +157,7 @@ impl Look<'_> {
 
     /// The next step of the rolling update. What can be updated in place is not deleted.
     fn roll(&mut self, places: &BTreeMap<String, Place>, partition: &Value) -> Plan {
-        let selector = &self.hands.rolling["selector"];
+        let selector = &self.writer.rolling["selector"];
         let selects = |name: &str| {
             let node = self.nodes.iter().find(|node| object::name(node) == name);
             node.is_some_and(|node| select::selects(selector, &node["metadata"]["labels"]))
@@ -171,8 +172,8 @@ impl Look<'_> {
         let selects: Option<&dyn Fn(&str) -> bool> =
             if selector.is_object() { Some(&selects) } else { None };
         let chosen = roll::chosen(&seen, partition, selects);
-        let bounds = self.hands.bounds(places);
-        let mut plan = daemonset::roll::next(&chosen, bounds, false, self.hands.now);
+        let bounds = self.writer.bounds(places);
+        let mut plan = daemonset::roll::next(&chosen, bounds, false, self.writer.now);
         if bounds.surge == 0 && self.works_in_place() {
             plan.delete.retain(|name| !self.update(name));
         }
@@ -185,25 +186,25 @@ impl Look<'_> {
         if self.written.contains(name) {
             return true;
         }
-        let pod = self.hands.pods.iter().find(|pod| object::name(pod) == name);
+        let pod = self.writer.pods.iter().find(|pod| object::name(pod) == name);
         let Some(write) = pod.and_then(|pod| self.in_place(pod)) else { return false };
         self.written.insert(name.to_owned());
-        self.hands.writes.push(write);
+        self.writer.writes.push(write);
         let message = format!("successfully update pod {name} in-place");
-        self.hands.say("SuccessfulUpdatePodInPlace", message);
+        self.writer.say("SuccessfulUpdatePodInPlace", message);
         true
     }
 
     /// The generation is noted when the nodes have what they need, so not in a look that makes Pods
     /// or clears some away.
     fn write_status(&mut self, places: &BTreeMap<String, Place>, kept: bool) {
-        let mut status = status::of(self.hands.set, places, self.hands.now);
-        let alpha = self.hands.set["apiVersion"] == V1ALPHA1;
+        let mut status = status::of(self.writer.set, places, self.writer.now);
+        let alpha = self.writer.set["apiVersion"] == V1ALPHA1;
         status[if alpha { "daemonSetHash" } else { "updateRevision" }] = self.hash.clone().into();
         if status["updatedNumberScheduled"].is_null() {
             status["updatedNumberScheduled"] = 0.into();
         }
-        let before = &self.hands.set["status"]["observedGeneration"];
+        let before = &self.writer.set["status"]["observedGeneration"];
         match status.as_object_mut() {
             Some(status) if !kept && before.is_null() => {
                 status.remove("observedGeneration");
@@ -213,6 +214,6 @@ impl Look<'_> {
             }
             _ => {}
         }
-        self.hands.write_status(status);
+        self.writer.write_status(status);
     }
 }

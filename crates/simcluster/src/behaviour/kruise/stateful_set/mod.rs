@@ -12,12 +12,12 @@ use self::status::Numbers;
 use super::clone_set::MARK;
 use super::{ADVANCED_STATEFULSETS, in_place, lifecycle};
 use crate::behaviour::share::scaled;
-use crate::behaviour::statefulset::hands::{self, Hands};
 use crate::behaviour::statefulset::replica::{Hold, REVISION_LABEL};
 use crate::behaviour::statefulset::revisions::Revisions;
 use crate::behaviour::statefulset::seen::{self, Seen};
 use crate::behaviour::statefulset::sync::{self, Act};
 use crate::behaviour::statefulset::want::Want;
+use crate::behaviour::statefulset::writer::{self, Writer};
 use crate::behaviour::{Behaviour, Change, Refusal, Step, View, Write};
 use crate::json::Value;
 use crate::object::{self, Key, Object};
@@ -32,27 +32,27 @@ impl Behaviour for AdvancedStatefulSets {
     }
 
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key> {
-        hands::concerns(view, change, &ADVANCED_STATEFULSETS, in_place::matters)
+        writer::concerns(view, change, &ADVANCED_STATEFULSETS, in_place::matters)
     }
 
     fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
-        hands::refused(key, refusal)
+        writer::refused(key, refusal)
     }
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, _: &mut fastrand::Rng) -> Step {
         let Some(set) = view.get(key) else { return Step::default() };
-        let mut hands = Hands::new(view, key, set);
+        let mut writer = Writer::new(view, key, set);
         let want = want(set);
-        if hands.may_not_act() {
+        if writer.may_not_act() {
             return Step::default();
         }
-        let revisions = hands.revisions();
-        let owned = hands.pods();
-        let mut look = Look { hands, now, want, revisions, owned, written: BTreeSet::new() };
+        let revisions = writer.revisions();
+        let owned = writer.pods();
+        let mut look = Reconcile { writer, now, want, revisions, owned, written: BTreeSet::new() };
         look.refresh();
         let pods = look.seen();
         look.act(&pods);
-        Step { writes: look.hands.writes, wake: seen::wake(&pods, now) }
+        Step { writes: look.writer.writes, wake: seen::wake(&pods, now) }
     }
 }
 
@@ -83,8 +83,8 @@ fn reserved(listed: &Value) -> BTreeSet<i64> {
 }
 
 /// One look at one set.
-struct Look<'a> {
-    hands: Hands<'a>,
+struct Reconcile<'a> {
+    writer: Writer<'a>,
     now: Timestamp,
     want: Want,
     revisions: Revisions,
@@ -94,9 +94,9 @@ struct Look<'a> {
     written: BTreeSet<i64>,
 }
 
-impl Look<'_> {
+impl Reconcile<'_> {
     fn rolling(&self) -> &Value {
-        &self.hands.set["spec"]["updateStrategy"]["rollingUpdate"]
+        &self.writer.set["spec"]["updateStrategy"]["rollingUpdate"]
     }
 
     /// Brings updates in place forward.
@@ -110,7 +110,7 @@ impl Look<'_> {
         let steps: Vec<(i64, Write)> = self.owned.iter().filter(stays).filter_map(step).collect();
         for (ordinal, write) in steps {
             self.written.insert(ordinal);
-            self.hands.writes.push(write);
+            self.writer.writes.push(write);
         }
     }
 
@@ -144,7 +144,7 @@ impl Look<'_> {
         for act in acts {
             match act {
                 Act::Create(ordinal) => self.create(ordinal, missing.get(&ordinal)),
-                Act::Delete(ordinal) => self.hands.delete(ordinal, !self.want.has(ordinal)),
+                Act::Delete(ordinal) => self.writer.delete(ordinal, !self.want.has(ordinal)),
             }
         }
         let mut numbers = Numbers::of(pods, &current, &update, self.now);
@@ -153,9 +153,9 @@ impl Look<'_> {
             pods.extend(missing);
             self.roll(&rolling, &pods, &mut numbers);
         }
-        let status = status::of(self.hands.set, &numbers, &self.revisions);
-        self.hands.write_status(status);
-        self.hands.prune(&self.revisions, &self.owned);
+        let status = status::of(self.writer.set, &numbers, &self.revisions);
+        self.writer.write_status(status);
+        self.writer.prune(&self.revisions, &self.owned);
     }
 
     /// The Pods that are not there yet, as those that they will be: of the current revision, where
@@ -163,7 +163,7 @@ impl Look<'_> {
     /// it says, whichever they are.
     fn missing(&self, rolling: &Rolling, pods: &BTreeMap<i64, Seen>) -> BTreeMap<i64, Seen> {
         let (current, update) = (self.revisions.current_name(), self.revisions.update_name());
-        let hold = Hold::of(self.hands.set, &self.want);
+        let hold = Hold::of(self.writer.set, &self.want);
         let unordered = rolling.unordered && !self.want.on_delete;
         let outdated = |(i, pod): &(&i64, &Seen)| self.want.has(**i) && pod.revision != update;
         let mut outdated = i64::try_from(pods.iter().filter(outdated).count()).unwrap_or(i64::MAX);
@@ -187,7 +187,7 @@ impl Look<'_> {
         let current = self.revisions.current_name();
         let held = wanted.is_some_and(|pod| pod.revision == current);
         let from = if held { &self.revisions.current } else { &self.revisions.update };
-        self.hands.create(from, ordinal, |pod| lifecycle::set(pod, lifecycle::NORMAL, self.now));
+        self.writer.create(from, ordinal, |pod| lifecycle::set(pod, lifecycle::NORMAL, self.now));
     }
 
     fn roll(&mut self, rolling: &Rolling, pods: &BTreeMap<i64, Seen>, numbers: &mut Numbers) {
@@ -207,7 +207,7 @@ impl Look<'_> {
                 numbers.counts.updated -= at(&ordinal, &update);
             }
             if pods.get(&ordinal).is_some_and(|pod| !pod.terminating) {
-                self.hands.delete(ordinal, false);
+                self.writer.delete(ordinal, false);
             }
         }
         for ordinal in turn.update {
@@ -229,13 +229,13 @@ impl Look<'_> {
             if self.rolling()["podUpdatePolicy"] == "InPlaceOnly" {
                 return false;
             }
-            self.hands.delete(ordinal, false);
+            self.writer.delete(ordinal, false);
             return true;
         };
         let message = in_place::said(pod, self.revisions.update_name());
-        self.hands.writes.push(write);
+        self.writer.writes.push(write);
         self.written.insert(ordinal);
-        self.hands.say("SuccessfulUpdatePodInPlace", message);
+        self.writer.say("SuccessfulUpdatePodInPlace", message);
         true
     }
 }

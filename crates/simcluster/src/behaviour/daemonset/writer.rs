@@ -71,8 +71,8 @@ pub struct Bounds {
     pub desired: usize,
 }
 
-/// The hands, at one look at one DaemonSet.
-pub struct Hands<'a> {
+/// Builds the writes of one reconcile of a DaemonSet.
+pub struct Writer<'a> {
     /// Its key.
     pub key: &'a Key,
     /// The DaemonSet.
@@ -89,7 +89,7 @@ pub struct Hands<'a> {
     pub wake: Option<Timestamp>,
 }
 
-impl<'a> Hands<'a> {
+impl<'a> Writer<'a> {
     /// Takes over what is nobody's and lets go of what is not its own; with that the look ends, and
     /// the rest follows when it is known to be so. Else the hands, its revision of today, recorded,
     /// and the older ones.
@@ -113,11 +113,11 @@ impl<'a> Hands<'a> {
         }
         let (current, old) = history::current(set, &revisions.objects);
         let rolling = set["spec"]["updateStrategy"]["rollingUpdate"].clone();
-        let mut hands = Self { key, set, rolling, now, pods: pods.objects, writes, wake: None };
-        if !hands.record(view, &current) {
-            return Err(Step { writes: hands.writes, wake: None });
+        let mut writer = Self { key, set, rolling, now, pods: pods.objects, writes, wake: None };
+        if !writer.record(view, &current) {
+            return Err(Step { writes: writer.writes, wake: None });
         }
-        Ok((hands, current, old))
+        Ok((writer, current, old))
     }
 
     /// Brings the history up to date; says whether the look can go on.

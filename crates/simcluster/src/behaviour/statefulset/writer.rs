@@ -63,8 +63,8 @@ fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) 
     Write::event(COMPONENT, key, type_, reason, message)
 }
 
-/// The hands, at one look at one set.
-pub struct Hands<'a> {
+/// Builds the writes of one reconcile of a set.
+pub struct Writer<'a> {
     /// Where it looks.
     pub view: &'a dyn View,
     /// The set's key.
@@ -75,7 +75,7 @@ pub struct Hands<'a> {
     pub writes: Vec<Write>,
 }
 
-impl<'a> Hands<'a> {
+impl<'a> Writer<'a> {
     /// Nothing done yet.
     pub fn new(view: &'a dyn View, key: &'a Key, set: &'a Object) -> Self {
         Self { view, key, set, writes: Vec::new() }
