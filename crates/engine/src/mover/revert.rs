@@ -63,7 +63,10 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
 /// Updated Pods below the partition that keep an OrderedReady set from creating its higher Pods. They go
 /// back even if the batch has room for them, or one broken canary would keep the whole set down.
 fn blocking(context: &MoveContext<'_>) -> u32 {
-    let ordered = context.inputs.facts.workload.management == PodManagement::OrderedReady;
+    let facts = context.inputs.facts;
+    // Only a partition of ordinals guarantees that this very Pod comes back old.
+    let ordered = facts.workload.management == PodManagement::OrderedReady
+        && facts.traits.holds == Holds::Lowest;
     let missing = context.account.slots.iter().rfind(|slot| ordered && slot.pod.is_none());
     context.account.count(|slot| {
         let below = missing.is_some_and(|missing| slot.index < missing.index);

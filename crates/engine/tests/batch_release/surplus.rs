@@ -1,10 +1,11 @@
 //! Pods that no batch asked for go back to the stable revision.
 
 use engine::front::batch_release::{ConditionKind, Decision, ExtraStatus};
+use engine::world::PodManagement;
 
 use crate::fixture::{
     Fixture, advanced_daemons, clones, daemons, deployment, noon, on_delete, partition, percent,
-    set, sized,
+    set, sized, unordered,
 };
 use crate::said::{check, names};
 
@@ -127,4 +128,13 @@ fn no_pod_goes_back_to_a_revision_that_may_not_be_the_stable_one() {
     let mixed = running(first, "v1.5", &[2, 3]);
     check(&mixed, "1 Ready: evict 3");
     check(&mixed.saved(Some(partition(2))), "1 Ready: -");
+}
+
+#[test]
+fn a_canary_that_blocks_an_ordered_set_is_evicted_only_if_it_comes_back_old() {
+    let blocked = |fixture: Fixture| {
+        fixture.workload(|it| it.management = PodManagement::OrderedReady).starting(1).gone(2)
+    };
+    check(&blocked(set(3)), "1 Verifying: evict 1");
+    assert_eq!(blocked(unordered(3)).at(2).strategy(partition(0)).decide().action, None);
 }
