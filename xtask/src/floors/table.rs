@@ -18,7 +18,7 @@ pub(crate) struct Floor {
 /// Highest floor first, as the picture shows them.
 pub(crate) const FLOORS: &[Floor] = &[
     Floor {
-        name: "cli",
+        name: "sluice",
         floor: 5,
         holds: "the sluice binary: one file per command",
         must_not_reach: &["aws-lc-rs", "openssl"],
@@ -33,6 +33,14 @@ pub(crate) const FLOORS: &[Floor] = &[
         // Decisions are made below.
         must_not_name: &["engine"],
         must_not_say: &[],
+    },
+    Floor {
+        name: "release",
+        floor: 4,
+        holds: "the release API and page: launches and phases over many clusters",
+        must_not_reach: &["controller", "simcluster", "clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &["std::env", "println!"],
     },
     Floor {
         name: "controller",
@@ -65,6 +73,22 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_reach: &["kube-client", "kube-runtime", "tokio", "hyper", "axum"],
         must_not_name: &[],
         must_not_say: &["HashMap", "HashSet", "Timestamp::now"],
+    },
+    Floor {
+        name: "consul",
+        floor: 1,
+        holds: "service health from Consul, by shared blocking queries",
+        must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &["std::env", "HashMap", "HashSet"],
+    },
+    Floor {
+        name: "slack",
+        floor: 1,
+        holds: "Slack messages, sent within the rate limits",
+        must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &["std::env", "HashMap", "HashSet"],
     },
     Floor {
         name: "engine",
@@ -100,6 +124,14 @@ pub(crate) const FLOORS: &[Floor] = &[
             "println!",
             "async fn",
         ],
+    },
+    Floor {
+        name: "outbound",
+        floor: 0,
+        holds: "the HTTP client for everything but Kubernetes",
+        must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &["std::env"],
     },
     Floor {
         name: "simcluster",

@@ -1,0 +1,1 @@
+//! Service health from Consul, by shared blocking queries.

@@ -1,0 +1,1 @@
+//! Slack messages about rollouts, sent within the rate limits.

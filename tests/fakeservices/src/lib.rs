@@ -1,0 +1,1 @@
+//! Fakes of Consul, Slack and the release API.
