@@ -1,0 +1,91 @@
+//! Who makes a request, and what a change records about it.
+
+use std::sync::Arc;
+
+use crate::Problem;
+use crate::model::{AuditEntry, AuditOutcome, Moment, Through};
+
+/// What a caller may do. A `stage` of `None` means any stage of the service.
+pub trait Permissions: Send + Sync {
+    /// Whether the caller may see the service.
+    fn may_view(&self, service: &str, stage: Option<&str>) -> bool;
+
+    /// Refuses with `RoleMissing` unless the caller may release the service.
+    fn may_release(&self, service: &str, stage: Option<&str>) -> Result<(), Problem>;
+}
+
+struct Unrestricted;
+
+impl Permissions for Unrestricted {
+    fn may_view(&self, _: &str, _: Option<&str>) -> bool {
+        true
+    }
+
+    fn may_release(&self, _: &str, _: Option<&str>) -> Result<(), Problem> {
+        Ok(())
+    }
+}
+
+/// An authenticated person or program.
+#[derive(Clone)]
+pub struct Caller {
+    pub name: String,
+    pub through: Through,
+    /// The CI run, from its token.
+    pub run: Option<String>,
+    pub permissions: Arc<dyn Permissions>,
+}
+
+impl Caller {
+    /// A caller who may do everything.
+    pub fn unrestricted(name: &str, through: Through) -> Self {
+        Self { name: name.to_owned(), through, run: None, permissions: Arc::new(Unrestricted) }
+    }
+}
+
+/// An `Idempotency-Key` and the request it came with.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IdempotencyKey {
+    pub path: String,
+    pub key: String,
+    pub request_hash: String,
+}
+
+/// A request that changes something.
+#[derive(Clone)]
+pub struct Call {
+    pub caller: Caller,
+    pub request_id: String,
+    /// The client's network address.
+    pub address: Option<String>,
+    pub idempotency: Option<IdempotencyKey>,
+}
+
+impl Call {
+    /// A call without an address or an idempotency key.
+    pub fn new(caller: Caller, request_id: impl Into<String>) -> Self {
+        Self { caller, request_id: request_id.into(), address: None, idempotency: None }
+    }
+
+    /// Starts the audit entry of this call. The store assigns its number.
+    pub fn audit_entry(&self, verb: &str, time: Moment) -> AuditEntry {
+        AuditEntry {
+            number: 0,
+            time,
+            by: self.caller.name.clone(),
+            through: self.caller.through,
+            verb: verb.to_owned(),
+            service: None,
+            stage: None,
+            cluster: None,
+            release: None,
+            before: None,
+            after: None,
+            note: None,
+            message: None,
+            outcome: AuditOutcome::Done,
+            request_id: self.request_id.clone(),
+            address: self.address.clone(),
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! What the release server needs to know about its stages and clusters.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The settings of a release service.
+#[derive(Clone, Debug)]
+pub struct ReleaseSettings {
+    /// Where people reach the server, without a trailing slash.
+    pub public_url: String,
+    /// Where operators reach it, if that differs.
+    pub callback_url: Option<String>,
+    /// The stages in order. Others that a `bedrock.yaml` names follow by name.
+    pub stages: Vec<StageSettings>,
+    pub clusters: Vec<ClusterSettings>,
+    /// The kubeconfig that has the contexts of `clusters`; by default the one kubectl uses.
+    pub kubeconfig: Option<PathBuf>,
+    /// A directory with one kubeconfig per cluster, named after it. Files may come, change and go.
+    pub kubeconfig_directory: Option<PathBuf>,
+    pub timings: ReleaseTimings,
+}
+
+impl ReleaseSettings {
+    /// The stages `dev`, `staging` and `prod`, and no clusters.
+    pub fn new(public_url: &str) -> Self {
+        let stage =
+            |name: &str| StageSettings { name: name.to_owned(), production: name == "prod" };
+        Self {
+            public_url: public_url.trim_end_matches('/').to_owned(),
+            callback_url: None,
+            stages: ["dev", "staging", "prod"].map(stage).into(),
+            clusters: Vec::new(),
+            kubeconfig: None,
+            kubeconfig_directory: None,
+            timings: ReleaseTimings::default(),
+        }
+    }
+
+    /// Whether a stage is marked as production.
+    pub fn is_production(&self, stage: &str) -> bool {
+        self.stages.iter().any(|it| it.name == stage && it.production)
+    }
+}
+
+/// An environment such as `dev` or `prod`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct StageSettings {
+    pub name: String,
+    /// The page asks for confirmation in production.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub production: bool,
+}
+
+/// A cluster. If the kubeconfig directory has a file of this name, that file is used.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ClusterSettings {
+    /// Its name in `bedrock.yaml`.
+    pub name: String,
+    /// Its kubeconfig context; by default its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub context: Option<String>,
+    /// Connects with the server's own ServiceAccount.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_cluster: bool,
+    /// Where services run; by default the context's namespace.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    /// Its Consul datacenter. Without one, rollouts don't wait for Consul.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dc: Option<String>,
+}
+
+/// Intervals and time limits.
+#[derive(Clone, Copy, Debug)]
+pub struct ReleaseTimings {
+    /// How often unfinished releases are compared with the caches.
+    pub tick: Duration,
+    /// How long a cluster may not answer before it is silent.
+    pub silent_after: Duration,
+    /// How long trouble lasts before it needs a person.
+    pub needs_you_after: Duration,
+    /// How long an operator may take to see a write.
+    pub no_operator_after: Duration,
+    /// The delay before a failed write is repeated, and between reads of the kubeconfig directory.
+    pub retry: Duration,
+    /// How long a replica's right to write to the clusters lasts without renewal.
+    pub lease: Duration,
+    /// The operators' reconcile interval, for estimates.
+    pub reconcile_interval: Duration,
+}
+
+impl Default for ReleaseTimings {
+    fn default() -> Self {
+        Self {
+            tick: Duration::from_millis(250),
+            silent_after: Duration::from_secs(30),
+            needs_you_after: Duration::from_secs(30),
+            no_operator_after: Duration::from_secs(60),
+            retry: Duration::from_secs(5),
+            lease: Duration::from_secs(15),
+            reconcile_interval: Duration::from_secs(2),
+        }
+    }
+}
