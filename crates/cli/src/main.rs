@@ -6,7 +6,6 @@ mod connection;
 mod demo;
 mod embedded;
 mod exit;
-mod locate;
 mod out;
 mod screen;
 mod show;
@@ -17,6 +16,7 @@ mod webhook;
 use std::process::ExitCode;
 
 use clap::Parser;
+use release::bedrock::locate;
 
 fn main() -> ExitCode {
     // Wrong usage ends here with code 2, help and version with 0.

@@ -8,3 +8,5 @@ pub mod settings;
 pub use caller::{Call, Caller, IdempotencyKey, Permissions};
 pub use problem::{ErrorCode, FieldError, Problem};
 pub use settings::ReleaseSettings;
+
+pub mod bedrock;

@@ -1,5 +1,6 @@
 //! `sluice lint`: checks manifests offline and reports findings with line and column.
 
+mod bedrock;
 pub(super) mod cross;
 pub(super) mod kind;
 
@@ -121,6 +122,9 @@ pub(super) fn read(path: &Path) -> Result<String, Failure> {
 }
 
 fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintReport) {
+    if bedrock::is_bedrock(file, text) {
+        return bedrock::lint(file, text, report);
+    }
     let remark = |(line, column), message| LocatedFinding {
         file: file.to_owned(),
         line,

@@ -3,11 +3,11 @@
 use granit_parser::{Event, Marker, Parser};
 
 /// Line and column, both from 1.
-pub(crate) type Position = (usize, usize);
+pub type Position = (usize, usize);
 
 /// An object of a file, with the places of its fields.
 #[derive(Debug)]
-pub(crate) struct Located {
+pub struct Located {
     place: Position,
     node: YamlNode,
 }
@@ -21,7 +21,7 @@ enum YamlNode {
 
 /// The objects of a file in the order of [`api::parse`]: documents that are not empty, and the items
 /// of a `List`. What cannot be parsed has none.
-pub(crate) fn objects(yaml: &str) -> Vec<Located> {
+pub fn objects(yaml: &str) -> Vec<Located> {
     let mut reader = YamlReader { events: Parser::new_from_str(yaml) };
     let mut objects = Vec::new();
     while let Some((event, _)) = reader.next() {
@@ -56,7 +56,7 @@ fn flatten(object: Located, objects: &mut Vec<Located>) {
 impl Located {
     /// Place of a field by its path, as in `spec.template.spec.containers[0].image`; of what is
     /// nearest above where the field is missing.
-    pub(crate) fn find(&self, path: &str) -> Position {
+    pub fn find(&self, path: &str) -> Position {
         match &self.node {
             YamlNode::Map(fields) => {
                 // A key may have dots in it: the longest that fits is meant.

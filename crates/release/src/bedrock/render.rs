@@ -1,0 +1,321 @@
+//! Builds the objects that a launch writes to one cluster.
+
+use std::collections::BTreeMap;
+
+use api::bedrock::VersionLeakPolicy;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::spec::StageStrategy;
+use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, names, suggest};
+
+pub const VERSION_LABEL: &str = "app.kubernetes.io/version";
+/// Names the attempt on a Rollout, which has no `bapi.stageId`.
+pub const ATTEMPT_ANNOTATION: &str = "sluice.dev/attempt";
+const ORIGIN_ANNOTATION: &str = "slack.com/bedrock.git.origin";
+
+/// What a launch and a cluster add to the file.
+#[derive(Debug, Clone)]
+pub struct RenderInput<'a> {
+    pub service: &'a str,
+    pub stage: &'a str,
+    pub version: &'a str,
+    /// References, by the names under `images`.
+    pub images: &'a BTreeMap<String, String>,
+    pub branch: Option<&'a str>,
+    pub commit: Option<&'a str>,
+    pub origin: Option<&'a str>,
+    pub phases: &'a [u8],
+    pub namespace: &'a str,
+    /// The cluster's Consul datacenter. Without one there is no service discovery.
+    pub dc: Option<&'a str>,
+    /// The policy of the StatefulSet that exists already, where it is immutable.
+    pub live_pod_management_policy: Option<&'a str>,
+}
+
+/// A launch does not fit its file.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct RenderError {
+    /// The field of the launch request.
+    pub pointer: &'static str,
+    pub message: String,
+    pub remedy: String,
+}
+
+/// The objects of a service in one cluster.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Objects {
+    pub budget: Value,
+    /// A StatefulsetRollout, or the Deployment's Rollout.
+    pub rollout: Value,
+    pub deployment: Option<Value>,
+}
+
+/// What changes from one attempt to the next, and so stays out of a plan's hash.
+#[derive(Debug, Clone)]
+pub struct Stamp<'a> {
+    pub attempt: &'a str,
+    pub identity: &'a str,
+    pub percent: u8,
+    pub paused: bool,
+    pub bapi_url: Option<&'a str>,
+    pub release_url: &'a str,
+    pub launched_by: &'a str,
+}
+
+impl Objects {
+    /// Writes an attempt into the rollout. The Pod template stays as it is, so no Pod restarts.
+    pub fn stamp(&mut self, stamp: &Stamp<'_>) {
+        let annotations = &mut self.rollout["metadata"]["annotations"];
+        annotations["sluice.dev/release-url"] = stamp.release_url.into();
+        annotations["sluice.dev/launched-by"] = stamp.launched_by.into();
+        annotations[ATTEMPT_ANNOTATION] = stamp.attempt.into();
+        let spec = &mut self.rollout["spec"];
+        if self.deployment.is_some() {
+            spec["strategy"]["paused"] = stamp.paused.into();
+            return;
+        }
+        spec["percent"] = stamp.percent.into();
+        spec["pauseRequested"] = stamp.paused.into();
+        spec["rolloutIdentity"] = stamp.identity.into();
+        if let Some(url) = stamp.bapi_url {
+            spec["bapi"] = json!({"bapiUrl": url, "stageId": stamp.attempt});
+        }
+    }
+}
+
+impl Bedrock {
+    pub fn service(&self, name: &str) -> Result<&ServiceSpec, RenderError> {
+        self.services.get(name).ok_or_else(|| RenderError {
+            pointer: "/service",
+            message: format!("bedrock.yaml has no service {name:?}."),
+            remedy: suggest(name, &names(self.services.keys())),
+        })
+    }
+
+    pub fn stage(
+        &self,
+        service: &str,
+        name: &str,
+    ) -> Result<(&ServiceSpec, &StageSpec), RenderError> {
+        let spec = self.service(service)?;
+        let stage = spec.stages.get(name).ok_or_else(|| RenderError {
+            pointer: "/stage",
+            message: format!("bedrock.yaml has no stage {name:?} for {service}."),
+            remedy: suggest(name, &names(spec.stages.keys())),
+        })?;
+        Ok((spec, stage))
+    }
+
+    /// Checks that `images` has a reference for each image that the service builds.
+    pub fn check_images(
+        &self,
+        service: &str,
+        images: &BTreeMap<String, String>,
+    ) -> Result<(), RenderError> {
+        let refuse = |message, remedy| Err(RenderError { pointer: "/images", message, remedy });
+        let built = self.built_images(self.service(service)?);
+        if let Some(name) = images.keys().find(|name| !self.images.contains_key(*name)) {
+            let remedy = suggest(name, &names(self.images.keys()));
+            return refuse(format!("bedrock.yaml has no image {name:?}."), remedy);
+        }
+        let valid =
+            |image: &String| !image.is_empty() && image.bytes().all(|b| b.is_ascii_graphic());
+        match built.into_iter().find(|name| !images.get(*name).is_some_and(valid)) {
+            Some(name) => refuse(
+                format!("{service} needs a reference for the image {name:?}."),
+                format!("Give one such as registry.example.com/{name}@sha256:DIGEST."),
+            ),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The name of every object of a service in a stage.
+pub fn workload_name(service: &str, stage: &str) -> String {
+    format!("{service}-{stage}")
+}
+
+/// Builds the objects for one cluster. [`Objects::stamp`] completes them before each write.
+pub fn render(bedrock: &Bedrock, input: &RenderInput<'_>) -> Result<Objects, RenderError> {
+    let (service, stage) = bedrock.stage(input.service, input.stage)?;
+    bedrock.check_images(input.service, input.images)?;
+    let name = workload_name(input.service, input.stage);
+    let renderer = Renderer { service, stage, input, name };
+    let (rollout, deployment) = match service.kind {
+        ServiceKind::StatefulSet => (renderer.statefulset_rollout(), None),
+        ServiceKind::Deployment => (renderer.rollout(), Some(renderer.deployment())),
+    };
+    Ok(Objects {
+        budget: without_nulls(renderer.budget()),
+        rollout: without_nulls(rollout),
+        deployment: deployment.map(without_nulls),
+    })
+}
+
+struct Renderer<'a> {
+    service: &'a ServiceSpec,
+    stage: &'a StageSpec,
+    input: &'a RenderInput<'a>,
+    name: String,
+}
+
+impl Renderer<'_> {
+    fn metadata(&self) -> Value {
+        json!({"name": self.name, "namespace": self.input.namespace, "labels": {"app": self.name}})
+    }
+
+    fn versioned_metadata(&self) -> Value {
+        let mut metadata = self.metadata();
+        metadata["labels"][VERSION_LABEL] = self.input.version.into();
+        annotate(&mut metadata, "slack.com/bedrock.git.branch", self.input.branch);
+        annotate(&mut metadata, "slack.com/bedrock.git.commit", self.input.commit);
+        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        metadata
+    }
+
+    fn selector(&self) -> Value {
+        json!({"matchLabels": {"app": self.name}})
+    }
+
+    fn budget(&self) -> Value {
+        let mut spec = match &self.service.disruption_policy {
+            Some(policy) => {
+                json!({"maxUnavailable": policy.max_unavailable, "minAvailable": policy.min_available})
+            }
+            None => json!({"maxUnavailable": 1}),
+        };
+        spec["selector"] = self.selector();
+        // Otherwise the Pods of a broken version could use up the budget and block their rollback.
+        spec["unhealthyPodEvictionPolicy"] = "AlwaysAllow".into();
+        json!({
+            "apiVersion": "policy/v1",
+            "kind": "PodDisruptionBudget",
+            "metadata": self.metadata(),
+            "spec": spec,
+        })
+    }
+
+    fn template(&self) -> Value {
+        let containers = self.service.containers.iter().map(|spec| {
+            let mut container = json!(spec);
+            container["name"] = spec.name().into();
+            container["image"] = json!(self.input.images.get(&spec.image).unwrap_or(&spec.image));
+            container
+        });
+        let mut metadata = json!({"labels": {"app": self.name}});
+        for (key, value) in &self.service.pod_annotations {
+            annotate(&mut metadata, key, Some(value));
+        }
+        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        json!({
+            "metadata": metadata,
+            "spec": {
+                "containers": containers.collect::<Value>(),
+                "serviceAccountName": self.service.service_account,
+                "volumes": self.service.volumes,
+            },
+        })
+    }
+
+    fn statefulset_rollout(&self) -> Value {
+        let orchestration = &self.stage.orchestration;
+        // The operator uses RollingUpdate exactly when it prevents leaks.
+        let (strategy, leak) = match (self.stage.strategy, orchestration.version_leak) {
+            (Some(StageStrategy::RollingUpdate), _) | (_, Some(VersionLeakPolicy::Prevent)) => {
+                (StageStrategy::RollingUpdate, Some(VersionLeakPolicy::Prevent))
+            }
+            (_, leak) => (StageStrategy::OnDelete, leak),
+        };
+        // Under the default, OrderedReady, Pods move one at a time whatever the budget allows.
+        let policy = self.input.live_pod_management_policy.unwrap_or("Parallel");
+        let discovery =
+            self.input.dc.map(|dc| json!({"dc": dc, "serviceNames": [self.input.service]}));
+        let mut metadata = self.metadata();
+        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        json!({
+            "apiVersion": "bedrock.operator.slack.com/v1",
+            "kind": "StatefulsetRollout",
+            "metadata": self.versioned_metadata(),
+            "spec": {
+                "channel": self.service.channel(),
+                "notifyLevel": self.service.notify_settings.launch.level,
+                "minPodEvictionIntervalSeconds": orchestration.min_pod_eviction_interval_seconds,
+                "progressDeadlineSeconds": orchestration.progress_deadline_seconds,
+                "serviceDiscovery": discovery,
+                "versionLeak": leak,
+                "statefulset": {
+                    "apiVersion": "apps/v1",
+                    "kind": "StatefulSet",
+                    "metadata": metadata,
+                    "spec": {
+                        "replicas": self.stage.replicas,
+                        "podManagementPolicy": policy,
+                        "selector": self.selector(),
+                        "template": self.template(),
+                        "updateStrategy": {"type": strategy},
+                        "volumeClaimTemplates": self.service.volume_claim_templates,
+                    },
+                },
+            },
+        })
+    }
+
+    /// Leaves `strategy` and `paused` out: the operator holds the Deployment with them.
+    fn deployment(&self) -> Value {
+        // A Rollout only takes its steps when the template changes.
+        let mut template = self.template();
+        template["metadata"]["labels"][VERSION_LABEL] = self.input.version.into();
+        json!({
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": self.versioned_metadata(),
+            "spec": {
+                "replicas": self.stage.replicas,
+                "progressDeadlineSeconds": self.stage.orchestration.progress_deadline_seconds,
+                "selector": self.selector(),
+                "template": template,
+            },
+        })
+    }
+
+    fn rollout(&self) -> Value {
+        let steps = self.input.phases.iter().map(|phase| json!({"replicas": format!("{phase}%")}));
+        let mut metadata = self.versioned_metadata();
+        annotate(&mut metadata, "sluice.dev/slack-channel", self.service.channel());
+        if let Some(level) = self.service.notify_settings.launch.level {
+            metadata["annotations"]["sluice.dev/notify-level"] = json!(level);
+        }
+        json!({
+            "apiVersion": "rollouts.kruise.io/v1beta1",
+            "kind": "Rollout",
+            "metadata": metadata,
+            "spec": {
+                "workloadRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": self.name},
+                "strategy": {"canary": {
+                    "enableExtraWorkloadForCanary": false,
+                    "steps": steps.collect::<Value>(),
+                }},
+            },
+        })
+    }
+}
+
+fn annotate(metadata: &mut Value, key: &str, value: Option<&str>) {
+    if let Some(value) = value {
+        metadata["annotations"][key] = value.into();
+    }
+}
+
+fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(map) => map
+            .into_iter()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(key, value)| (key, without_nulls(value)))
+            .collect(),
+        Value::Array(items) => items.into_iter().map(without_nulls).collect(),
+        other => other,
+    }
+}

@@ -1,0 +1,193 @@
+//! The rules of `bedrock.yaml` that its schema cannot express.
+
+use std::collections::BTreeSet;
+
+use api::bedrock::VersionLeakPolicy;
+use engine::quantity::IntOrPercent;
+
+use super::spec::{DisruptionPolicy, StageStrategy};
+use super::{
+    Bedrock, Mistakes, ServiceKind, ServiceSpec, StageSpec, names, nearest, suggest, workload_name,
+};
+
+/// With a revision's hash appended, a workload's name must still fit a label value.
+const LONGEST_WORKLOAD_NAME: usize = 52;
+
+/// Checks that phases rise from at least 1 to 100.
+pub fn check_phases(phases: &[u8]) -> Result<(), String> {
+    if let Some(pair) = phases.windows(2).find(|pair| pair[0] >= pair[1]) {
+        return Err(format!("phases must rise, but {} follows {}", pair[1], pair[0]));
+    }
+    match phases {
+        [0, ..] => Err("the first phase must be at least 1".to_owned()),
+        [.., 100] => Ok(()),
+        _ => Err("the last phase must be 100".to_owned()),
+    }
+}
+
+pub(super) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
+    if bedrock.services.is_empty() {
+        out.add("services", "there is no service", "Add one, with kind, containers and stages.");
+    }
+    for (name, service) in &bedrock.services {
+        let path = format!("services.{name}");
+        dns_label(name, &path, out);
+        containers(bedrock, service, &format!("{path}.containers"), out);
+        if let Some(policy) = &service.disruption_policy {
+            disruption_policy(policy, &format!("{path}.disruption_policy"), out);
+        }
+        if service.kind == ServiceKind::Deployment && service.volume_claim_templates.is_some() {
+            stateful_only("volume_claim_templates", &path, out);
+        }
+        if service.stages.is_empty() {
+            out.add(format!("{path}.stages"), "there is no stage", "Add one, with its clusters.");
+        }
+        for (stage_name, stage) in &service.stages {
+            let path = format!("{path}.stages.{stage_name}");
+            dns_label(stage_name, &path, out);
+            clusters(stage, &path, out);
+            strategy(service.kind, stage, &path, out);
+            if let Err(message) = check_phases(&stage.orchestration.phases) {
+                let remedy = "Write rising percentages, such as [1, 50, 100].";
+                out.add(format!("{path}.orchestration.phases"), message, remedy);
+            }
+        }
+    }
+    workload_names(bedrock, out);
+}
+
+pub(super) fn warn(bedrock: &Bedrock, out: &mut Mistakes) {
+    for (name, service) in &bedrock.services {
+        for (stage_name, stage) in &service.stages {
+            if let Some(replicas @ 1..) = stage.replicas
+                && service.allowed_disruptions(replicas) == 0
+            {
+                out.add(
+                    format!("services.{name}.disruption_policy"),
+                    format!("no Pod may ever be evicted in {stage_name}, which has {replicas}"),
+                    "Allow at least 1 unavailable Pod.",
+                );
+            }
+        }
+    }
+}
+
+fn workload_names(bedrock: &Bedrock, out: &mut Mistakes) {
+    let mut seen = BTreeSet::new();
+    for (service, spec) in &bedrock.services {
+        for stage in spec.stages.keys() {
+            let path = format!("services.{service}.stages.{stage}");
+            let name = workload_name(service, stage);
+            if name.len() > LONGEST_WORKLOAD_NAME {
+                out.add(
+                    path,
+                    format!("the workload's name {name:?} has {} characters", name.len()),
+                    format!("Shorten the service or the stage, to {LONGEST_WORKLOAD_NAME} in all."),
+                );
+            } else if let Some(name) = seen.replace(name) {
+                let message = format!("another service's workload is also named {name:?}");
+                out.add(path, message, "Rename the service or the stage.");
+            }
+        }
+    }
+}
+
+fn dns_label(name: &str, path: &str, out: &mut Mistakes) {
+    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    if !(1..=63).contains(&name.len())
+        || !name.chars().all(allowed)
+        || name.trim_matches('-') != name
+    {
+        let remedy = "Use a name of up to 63 lower-case letters, digits and inner dashes.";
+        out.add(path, format!("{name:?} is not a valid name"), remedy);
+    }
+}
+
+fn containers(bedrock: &Bedrock, service: &ServiceSpec, path: &str, out: &mut Mistakes) {
+    if service.containers.is_empty() {
+        out.add(path, "there is no container", "Add one: \"- image: NAME\".");
+    }
+    let mut seen = BTreeSet::new();
+    for (index, container) in service.containers.iter().enumerate() {
+        let (image, name) = (&container.image, container.name());
+        if !bedrock.images.contains_key(image) && api::bedrock::image_version(image).is_empty() {
+            let remedy = match nearest(image, &names(bedrock.images.keys())) {
+                Some(near) => format!("Write {near:?}."),
+                None => "Add it under \"images\", or give it a tag or digest.".to_owned(),
+            };
+            out.add(format!("{path}[{index}].image"), format!("unknown image {image:?}"), remedy);
+            continue;
+        }
+        let path = format!("{path}[{index}].name");
+        dns_label(name, &path, out);
+        if !seen.insert(name) {
+            out.add(
+                path,
+                format!("two containers are named {name:?}"),
+                "Give each its own \"name\".",
+            );
+        }
+    }
+}
+
+fn disruption_policy(policy: &DisruptionPolicy, path: &str, out: &mut Mistakes) {
+    let (key, value) = match (&policy.max_unavailable, &policy.min_available) {
+        (Some(value), None) => ("max_unavailable", value),
+        (None, Some(value)) => ("min_available", value),
+        _ => {
+            let remedy = "Write either \"max_unavailable\" or \"min_available\".";
+            return out.add(path, "disruption_policy needs exactly one limit", remedy);
+        }
+    };
+    if matches!(value.read(), Err(_) | Ok(IntOrPercent::Percent(101..))) {
+        let remedy = "Write a number of Pods such as 2, or a percentage up to 100%.";
+        out.add(format!("{path}.{key}"), format!("{key} is {}", value.0), remedy);
+    }
+}
+
+fn clusters(stage: &StageSpec, path: &str, out: &mut Mistakes) {
+    if stage.clusters.is_empty() {
+        out.add(format!("{path}.clusters"), "there is no cluster", "Name at least one.");
+    }
+    let mut seen = BTreeSet::new();
+    for (index, cluster) in stage.clusters.iter().enumerate() {
+        if !seen.insert(cluster) {
+            let message = format!("{cluster:?} is listed twice");
+            out.add(format!("{path}.clusters[{index}]"), message, "Remove one.");
+        }
+    }
+    let mut first = stage.orchestration.first_clusters.iter().enumerate();
+    if let Some((index, cluster)) = first.find(|(_, cluster)| !seen.contains(cluster)) {
+        out.add(
+            format!("{path}.orchestration.first_clusters[{index}]"),
+            format!("{cluster:?} is not a cluster of this stage"),
+            suggest(cluster, &names(&stage.clusters)),
+        );
+    }
+}
+
+fn strategy(kind: ServiceKind, stage: &StageSpec, path: &str, out: &mut Mistakes) {
+    let leak = stage.orchestration.version_leak;
+    let at = format!("{path}.strategy");
+    if kind == ServiceKind::Deployment {
+        if stage.strategy == Some(StageStrategy::OnDelete) {
+            out.add(at, "a Deployment has no strategy OnDelete", "Write \"RollingUpdate\".");
+        }
+        let path = format!("{path}.orchestration");
+        if stage.orchestration.min_pod_eviction_interval_seconds.is_some() {
+            stateful_only("min_pod_eviction_interval_seconds", &path, out);
+        }
+        if leak.is_some() {
+            stateful_only("version_leak", &path, out);
+        }
+    } else if let (Some(strategy), Some(leak)) = (stage.strategy, leak)
+        && (strategy == StageStrategy::RollingUpdate) != (leak == VersionLeakPolicy::Prevent)
+    {
+        let message = format!("strategy {strategy:?} does not work with version_leak {leak:?}");
+        out.add(at, message, "Remove \"strategy\": it follows from version_leak.");
+    }
+}
+
+fn stateful_only(key: &str, path: &str, out: &mut Mistakes) {
+    out.add(format!("{path}.{key}"), format!("{key} only applies to a StatefulSet"), "Remove it.");
+}

@@ -1,0 +1,202 @@
+//! The keys of `bedrock.yaml`. Doc comments here become the descriptions in the JSON Schema.
+//!
+//! Values that Kubernetes defines are checked against its schemas, and passed on as written.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::batches::IntOrString;
+use api::bedrock::{NotifyLevel, VersionLeakPolicy};
+use engine::quantity::IntOrPercent;
+use k8s_openapi::api::core::v1 as core;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// The images and services of one repository.
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[schemars(title = "bedrock.yaml")]
+pub struct Bedrock {
+    /// The images that CI builds. A launch gives the reference of each.
+    #[serde(default)]
+    pub images: BTreeMap<String, ImageSpec>,
+    /// The services, by name.
+    pub services: BTreeMap<String, ServiceSpec>,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+pub struct ImageSpec {
+    /// The file that CI builds the image from. Sluice builds nothing.
+    pub dockerfile: Option<String>,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+pub struct ServiceSpec {
+    /// The kind of workload.
+    pub kind: ServiceKind,
+    /// Where releases are announced.
+    #[serde(default)]
+    pub(super) notify_settings: NotifySettings,
+    /// How many Pods may be down at once. The default is one.
+    pub(super) disruption_policy: Option<DisruptionPolicy>,
+    /// The containers of each Pod.
+    pub(super) containers: Vec<ContainerSpec>,
+    /// The ServiceAccount of the Pods.
+    pub(super) service_account: Option<String>,
+    /// Annotations of the Pods.
+    #[serde(default)]
+    pub(super) pod_annotations: BTreeMap<String, String>,
+    /// The volumes of each Pod, as in Kubernetes.
+    #[schemars(with = "Option<Vec<core::Volume>>")]
+    pub(super) volumes: Option<Value>,
+    /// A StatefulSet's claims, as in Kubernetes. They cannot change after the first launch.
+    #[schemars(with = "Option<Vec<core::PersistentVolumeClaimTemplate>>")]
+    pub(super) volume_claim_templates: Option<Value>,
+    /// The stages, by name.
+    pub stages: BTreeMap<String, StageSpec>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ServiceKind {
+    StatefulSet,
+    Deployment,
+}
+
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+pub(super) struct NotifySettings {
+    /// The Slack messages about a launch.
+    #[serde(default)]
+    pub(super) launch: LaunchNotifications,
+}
+
+#[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
+pub(super) struct LaunchNotifications {
+    /// How much is posted. The default is info.
+    pub(super) level: Option<NotifyLevel>,
+    /// The Slack channel, in quotes: "#releases".
+    pub(super) channel: Option<String>,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+pub(super) struct DisruptionPolicy {
+    /// The number or percentage of Pods that may be down.
+    pub(super) max_unavailable: Option<IntOrString>,
+    /// The number or percentage of Pods that must stay up.
+    pub(super) min_available: Option<IntOrString>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all(serialize = "camelCase"))]
+pub(super) struct ContainerSpec {
+    /// A name under images, or a reference with a tag or digest.
+    pub(super) image: String,
+    /// The default is the name of the image.
+    name: Option<String>,
+    /// Replaces the image's entrypoint.
+    command: Option<Vec<String>>,
+    /// The arguments of the entrypoint.
+    args: Option<Vec<String>>,
+    #[schemars(with = "Option<Vec<core::ContainerPort>>")]
+    ports: Option<Value>,
+    #[schemars(with = "Option<Vec<core::EnvVar>>")]
+    env: Option<Value>,
+    #[schemars(with = "Option<Vec<core::EnvFromSource>>")]
+    env_from: Option<Value>,
+    #[schemars(with = "Option<core::ResourceRequirements>")]
+    resources: Option<Value>,
+    #[schemars(with = "Option<core::Probe>")]
+    readiness_probe: Option<Value>,
+    #[schemars(with = "Option<core::Probe>")]
+    liveness_probe: Option<Value>,
+    #[schemars(with = "Option<core::Probe>")]
+    startup_probe: Option<Value>,
+    #[schemars(with = "Option<Vec<core::VolumeMount>>")]
+    volume_mounts: Option<Value>,
+    #[schemars(with = "Option<core::SecurityContext>")]
+    security_context: Option<Value>,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+pub struct StageSpec {
+    /// The default is OnDelete for a StatefulSet, and RollingUpdate for a Deployment. With
+    /// RollingUpdate, a StatefulSet's lost Pods come back on the version that they had.
+    pub(super) strategy: Option<StageStrategy>,
+    /// How a release goes through this stage.
+    #[serde(default)]
+    pub orchestration: Orchestration,
+    /// The clusters, by their names in the server's settings.
+    pub clusters: Vec<String>,
+    /// Pods in each cluster. Leave it out if an autoscaler sets it.
+    pub replicas: Option<u32>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(super) enum StageStrategy {
+    OnDelete,
+    RollingUpdate,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Orchestration {
+    /// The percentages at which a release waits to be promoted. They rise, and end with 100.
+    #[schemars(inner(range(min = 1, max = 100)))]
+    pub phases: Vec<u8>,
+    /// In each phase, the other clusters wait until these have reached it.
+    pub first_clusters: Vec<String>,
+    /// The least time between two evictions of a StatefulSet's Pods.
+    pub min_pod_eviction_interval_seconds: Option<u32>,
+    /// A release fails after this long without progress. The default is 600.
+    #[schemars(range(min = 1))]
+    pub(super) progress_deadline_seconds: Option<u32>,
+    /// What to do about a StatefulSet's Pods that come back on the new version too early.
+    pub(super) version_leak: Option<VersionLeakPolicy>,
+}
+
+impl Default for Orchestration {
+    fn default() -> Self {
+        Self {
+            phases: vec![100],
+            first_clusters: Vec::new(),
+            min_pod_eviction_interval_seconds: None,
+            progress_deadline_seconds: None,
+            version_leak: None,
+        }
+    }
+}
+
+impl Bedrock {
+    /// The images that a version of this service has to supply.
+    pub fn built_images<'a>(&self, service: &'a ServiceSpec) -> BTreeSet<&'a str> {
+        let used = service.containers.iter().map(|container| container.image.as_str());
+        used.filter(|image| self.images.contains_key(*image)).collect()
+    }
+}
+
+impl ServiceSpec {
+    pub fn channel(&self) -> Option<&str> {
+        self.notify_settings.launch.channel.as_deref()
+    }
+
+    /// How many Pods the budget lets go while all are healthy.
+    pub fn allowed_disruptions(&self, replicas: u32) -> u32 {
+        // The disruption controller rounds both kinds of percentage up.
+        let pods = |value: &Option<IntOrString>| match value.as_ref()?.read().ok()? {
+            IntOrPercent::Int(count) => Some(count),
+            IntOrPercent::Percent(percent) => Some(replicas.saturating_mul(percent).div_ceil(100)),
+        };
+        let allowed = self.disruption_policy.as_ref().and_then(|policy| {
+            let spare = pods(&policy.min_available).map(|least| replicas.saturating_sub(least));
+            pods(&policy.max_unavailable).or(spare)
+        });
+        allowed.unwrap_or(1).min(replicas)
+    }
+}
+
+impl ContainerSpec {
+    pub(super) fn name(&self) -> &str {
+        self.name.as_deref().unwrap_or_else(|| {
+            let last = self.image.rsplit('/').next().unwrap_or_default();
+            last.split([':', '@']).next().unwrap_or_default()
+        })
+    }
+}

@@ -1,0 +1,190 @@
+use std::collections::BTreeMap;
+
+use api::bedrock::{Capabilities, denies, validate};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::json;
+
+use super::*;
+
+const SERVICE: &str = "bedrock-tester-sts";
+const MANUAL: &str = include_str!("../../../../docs/bedrock-yaml.md");
+
+fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Objects, RenderError> {
+    let image = "account-id.dkr.ecr.us-east-1.amazonaws.com/bedrock-tester@sha256:SHA";
+    let images = BTreeMap::from([("bedrock-tester".to_owned(), image.to_owned())]);
+    let mut input = RenderInput {
+        service: SERVICE,
+        stage: "dev",
+        version: "v1.custom-1709074522",
+        images: &images,
+        branch: Some("master"),
+        commit: None,
+        origin: Some("git@example.com:slack/bedrock-tester.git"),
+        phases: &[1, 50, 100],
+        namespace: "default",
+        dc: Some("cloud1"),
+        live_pod_management_policy: None,
+    };
+    change(&mut input);
+    let mut objects = render(&parse(text).unwrap(), &input)?;
+    objects.stamp(&Stamp {
+        attempt: "2dD2a0GTleDCxkfFXD3n0q9msql",
+        identity: "GbTdWjQYgiiToKdoWDLN",
+        percent: 25,
+        paused: false,
+        bapi_url: Some("http://bedrock-api.internal.url"),
+        release_url: "http://localhost/releases/1",
+        launched_by: "ci",
+    });
+    Ok(objects)
+}
+
+#[test]
+fn the_published_file_becomes_the_published_resource() {
+    let published = include_str!("../../../api/tests/manifests/published.yaml");
+    let mut expected = api::parse(published).unwrap().remove(0);
+    // The published resource has two slips: 4 replicas for the file's 2, and a map for a list.
+    let set = &mut expected["spec"]["statefulset"]["spec"];
+    set["replicas"] = json!(2);
+    set["template"]["spec"]["containers"] = json!([set["template"]["spec"]["containers"]]);
+    // What Sluice adds.
+    set["podManagementPolicy"] = json!("Parallel");
+    expected["spec"]["notifyLevel"] = json!("debug");
+    let annotations = &mut expected["metadata"]["annotations"];
+    annotations["sluice.dev/attempt"] = json!("2dD2a0GTleDCxkfFXD3n0q9msql");
+    annotations["sluice.dev/release-url"] = json!("http://localhost/releases/1");
+    annotations["sluice.dev/launched-by"] = json!("ci");
+
+    let objects = objects(SAMPLE, |_| {}).unwrap();
+    assert_eq!(objects.rollout, expected);
+    assert_eq!(validate(&objects.rollout, &Capabilities::default()), []);
+    assert_eq!(objects.budget["spec"]["maxUnavailable"], "50%");
+    assert_eq!(
+        objects.budget["spec"]["selector"],
+        expected["spec"]["statefulset"]["spec"]["selector"]
+    );
+}
+
+#[test]
+fn the_cluster_decides_discovery_and_pod_management() {
+    let change = |input: &mut RenderInput<'_>| {
+        input.dc = None;
+        input.live_pod_management_policy = Some("OrderedReady");
+    };
+    let spec = &objects(SAMPLE, change).unwrap().rollout["spec"];
+    assert_eq!(spec.get("serviceDiscovery"), None);
+    assert_eq!(spec["statefulset"]["spec"]["podManagementPolicy"], "OrderedReady");
+}
+
+#[test]
+fn a_deployment_gets_a_rollout_whose_steps_are_the_phases() {
+    let text = SAMPLE
+        .replace("StatefulSet", "Deployment")
+        .replace("OnDelete", "RollingUpdate")
+        .replace("min_pod_eviction_interval_seconds: 10", "");
+    let Objects { rollout, deployment, .. } = objects(&text, |_| {}).unwrap();
+    assert_eq!(
+        rollout["spec"]["strategy"]["canary"]["steps"],
+        json!([{"replicas": "1%"}, {"replicas": "50%"}, {"replicas": "100%"}])
+    );
+    assert_eq!(api::batches::validate(&rollout, &Default::default()), []);
+    assert_eq!(deployment.unwrap()["metadata"]["name"], rollout["spec"]["workloadRef"]["name"]);
+}
+
+#[test]
+fn the_example_in_the_manual_passes_kubernetes_values_on() {
+    let text = MANUAL.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let rollout = objects(text, |input| input.stage = "prod").unwrap().rollout;
+    assert!(!denies(&validate(&rollout, &Capabilities::default())));
+    assert_eq!(rollout["spec"]["versionLeak"], "Prevent");
+    let containers = &rollout["spec"]["statefulset"]["spec"]["template"]["spec"]["containers"];
+    assert_eq!(containers[0]["readinessProbe"]["httpGet"]["port"], 8080);
+    assert_eq!(containers[1], json!({"name": "proxy", "image": "registry.example.com/proxy:1.4"}));
+}
+
+#[test]
+fn the_manual_names_every_key() {
+    let service = &schema()["properties"]["services"]["additionalProperties"]["properties"];
+    let stage = &service["stages"]["additionalProperties"]["properties"];
+    let container = &service["containers"]["items"]["properties"];
+    for properties in [service, stage, container, &stage["orchestration"]["properties"]] {
+        for key in properties.as_object().unwrap().keys() {
+            assert!(MANUAL.contains(&format!("`{key}")), "{key}");
+        }
+    }
+}
+
+#[test]
+fn a_mistake_has_its_place_and_a_remedy() {
+    let channel = "\"#devel-rollout-operator-notifications\"";
+    for (from, to, error, remedy) in [
+        ("phases:", "phase:", "Line 21, column 10: unknown key \"phase\".", "Write \"phases\"."),
+        ("clusters:", "cluster:", "Line 25, column 8: unknown key", "\"clusters\""),
+        ("max_unavailable", "maxUnavailable", "Line 13, column 6", "\"max_unavailable\""),
+        ("StatefulSet", "Statefulset", "Line 11, column 4: unknown kind", "\"StatefulSet\""),
+        ("kind: StatefulSet", "", "Line 6, column 2: missing key \"kind\"", "Deployment"),
+        ("\"debug\"", "loud", "Line 9, column 8: unknown level", "info, debug, none"),
+        (channel, "#devel", "Line 10, column 8: channel must be a string", "quotes"),
+        ("- 50", "- 50%", "Line 23, column 14: phases[1] must be a whole", "digits only"),
+        ("- 50", "- 500", "Line 23, column 14", "at most 100"),
+        ("- 50", "- 1", "Line 21, column 10: phases must rise", "rising"),
+        ("- 100", "- 99", "Line 21, column 10: the last phase must be 100", "rising"),
+        ("replicas: 2", "replicas: -2", "Line 27, column 8", "at least 0"),
+        ("50%", "150%", "Line 13, column 6", "up to 100%"),
+        ("50%", "1\n     min_available: 1", "Line 12, column 4", "either"),
+        ("- image:", "  image:", "Line 14, column 4: containers must be a list", "dash"),
+        ("image: bedrock-tester", "image: bedrock-testr", "Line 15", "\"bedrock-tester\""),
+        ("- image:", "- env: [{name: A, valeu: b}]\n       image:", "Line 15", "\"value\""),
+        ("dev:", "Dev:", "Line 17, column 6: \"Dev\" is not a valid name", "lower-case"),
+        ("dev:", "development-of-the-next-generation:", "Line 17", "Shorten"),
+        ("phases:", "first_clusters: [a]\n         phases:", "Line 21", "\"playground\""),
+        ("phases:", "version_leak: Prevent\n         phases:", "Line 18", "Remove"),
+        ("   kind", "  kind", "Line 11", "indentation"),
+        (SAMPLE, "", "Line 1, column 1", "one YAML document"),
+    ] {
+        let errors = parse(&SAMPLE.replace(from, to)).expect_err(to);
+        let [found] = errors.as_slice() else { panic!("{to}: {errors:?}") };
+        assert!(found.to_string().starts_with(error) && found.remedy.contains(remedy), "{found:?}");
+    }
+}
+
+#[test]
+fn a_launch_must_fit_the_file() {
+    static NO_IMAGES: BTreeMap<String, String> = BTreeMap::new();
+    let stage = objects(SAMPLE, |input| input.stage = "prod").unwrap_err();
+    assert_eq!((stage.pointer, stage.remedy.as_str()), ("/stage", "Write \"dev\"."));
+    assert_eq!(objects(SAMPLE, |input| input.service = "web").unwrap_err().pointer, "/service");
+    assert_eq!(objects(SAMPLE, |input| input.images = &NO_IMAGES).unwrap_err().pointer, "/images");
+}
+
+#[test]
+fn a_budget_that_allows_nothing_is_a_warning() {
+    for (policy, of_five, warned) in
+        [("max_unavailable: 50%", 3, 0), ("min_available: 51%", 2, 1), ("max_unavailable: 0", 0, 1)]
+    {
+        let text = SAMPLE.replace("max_unavailable: 50%", policy);
+        let bedrock = parse(&text).unwrap();
+        assert_eq!(bedrock.services[SERVICE].allowed_disruptions(5), of_five, "{policy}");
+        assert_eq!(warnings(&bedrock, &text).len(), warned, "{policy}");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn an_edited_file_is_refused_with_a_place_or_renders_a_valid_resource(
+        at in 0..SAMPLE.len(),
+        cut in 0..4_usize,
+        typed in "[ a-zA-Z0-9:%#&*\\[\\]{}\"\n-]{0,3}",
+    ) {
+        let mut text = SAMPLE.to_owned();
+        text.replace_range(at..SAMPLE.len().min(at + cut), &typed);
+        if let Err(errors) = parse(&text) {
+            prop_assert!((1..=text.lines().count() + 1).contains(&errors[0].line));
+        } else if let Ok(objects) = objects(&text, |_| {}) {
+            prop_assert!(!denies(&validate(&objects.rollout, &Capabilities::default())));
+        }
+    }
+}
