@@ -1,1 +1,16 @@
 //! The HTTP client for everything but Kubernetes.
+//!
+//! A [`Client`] sends requests over the network, or straight into a tower service, so that tests can run fakes
+//! in virtual time. [`Secret`] and [`signature`] authenticate requests.
+
+mod client;
+mod error;
+mod guard;
+mod network;
+mod secret;
+pub mod signature;
+
+pub use client::{Chunks, Client};
+pub use error::{Error, excerpt};
+pub use network::Connection;
+pub use secret::{Secret, SecretError};
