@@ -1,12 +1,22 @@
 //! The release API and page: bedrock.yaml, launches and phases over many clusters.
 
 pub mod caller;
+mod decide;
+mod driver;
+mod fleet;
+mod ids;
 pub mod model;
 pub mod problem;
+mod record;
+mod service;
 pub mod settings;
+mod store;
 
 pub use caller::{Call, Caller, IdempotencyKey, Permissions};
+pub use fleet::Fleet;
 pub use problem::{ErrorCode, FieldError, Problem};
+pub use service::{LiveUpdate, ReleaseStats, Releases};
 pub use settings::ReleaseSettings;
+pub use store::Database;
 
 pub mod bedrock;

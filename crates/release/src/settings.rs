@@ -39,6 +39,10 @@ impl ReleaseSettings {
         }
     }
 
+    pub(crate) fn release_url(&self, id: &str) -> String {
+        format!("{}/releases/{id}", self.public_url)
+    }
+
     /// Whether a stage is marked as production.
     pub fn is_production(&self, stage: &str) -> bool {
         self.stages.iter().any(|it| it.name == stage && it.production)

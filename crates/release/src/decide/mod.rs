@@ -1,0 +1,79 @@
+//! Every decision of the release service, as functions without I/O, clock or randomness.
+//!
+//! [`plan`] creates a release. [`verb`] and [`observe`] record what people and clusters say, and
+//! [`advance`] draws the conclusions: who starts, who is done, and why the others wait. The
+//! remaining modules turn records and caches into answers.
+
+pub(crate) mod advance;
+mod diff;
+mod git;
+pub(crate) mod observe;
+pub(crate) mod overview;
+pub(crate) mod plan;
+pub(crate) mod pods;
+pub(crate) mod reasons;
+pub(crate) mod verb;
+pub(crate) mod version;
+pub(crate) mod view;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use engine::quantity::Percent;
+
+use crate::record::TargetRecord;
+use crate::settings::ReleaseTimings;
+
+/// The start-up time in estimates, until a release has measured it.
+const ASSUMED_STARTUP_SECONDS: u32 = 10;
+
+/// How many Pods a phase updates.
+fn pods_at(percent: u8, replicas: u32) -> u32 {
+    Percent::new(percent.into()).map_or(replicas, |percent| percent.of(replicas))
+}
+
+/// The seconds that it takes to move some of a target's Pods.
+fn estimate(target: &TargetRecord, pods: u32, timings: &ReleaseTimings) -> u32 {
+    let startup = target.observed.startup_seconds.unwrap_or(ASSUMED_STARTUP_SECONDS);
+    let group = startup.saturating_add(narrow(timings.reconcile_interval.as_secs()));
+    let by_groups = pods.div_ceil(target.setup.at_once.max(1)).saturating_mul(group);
+    by_groups.max(pods.saturating_mul(target.setup.eviction_interval))
+}
+
+fn most_common<'a>(values: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let mut counts = BTreeMap::new();
+    for value in values {
+        *counts.entry(value).or_insert(0) += 1;
+    }
+    counts.into_iter().max_by_key(|(_, count)| *count).map(|(value, _)| value)
+}
+
+/// The version that most of these targets ran before.
+pub(crate) fn earlier_version<'a>(
+    targets: impl IntoIterator<Item = &'a TargetRecord>,
+) -> Option<&'a str> {
+    most_common(targets.into_iter().filter_map(|target| target.from_version.as_deref()))
+}
+
+/// `a`, `a and b`, or `a, b, c and 4 more`.
+fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    match &names.into_iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => String::new(),
+        [one] => (*one).to_owned(),
+        [first @ .., last] if first.len() < 3 => format!("{} and {last}", first.join(", ")),
+        many => format!("{} and {} more", many[..3].join(", "), many.len() - 3),
+    }
+}
+
+fn clusters_of<'a>(targets: impl IntoIterator<Item = &'a TargetRecord>) -> String {
+    listed(targets.into_iter().map(|target| &target.cluster))
+}
+
+fn narrow(number: impl TryInto<u32>) -> u32 {
+    number.try_into().unwrap_or(u32::MAX)
+}
+
+fn total(numbers: impl Iterator<Item = u32>) -> u32 {
+    numbers.fold(0, u32::saturating_add)
+}

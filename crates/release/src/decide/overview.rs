@@ -1,0 +1,447 @@
+//! What runs where: the overview and the list of workloads.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::advance::destination;
+use super::reasons::ReasonScope;
+use super::view::{Viewer, needs_person, release_reason, target_reason};
+use super::{earlier_version, most_common, narrow, observe};
+use crate::bedrock::workload_name;
+use crate::fleet::object::ObjectKind;
+use crate::fleet::{ClusterCache, FleetCache, LiveWorkload};
+use crate::model::{
+    ListQuery, Listing, OtherCluster, Overview, OverviewCell, OverviewCounts, OverviewRow,
+    ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
+};
+use crate::record::{ClusterReport, ReleaseRecord, StageClusters, TargetRecord};
+
+const MAX_NEEDS_YOU: usize = 20;
+
+/// The part of the store that each replica keeps in memory.
+#[derive(Clone, Default)]
+pub(crate) struct Catalog {
+    pub services: BTreeMap<String, Arc<StageClusters>>,
+    /// By id.
+    pub active: BTreeMap<String, Arc<ReleaseRecord>>,
+}
+
+/// Answers one query from the catalog and the caches.
+#[derive(Clone, Copy)]
+pub(crate) struct Survey<'a> {
+    pub catalog: &'a Catalog,
+    pub fleet: &'a FleetCache,
+    pub viewer: Viewer<'a>,
+    pub query: &'a ListQuery,
+}
+
+/// A service in one cluster of a stage.
+struct Placement<'a> {
+    cluster: &'a str,
+    cache: Option<&'a ClusterCache>,
+    live: LiveWorkload<'a>,
+    target: Option<(&'a ReleaseRecord, &'a TargetRecord)>,
+    state: ReleaseState,
+    /// Only without a target, which has its own.
+    reason: Option<StateReason>,
+}
+
+/// An overview with all its rows, before versions are compared.
+pub(crate) struct OverviewDraft {
+    overview: Overview,
+    needs_person: BTreeSet<String>,
+}
+
+impl<'a> Survey<'a> {
+    fn shows(self, service: &str, stage: &str) -> bool {
+        passes(&self.query.service, service)
+            && passes(&self.query.stage, stage)
+            && self.viewer.may_view(service, stage)
+    }
+
+    fn unfinished(self) -> impl Iterator<Item = &'a ReleaseRecord> {
+        self.catalog.active.values().map(Arc::as_ref).filter(|release| release.outcome().is_none())
+    }
+
+    fn ordered(self, stages: impl Iterator<Item = (&'a String, Vec<String>)>) -> Vec<StageView> {
+        let settings = self.viewer.settings;
+        let mut stages: Vec<_> = stages
+            .map(|(name, clusters)| StageView {
+                name: name.clone(),
+                production: settings.is_production(name),
+                clusters,
+            })
+            .collect();
+        stages.sort_by_key(|stage| {
+            settings.stages.iter().position(|it| it.name == stage.name).unwrap_or(usize::MAX)
+        });
+        stages
+    }
+
+    /// Every stage that the caller may see, with the clusters of all its services.
+    fn columns(self) -> Vec<StageView> {
+        let mut stages: BTreeMap<&String, BTreeSet<&String>> = BTreeMap::new();
+        for (service, of_service) in &self.catalog.services {
+            for (stage, clusters) in
+                of_service.iter().filter(|(stage, _)| self.viewer.may_view(service, stage))
+            {
+                stages.entry(stage).or_default().extend(clusters);
+            }
+        }
+        for release in self.unfinished().filter(|it| self.viewer.may_view(&it.service, &it.stage)) {
+            stages
+                .entry(&release.stage)
+                .or_default()
+                .extend(release.targets.iter().map(|it| &it.cluster));
+        }
+        self.ordered(
+            stages
+                .into_iter()
+                .map(|(name, clusters)| (name, clusters.into_iter().cloned().collect())),
+        )
+    }
+
+    pub(crate) fn services(self) -> Listing<ServiceView> {
+        let services =
+            self.catalog.services.iter().filter(|(name, _)| self.query.matches_text(name)).map(
+                |(name, stages)| {
+                    let stages = stages.iter().filter(|(stage, _)| self.shows(name, stage));
+                    ServiceView {
+                        name: name.clone(),
+                        stages: self
+                            .ordered(stages.map(|(stage, clusters)| (stage, clusters.clone()))),
+                    }
+                },
+            );
+        self.query.page_of(services.filter(|it| !it.stages.is_empty()), |it| it.name.clone())
+    }
+
+    /// The clusters of the stages that the query names.
+    pub(crate) fn stage_clusters(self) -> BTreeSet<String> {
+        self.columns()
+            .into_iter()
+            .filter(|it| passes(&self.query.stage, &it.name))
+            .flat_map(|it| it.clusters)
+            .collect()
+    }
+
+    /// One entry for each cluster of the stage; `None` where the service doesn't run.
+    fn placements(self, service: &str, stage: &'a StageView) -> Vec<Option<Placement<'a>>> {
+        let name = workload_name(service, &stage.name);
+        let releases = self
+            .catalog
+            .active
+            .values()
+            .filter(|it| it.service == service && it.stage == stage.name);
+        let targets: BTreeMap<_, _> = releases
+            .flat_map(|release| release.unfinished().map(|it| (&it.cluster, (&**release, it))))
+            .collect();
+        let named = self.catalog.services.get(service).and_then(|stages| stages.get(&stage.name));
+        let place = |cluster: &'a String| {
+            let (cache, target) = (self.fleet.get(cluster), targets.get(cluster).copied());
+            let live = cache.and_then(|cache| cache.find(&name));
+            let (state, reason) = match target {
+                Some((_, target)) => (target.state(), None),
+                None if live.is_some() || (!cache?.is_listed() && named?.contains(cluster)) => {
+                    self.outside_release(&name, cluster, cache?, live.unwrap_or_default())
+                }
+                None => return None,
+            };
+            Some(Placement {
+                cluster,
+                cache,
+                live: live.unwrap_or_default(),
+                target,
+                state,
+                reason,
+            })
+        };
+        stage.clusters.iter().map(place).collect()
+    }
+
+    /// The state of a workload that no release is moving.
+    fn outside_release(
+        self,
+        name: &str,
+        cluster: &str,
+        cache: &ClusterCache,
+        live: LiveWorkload<'_>,
+    ) -> (ReleaseState, Option<StateReason>) {
+        let scope = || ReasonScope {
+            cluster: cluster.to_owned(),
+            context: cache.context.clone(),
+            namespace: cache.namespace.clone(),
+            name: name.to_owned(),
+            is_deployment: live.is_deployment,
+            back_to: None,
+        };
+        if cache.silent || !cache.is_listed() {
+            return (ReleaseState::Silent, Some(scope().silent(cache.last_answer)));
+        }
+        let busy = live.rollout.filter(|it| {
+            !matches!((&*it.phase, it.percent), ("RolloutDone", 100) | ("Healthy" | "Disabled", _))
+        });
+        let Some(rollout) = busy else { return (ReleaseState::Done, None) };
+        let percent = rollout.percent;
+        let (state, code, label) = match observe::report(&scope(), live, percent, self.viewer.now) {
+            ClusterReport::Failed(reason) => return (ReleaseState::Failed, Some(reason)),
+            ClusterReport::Blocked(reason) => return (ReleaseState::Blocked, Some(reason)),
+            ClusterReport::PodsInTrouble(reason) => return (ReleaseState::Running, Some(reason)),
+            ClusterReport::Paused => {
+                (ReleaseState::Paused, ReasonCode::Paused, format!("paused at {percent}%"))
+            }
+            ClusterReport::Reached => {
+                (ReleaseState::Waiting, ReasonCode::PhaseReached, format!("{percent}% reached"))
+            }
+            ClusterReport::Moving => {
+                (ReleaseState::Running, ReasonCode::Moving, format!("moving to {percent}%"))
+            }
+        };
+        let message = format!("{name} is {state} outside any unfinished release.");
+        (state, Some(StateReason::new(code, label, rollout.changed, message)))
+    }
+
+    pub(crate) fn workloads(self) -> Listing<WorkloadView> {
+        let (stages, mut all) = (self.columns(), Vec::new());
+        for service in self.catalog.services.keys().filter(|name| self.query.matches_text(name)) {
+            for stage in stages.iter().filter(|stage| self.shows(service, &stage.name)) {
+                let places = self.placements(service, stage).into_iter().flatten();
+                let places = places.filter(|it| {
+                    passes(&self.query.cluster, it.cluster) && passes(&self.query.state, &it.state)
+                });
+                all.extend(places.map(|place| (service, &stage.name, place)));
+            }
+        }
+        let page = self
+            .query
+            .page_of(all, |(service, stage, place)| format!("{service},{stage},{}", place.cluster));
+        Listing {
+            items: page
+                .items
+                .iter()
+                .map(|(service, stage, place)| place.view(service, stage))
+                .collect(),
+            next_page_token: page.next_page_token,
+        }
+    }
+
+    pub(crate) fn overview(self) -> OverviewDraft {
+        let (stages, mut services) = (self.columns(), Vec::new());
+        for name in self.catalog.services.keys() {
+            if !stages.iter().any(|stage| self.shows(name, &stage.name)) {
+                continue;
+            }
+            let cells: Vec<_> = stages
+                .iter()
+                .map(|stage| match self.viewer.may_view(name, &stage.name) {
+                    true => cell(&self.placements(name, stage)),
+                    false => OverviewCell::default(),
+                })
+                .collect();
+            if cells
+                .iter()
+                .flat_map(|cell| &cell.version)
+                .chain([name])
+                .any(|text| self.query.matches_text(text))
+            {
+                services.push(OverviewRow { name: name.clone(), cells });
+            }
+        }
+        let Viewer { settings, now, .. } = self.viewer;
+        let mut urgent: Vec<_> = self
+            .unfinished()
+            .filter(|it| {
+                self.shows(&it.service, &it.stage)
+                    && needs_person(it, settings, now)
+                    && services.iter().any(|row| row.name == it.service)
+            })
+            .collect();
+        urgent.sort_by_cached_key(|it| (it.state(), !settings.is_production(&it.stage)));
+        let counts = OverviewCounts {
+            all: narrow(services.len()),
+            needs_you: narrow(urgent.len()),
+            ..OverviewCounts::default()
+        };
+        let needs_you =
+            urgent.iter().take(MAX_NEEDS_YOU).map(|it| self.viewer.summary(it)).collect();
+        OverviewDraft {
+            overview: Overview { needs_you, counts, stages, services, next_page_token: None },
+            needs_person: urgent.iter().map(|it| it.service.clone()).collect(),
+        }
+    }
+}
+
+impl OverviewDraft {
+    /// The services and versions whose order decides who is behind.
+    pub(crate) fn versions_to_compare(&self) -> Vec<(String, String)> {
+        let mut pairs = Vec::new();
+        for row in &self.overview.services {
+            let versions: BTreeSet<_> = row.cells.iter().flat_map(|cell| &cell.version).collect();
+            if versions.len() > 1 {
+                pairs.extend(
+                    versions.into_iter().map(|version| (row.name.clone(), version.clone())),
+                );
+            }
+        }
+        pairs
+    }
+
+    /// Marks what is behind, then filters, counts and pages.
+    pub(crate) fn finish(
+        self,
+        order: &BTreeMap<(String, String), i64>,
+        query: &ListQuery,
+    ) -> Overview {
+        let Overview { needs_you, mut counts, mut stages, mut services, .. } = self.overview;
+        for row in &mut services {
+            let mut previous = None;
+            for cell in &mut row.cells {
+                let Some(version) = cell.version.clone() else { continue };
+                let position = order.get(&(row.name.clone(), version));
+                cell.behind = position.is_some() && previous > position;
+                previous = position;
+            }
+            let mut stages = stages.iter();
+            row.cells
+                .retain(|_| stages.next().is_some_and(|stage| passes(&query.stage, &stage.name)));
+        }
+        stages.retain(|stage| passes(&query.stage, &stage.name));
+        let is = |row: &OverviewRow, show| {
+            row.cells.iter().any(|cell| match show {
+                Show::NeedsYou => self.needs_person.contains(&row.name),
+                Show::Moving => cell.clusters.contains('r'),
+                Show::Held => cell.clusters.contains('h'),
+                Show::Silent => cell.clusters.contains('s'),
+                Show::Behind => cell.behind,
+            })
+        };
+        [counts.moving, counts.held, counts.silent, counts.behind] =
+            [Show::Moving, Show::Held, Show::Silent, Show::Behind]
+                .map(|show| narrow(services.iter().filter(|row| is(row, show)).count()));
+        services
+            .retain(|row| query.show.is_empty() || query.show.iter().any(|show| is(row, *show)));
+        let page = query.page_of(services, |row| {
+            let worst =
+                row.cells.iter().filter_map(|cell| cell.state).min().unwrap_or(ReleaseState::Done);
+            format!("{}{}{}", u8::from(!is(row, Show::NeedsYou)), worst as u8, row.name)
+        });
+        Overview {
+            needs_you,
+            counts,
+            stages,
+            services: page.items,
+            next_page_token: page.next_page_token,
+        }
+    }
+}
+
+fn cell(placements: &[Option<Placement<'_>>]) -> OverviewCell {
+    let present = placements.iter().flatten();
+    // One silent cluster would otherwise mark every service of its stage.
+    let Some(worst) = present.clone().min_by_key(|it| (it.state == ReleaseState::Silent, it.state))
+    else {
+        return OverviewCell::default();
+    };
+    let release = present
+        .clone()
+        .filter_map(|it| Some((&it.target?.0.id, it.target?.0)))
+        .collect::<BTreeMap<_, _>>()
+        .into_values()
+        .min_by_key(|it| it.state());
+    let (state, reason) = release
+        .map_or_else(|| (worst.state, worst.reason()), |it| (it.state(), Some(release_reason(it))));
+    let version = release
+        .map(|it| it.version.as_str())
+        .or_else(|| most_common(present.clone().filter_map(Placement::version)));
+    let id = release.map(|it| it.id.as_str()).or_else(|| {
+        present.clone().filter(|it| it.version() == version).filter_map(Placement::release).max()
+    });
+    let other = present.filter(|it| match it.state {
+        ReleaseState::Done => release.is_none() && it.version() != version,
+        other => other != state && other <= ReleaseState::Silent,
+    });
+    let also = other.min_by_key(|it| it.state).map(|it| OtherCluster {
+        cluster: it.cluster.to_owned(),
+        state: it.state,
+        label: it.reason().map_or_else(
+            || format!("runs {}", it.version().unwrap_or("another version")),
+            |reason| reason.label,
+        ),
+    });
+    let letters = placements.iter().map(|place| match place.as_ref().map(|it| it.state) {
+        None => "-",
+        Some(ReleaseState::Done) => ".",
+        Some(state) => &state.name()[..1],
+    });
+    let (label, since) = reason.map(|reason| (reason.label, reason.since)).unzip();
+    OverviewCell {
+        version: version.map(str::to_owned),
+        from: release.and_then(|it| earlier_version(&it.targets)).map(str::to_owned),
+        release: id.map(str::to_owned),
+        state: Some(state),
+        phase: release.map(ReleaseRecord::phase),
+        label,
+        also,
+        since,
+        behind: false,
+        clusters: letters.collect(),
+    }
+}
+
+impl Placement<'_> {
+    fn version(&self) -> Option<&str> {
+        self.live.version().or_else(|| {
+            let (release, target) = self.target?;
+            if target.observed.receipt.is_some() {
+                Some(destination(&release.version, target))
+            } else {
+                target.from_version.as_deref()
+            }
+        })
+    }
+
+    fn release(&self) -> Option<&str> {
+        let written_by = self.live.rollout.map(|it| &*it.release).filter(|id| !id.is_empty());
+        self.target.map(|(release, _)| release.id.as_str()).or(written_by)
+    }
+
+    fn reason(&self) -> Option<StateReason> {
+        self.target
+            .map(|(release, target)| target_reason(release, target))
+            .or_else(|| self.reason.clone())
+    }
+
+    fn view(&self, service: &str, stage: &str) -> WorkloadView {
+        let reason = self.reason();
+        let (is_deployment, namespace, (replicas, ready)) = match self.target {
+            Some((release, it)) => (
+                release.details.is_deployment,
+                it.setup.namespace.clone(),
+                (it.observed.replicas, it.observed.ready),
+            ),
+            None => (
+                self.live.is_deployment,
+                self.cache.map(|it| it.namespace.clone()).unwrap_or_default(),
+                self.live.size(),
+            ),
+        };
+        WorkloadView {
+            service: service.to_owned(),
+            stage: stage.to_owned(),
+            cluster: self.cluster.to_owned(),
+            kind: ObjectKind::workload(is_deployment).to_string(),
+            namespace,
+            name: workload_name(service, stage),
+            version: self.version().map(str::to_owned),
+            release: self.release().map(str::to_owned),
+            replicas,
+            ready,
+            state: self.state,
+            last_seen: reason
+                .as_ref()
+                .filter(|_| self.state == ReleaseState::Silent)
+                .map(|it| it.since),
+            reason,
+        }
+    }
+}

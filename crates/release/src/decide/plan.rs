@@ -1,0 +1,576 @@
+//! Works out what a launch would do, and the records that carry it out.
+
+use std::collections::BTreeSet;
+
+use cluster::cached::budget::Selector;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::advance::{advance, finish};
+use super::reasons::ReasonScope;
+use super::view::Viewer;
+use super::{diff, earlier_version, estimate, listed, pods, total};
+use crate::Problem;
+use crate::bedrock::{
+    self, Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec, VERSION_LABEL,
+};
+use crate::fleet::object::{LiveObject, ObjectKind, step_percents};
+use crate::fleet::{ClusterCache, FleetCache, LiveWorkload};
+use crate::ids::{sha256_hex, short_hash};
+use crate::model::{
+    GitSource, LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget,
+    ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason, passes,
+};
+use crate::record::{
+    Ask, ReleaseDetails, ReleaseRecord, TargetProgress, TargetRecord, TargetSetup, VersionRecord,
+};
+
+pub(crate) struct PlanInput<'a> {
+    pub request: &'a LaunchRequest,
+    pub version: &'a VersionRecord,
+    pub file: &'a Bedrock,
+    /// The releases that are the newest in some cluster of the stage.
+    pub latest: &'a [ReleaseRecord],
+    pub fleet: &'a FleetCache,
+    pub viewer: Viewer<'a>,
+}
+
+/// A plan, and what launching it stores.
+pub(crate) struct LaunchDraft {
+    pub plan: LaunchPlan,
+    /// Without an id, and not started.
+    pub release: ReleaseRecord,
+    pub documents: BTreeSet<String>,
+}
+
+pub(crate) fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Problem> {
+    let PlanInput { request, version, viewer, .. } = input;
+    let (service, stage) = input.file.stage(&request.service, &request.stage)?;
+    let phases =
+        if request.phases.is_empty() { &stage.orchestration.phases } else { &request.phases };
+    bedrock::check_phases(phases).map_err(|error| {
+        Problem::invalid("/phases", format!("The phases are invalid: {error}."))
+            .with_remedy("Give rising percentages that end in 100.")
+    })?;
+    if let Some(unknown) = request.clusters.iter().find(|name| !stage.clusters.contains(name)) {
+        return Err(Problem::invalid(
+            "/clusters",
+            format!("{} has no cluster {unknown:?} in {}.", request.service, request.stage),
+        )
+        .with_remedy(format!("Choose from {}.", listed(&stage.clusters))));
+    }
+    let (caller, is_deployment) = (viewer.caller, matches!(service.kind, ServiceKind::Deployment));
+    let note = super::version::short_text("/note", request.note.as_deref())?;
+    let release = ReleaseRecord {
+        id: String::new(),
+        service: request.service.clone(),
+        stage: request.stage.clone(),
+        version: version.name.clone(),
+        phases: phases.clone(),
+        asked: vec![Ask {
+            verb: None,
+            by: caller.name.clone(),
+            through: caller.through,
+            at: viewer.now,
+            phase: phases[0],
+            note,
+        }],
+        details: ReleaseDetails {
+            is_deployment,
+            title: version.title.clone(),
+            run: caller.run.clone(),
+            channel: service.channel().map(str::to_owned),
+            ..ReleaseDetails::default()
+        },
+        targets: Vec::new(),
+        event_count: 0,
+        new_events: Vec::new(),
+    };
+    let mut planner = Planner {
+        input,
+        service,
+        stage,
+        name: release.workload(),
+        release,
+        targets: Vec::new(),
+        changes: Vec::new(),
+        documents: BTreeSet::new(),
+    };
+    for cluster in stage.clusters.iter().filter(|name| passes(&request.clusters, *name)) {
+        planner.add(cluster)?;
+    }
+    Ok(planner.finish())
+}
+
+/// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
+pub(crate) fn launch(
+    draft: &ReleaseRecord,
+    id: String,
+    git: &GitSource,
+    earlier: Option<&GitSource>,
+) -> ReleaseRecord {
+    let mut release = ReleaseRecord { id, ..draft.clone() };
+    release.details.git = super::git::links(git, earlier);
+    release.emit_ask("release.launched", draft.launch(), format!("launched {}", draft.version));
+    advance(draft, &mut release, draft.launch().at);
+    release
+}
+
+/// Takes the clusters of a new release away from an older one.
+pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
+    let (mut release, ask) = (old.clone(), new.launch());
+    if is_in_the_way(old, new) {
+        release.emit_ask("release.superseded", ask, format!("replaced it with {}", new.version));
+    }
+    for target in release.targets.iter_mut().filter(|it| new.target(&it.cluster).is_some()) {
+        target.latest = false;
+        if target.outcome.is_none() {
+            let message = format!("{} launched {} in its place.", ask.by, new.version);
+            finish(
+                target,
+                ReleaseOutcome::Superseded,
+                StateReason::new(
+                    ReasonCode::Superseded,
+                    format!("replaced by {}", new.version),
+                    ask.at,
+                    message,
+                ),
+            );
+        }
+    }
+    // Where the superseded clusters went first or had failed, nothing has vouched for the old
+    // version, so the clusters that waited for them must not start by themselves.
+    if is_in_the_way(old, new) {
+        let mut held = release
+            .targets
+            .iter_mut()
+            .filter(|it| it.known_state() == ReleaseState::Held)
+            .peekable();
+        if held.peek().is_some() {
+            held.for_each(|target| target.paused = true);
+            let note = Some(format!("{} replaced it in other clusters", new.version));
+            release.asked.push(Ask {
+                verb: Some(ReleaseVerb::Pause),
+                phase: old.phase(),
+                note,
+                ..ask.clone()
+            });
+        }
+    }
+    advance(old, &mut release, ask.at);
+    release
+}
+
+fn is_in_the_way(old: &ReleaseRecord, new: &ReleaseRecord) -> bool {
+    old.unfinished().any(|target| new.target(&target.cluster).is_some())
+}
+
+struct Planner<'a> {
+    input: &'a PlanInput<'a>,
+    service: &'a ServiceSpec,
+    stage: &'a StageSpec,
+    name: String,
+    release: ReleaseRecord,
+    targets: Vec<PlannedTarget>,
+    changes: Vec<PlannedChange>,
+    documents: BTreeSet<String>,
+}
+
+impl Planner<'_> {
+    fn add(&mut self, cluster: &str) -> Result<(), Problem> {
+        let PlanInput { fleet, latest, viewer, .. } = self.input;
+        let cache = fleet.get(cluster).ok_or_else(|| {
+            let known = if fleet.is_empty() { "none".to_owned() } else { listed(fleet.keys()) };
+            Problem::invalid(
+                "/clusters",
+                format!("The server has no cluster {cluster:?}; it has {known}."),
+            )
+            .with_remedy("Add it to the server's settings, or launch without it.")
+        })?;
+        self.check_takeover(cluster, cache)?;
+        let live = cache.workload(&self.name, self.release.details.is_deployment);
+        let previous = latest
+            .iter()
+            .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
+        let objects = self.render(cache, live)?;
+        let mut target = self.target(cluster, cache, live, previous.map(|(_, target)| target));
+        target.objects = self.store(&objects);
+        if !target.setup.first_install {
+            (target.from_version, target.earlier_objects) =
+                self.way_back(cache, live, previous, &objects).unzip();
+        }
+        if cache.is_listed() {
+            let mut compare = |kind, desired| {
+                diff::add(&mut self.changes, cluster, kind, cache.get(kind, &self.name), desired)
+            };
+            compare(ObjectKind::PodDisruptionBudget, &objects.budget);
+            compare(ObjectKind::rollout(live.is_deployment), &objects.rollout);
+            if live.is_deployment || (live.rollout.is_none() && live.workload.is_some()) {
+                compare(ObjectKind::workload(live.is_deployment), workload_of(&objects));
+            }
+        }
+        let (replicas, scope) = (target.observed.replicas, ReasonScope::of(&self.release, &target));
+        let down = live.size().0.saturating_sub(live.size().1);
+        let at_once = match target.setup.first_install || live.is_deployment {
+            true => target.setup.at_once,
+            false => target
+                .setup
+                .at_once
+                .min(self.service.allowed_disruptions(replicas).saturating_sub(down)),
+        };
+        let reason = match cache.answers() {
+            true => self
+                .obstacle(cache, live, &objects, &target, at_once)
+                .map(|(code, words)| scope.trouble(code, viewer.now, &words, &[])),
+            false => Some(scope.silent(cache.last_answer)),
+        };
+        self.targets.push(PlannedTarget {
+            cluster: cluster.to_owned(),
+            from: target.from_version.clone(),
+            replicas,
+            at_once,
+            seconds: estimate(&target, replicas, &viewer.settings.timings),
+            goes_first: target.setup.goes_first,
+            reason,
+        });
+        self.release.targets.push(target);
+        Ok(())
+    }
+
+    /// Refuses what no write could achieve.
+    fn check_takeover(&self, cluster: &str, cache: &ClusterCache) -> Result<(), Problem> {
+        let Some(live) = cache.find(&self.name) else { return Ok(()) };
+        if live.is_deployment != self.release.details.is_deployment {
+            let detail = format!(
+                "{} is a {} in {cluster}, and can't change its kind.",
+                self.name,
+                ObjectKind::workload(live.is_deployment)
+            );
+            return Err(Problem::invalid("/bedrock", detail).with_remedy(
+                "Use another service name, or delete the workload and its rollout first.",
+            ));
+        }
+        let steps = live
+            .rollout
+            .filter(|it| &*it.phase == "Progressing")
+            .map(|it| step_percents(&it.manifest()).len());
+        match steps.filter(|steps| *steps != self.release.phases.len()) {
+            Some(steps) => Err(Problem::invalid(
+                "/phases",
+                format!("The Rollout in {cluster} is under way, and must keep its {steps} steps."),
+            )
+            .with_remedy(format!("Launch with {steps} phases, or roll back first."))),
+            None => Ok(()),
+        }
+    }
+
+    fn render(&self, cache: &ClusterCache, live: LiveWorkload<'_>) -> Result<Objects, Problem> {
+        let VersionRecord { service, name, images, git, .. } = self.input.version;
+        let manifest = live.workload.map(LiveObject::manifest).unwrap_or_default();
+        let input = RenderInput {
+            service,
+            stage: &self.release.stage,
+            version: name,
+            images,
+            branch: git.branch.as_deref(),
+            commit: git.commit.as_deref(),
+            origin: git.origin.as_deref(),
+            phases: &self.release.phases,
+            namespace: &cache.namespace,
+            dc: cache.dc.as_deref(),
+            live_pod_management_policy: manifest["spec"]["podManagementPolicy"].as_str(),
+        };
+        Ok(bedrock::render(self.input.file, &input)?)
+    }
+
+    fn target(
+        &self,
+        cluster: &str,
+        cache: &ClusterCache,
+        live: LiveWorkload<'_>,
+        previous: Option<&TargetRecord>,
+    ) -> TargetRecord {
+        let orchestration = &self.stage.orchestration;
+        let known =
+            live.source().map(|_| live.size().0).or(previous.map(|it| it.observed.replicas));
+        let replicas = self.stage.replicas.or(known).unwrap_or(1);
+        let inherits_rollout = previous.is_some_and(stopped_halfway);
+        let never_came_up = inherits_rollout
+            && live.size().1 == 0
+            && previous.is_some_and(|it| it.setup.first_install);
+        let first_install = cache.answers() && (live.source().is_none() || never_came_up);
+        let ordered = live
+            .workload
+            .is_some_and(|it| it.manifest()["spec"]["podManagementPolicy"] == "OrderedReady");
+        let at_once = match (first_install, live.is_deployment) {
+            (true, _) => replicas,
+            // The default maxSurge and maxUnavailable.
+            (_, true) => replicas.div_ceil(4) + replicas / 4,
+            _ => self.service.allowed_disruptions(replicas).min(if ordered { 1 } else { replicas }),
+        };
+        let replaces = match previous {
+            // Our own last write may still be on its way.
+            Some(previous) if previous.is_touched() && !previous.observed.was_cached => None,
+            Some(previous) if !cache.is_listed() => {
+                previous.observed.receipt.as_ref().map(|it| it.pod_spec.clone())
+            }
+            _ => Some(live.source().map(|it| it.pod_spec.to_string()).unwrap_or_default()),
+        };
+        TargetRecord {
+            cluster: cluster.to_owned(),
+            latest: true,
+            // The rollout that it inherits is paused until this cluster's turn comes.
+            wanted: inherits_rollout.into(),
+            setup: TargetSetup {
+                namespace: cache.namespace.clone(),
+                context: cache.context.clone(),
+                goes_first: orchestration.first_clusters.iter().any(|name| name == cluster),
+                first_install,
+                inherits_rollout,
+                replaces,
+                at_once,
+                eviction_interval: orchestration
+                    .min_pod_eviction_interval_seconds
+                    .filter(|_| !first_install)
+                    .unwrap_or(0),
+            },
+            observed: TargetProgress {
+                replicas,
+                ready: live.size().1,
+                silent_since: cache.silent_since(),
+                startup_seconds: pods::startup_seconds(live)
+                    .or(previous.and_then(|it| it.observed.startup_seconds)),
+                ..TargetProgress::default()
+            },
+            ..TargetRecord::default()
+        }
+    }
+
+    /// The version and document for a rollback: what last succeeded here, or else what runs.
+    fn way_back(
+        &mut self,
+        cache: &ClusterCache,
+        live: LiveWorkload<'_>,
+        previous: Option<(&ReleaseRecord, &TargetRecord)>,
+        new: &Objects,
+    ) -> Option<(String, String)> {
+        if let Some((release, target)) = previous {
+            let written = target.observed.receipt.as_ref().filter(|_| target.observed.was_cached);
+            let changed_by_hand = written
+                .zip(live.source())
+                .is_some_and(|(written, live)| written.pod_spec != *live.pod_spec);
+            match target.outcome {
+                _ if changed_by_hand && !stopped_halfway(target) => {}
+                Some(ReleaseOutcome::Succeeded) => {
+                    return Some((release.version.clone(), target.objects.clone()));
+                }
+                _ if !target.is_touched() && target.earlier_objects.is_none() => {}
+                _ => return target.from_version.clone().zip(target.earlier_objects.clone()),
+            }
+        }
+        let version = live.version().unwrap_or("unversioned");
+        let found =
+            as_found(live, cache.get(ObjectKind::PodDisruptionBudget, &self.name), new, version)?;
+        Some((version.to_owned(), self.store(&found)))
+    }
+
+    fn store(&mut self, objects: &Objects) -> String {
+        let text = api::canonical::canonical(&json!(objects));
+        let hash = sha256_hex(text.as_bytes());
+        self.documents.insert(text);
+        hash
+    }
+
+    /// What would stop the release in a cluster that answers.
+    fn obstacle(
+        &self,
+        cache: &ClusterCache,
+        live: LiveWorkload<'_>,
+        objects: &Objects,
+        target: &TargetRecord,
+        at_once: u32,
+    ) -> Option<(ReasonCode, String)> {
+        let (name, desired) = (self.name.as_str(), workload_of(objects));
+        if cache.lacks_crds {
+            return Some((
+                ReasonCode::NoOperator,
+                format!("Sluice is not installed in {}", target.cluster),
+            ));
+        }
+        for kind in [ObjectKind::StatefulsetRollout, ObjectKind::Rollout] {
+            let is_ours = |it: &LiveObject| {
+                kind == ObjectKind::rollout(live.is_deployment) && &*it.name == name
+            };
+            if let Some(other) = cache.all(kind).find(|it| &*it.manages == name && !is_ours(it)) {
+                return Some((
+                    ReasonCode::OwnedByAnother,
+                    format!("{kind} {} already manages {name}", other.name),
+                ));
+            }
+        }
+        if let Some(finding) = live
+            .workload
+            .and_then(|it| api::bedrock::immutable_changes(&it.manifest(), desired).pop())
+        {
+            let field = finding.path.rsplit('.').next()?;
+            return Some((
+                ReasonCode::InvalidManifest,
+                format!("The {field} of {name} would change, which Kubernetes doesn't allow"),
+            ));
+        }
+        // Budgets only limit evictions.
+        if live.is_deployment || target.setup.first_install || target.observed.replicas == 0 {
+            return None;
+        }
+        let labels = &desired["spec"]["template"]["metadata"]["labels"];
+        let selects = |budget: &LiveObject| {
+            Selector::deserialize(&budget.manifest()["spec"]["selector"])
+                .is_ok_and(|it| it.matches(labels))
+        };
+        if let Some(other) =
+            cache.all(ObjectKind::PodDisruptionBudget).find(|it| &*it.name != name && selects(it))
+        {
+            let words = format!(
+                "{name} and {} select the same Pods, so every eviction is refused",
+                other.name
+            );
+            return Some((ReasonCode::AmbiguousBudget, words));
+        }
+        if target.setup.at_once == 0 {
+            return Some((
+                ReasonCode::BudgetNeverAllows,
+                format!("The budget {name} wants every Pod healthy, so none can ever move"),
+            ));
+        }
+        let (replicas, ready) = live.size();
+        (at_once == 0).then(|| {
+            (
+                ReasonCode::BudgetExhausted,
+                format!("The budget {name} has no room now: {ready} of {replicas} Pods are ready"),
+            )
+        })
+    }
+
+    fn finish(self) -> LaunchDraft {
+        let Self {
+            input: PlanInput { viewer, latest, .. },
+            mut release,
+            targets,
+            changes,
+            documents,
+            ..
+        } = self;
+        if release.targets.iter().all(|target| target.setup.first_install) {
+            (release.phases, release.asked[0].phase) = (vec![100], 100);
+        }
+        let in_the_way: Vec<_> = latest
+            .iter()
+            .filter(|old| is_in_the_way(old, &release))
+            .map(|old| viewer.summary(old))
+            .collect();
+        let covered = release.targets.iter().zip(&targets).map(|(target, planned)| {
+            use ReasonCode::{AmbiguousBudget, BudgetNeverAllows, InvalidManifest, OwnedByAnother};
+            let code = planned.reason.as_ref().map(|reason| reason.code);
+            let lasting = code.filter(|code| {
+                matches!(
+                    code,
+                    BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | InvalidManifest
+                )
+            });
+            json!([
+                target.cluster,
+                target.objects,
+                target.from_version,
+                target.setup.first_install,
+                target.setup.goes_first,
+                lasting
+            ])
+        });
+        let replaced: Vec<_> =
+            changes.iter().filter(|change| !change.path.ends_with("/spec/replicas")).collect();
+        let superseded: Vec<_> = in_the_way.iter().map(|old| &old.id).collect();
+        let hash =
+            short_hash(&json!([release.phases, covered.collect::<Value>(), replaced, superseded]));
+
+        let longest = |first| {
+            targets
+                .iter()
+                .filter(|it| it.goes_first == first)
+                .map(|it| it.seconds)
+                .max()
+                .unwrap_or(0)
+        };
+        let rollback = earlier_version(&release.targets).map(|version| PlannedRollback {
+            to_version: version.to_owned(),
+            pods: total(targets.iter().filter(|it| it.from.is_some()).map(|it| it.replicas)),
+            seconds: longest(true).max(longest(false)),
+        });
+        let plan = LaunchPlan {
+            hash,
+            as_of: viewer.now,
+            service: release.service.clone(),
+            stage: release.stage.clone(),
+            production: viewer.settings.is_production(&release.stage),
+            version: release.version.clone(),
+            phases: release.phases.clone(),
+            seconds: longest(true).saturating_add(longest(false)),
+            in_the_way,
+            rollback,
+            targets,
+            changes,
+        };
+        LaunchDraft { plan, release, documents }
+    }
+}
+
+fn stopped_halfway(target: &TargetRecord) -> bool {
+    target.is_touched()
+        && !matches!(target.outcome, Some(ReleaseOutcome::Succeeded | ReleaseOutcome::RolledBack))
+}
+
+fn workload_of(objects: &Objects) -> &Value {
+    objects.deployment.as_ref().unwrap_or(&objects.rollout["spec"]["statefulset"])
+}
+
+/// The objects that restore a workload which somebody else wrote.
+fn as_found(
+    live: LiveWorkload<'_>,
+    budget: Option<&LiveObject>,
+    new: &Objects,
+    version: &str,
+) -> Option<Objects> {
+    let mut found = new.clone();
+    let spec = live.source()?.manifest()["spec"].take();
+    if let Some(budget) = budget {
+        found.budget["spec"] = budget.manifest()["spec"].take();
+    }
+    // An image tag can be longer than a label value.
+    let label: String = version.chars().take(63).collect();
+    for object in std::iter::once(&mut found.rollout).chain(&mut found.deployment) {
+        object["metadata"]["labels"][VERSION_LABEL] = label.trim_matches(['-', '_', '.']).into();
+        object["metadata"]["annotations"] = json!({});
+    }
+    let workload = match &mut found.deployment {
+        Some(deployment) => {
+            deployment["spec"] = spec;
+            deployment
+        }
+        None if live.rollout.is_some() => {
+            found.rollout["spec"] = spec;
+            &mut found.rollout["spec"]["statefulset"]
+        }
+        None => {
+            let set = &mut found.rollout["spec"]["statefulset"];
+            for field in ["template", "replicas"] {
+                set["spec"][field] = spec[field].clone();
+            }
+            set
+        }
+    };
+    // Without replicas in bedrock.yaml, an autoscaler owns the number.
+    let autoscaled = workload_of(new)["spec"]["replicas"].is_null();
+    workload["spec"].as_object_mut()?.retain(|key, _| {
+        !(key == "paused" || key == "strategy" || (autoscaled && key == "replicas"))
+    });
+    Some(found)
+}

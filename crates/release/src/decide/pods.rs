@@ -1,0 +1,216 @@
+//! What the Pods of a workload show: trouble, start-up time, and the grid.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use engine::world::Pod;
+
+use super::reasons::ReasonScope;
+use super::{listed, narrow};
+use crate::fleet::LiveWorkload;
+use crate::model::{Moment, PodCounts, PodDetail, PodGrid, ReasonCode, StateReason};
+use crate::record::TargetRecord;
+
+/// How long a Pod may be late, starting or terminating, before it counts as trouble.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Kubernetes supports no more Pods in a cluster, whatever `replicas` says.
+const MAX_PODS: u32 = 150_000;
+
+/// The median time from creation to readiness.
+pub(super) fn startup_seconds(live: LiveWorkload<'_>) -> Option<u32> {
+    let startup =
+        |pod: &Pod| Some(Moment::from(pod.ready_since?).since(pod.created.into()).as_secs());
+    // A Pod that was unready in between says nothing about its start.
+    let mut times: Vec<u64> = live
+        .pods()
+        .filter(|pod| pod.restart.is_none())
+        .filter_map(startup)
+        .filter(|seconds| *seconds < 3600)
+        .collect();
+    times.sort_unstable();
+    times.get(times.len() / 2).copied().map(narrow)
+}
+
+fn start_limit(live: LiveWorkload<'_>) -> Duration {
+    PATIENCE + 2 * Duration::from_secs(startup_seconds(live).unwrap_or(0).into())
+}
+
+struct PodFault {
+    code: ReasonCode,
+    since: Moment,
+    words: String,
+}
+
+fn fault(pod: &Pod, start_limit: Duration, now: Moment) -> Option<PodFault> {
+    if let Some(since) = pod.deletion.map(Moment::from) {
+        let words = format!("still terminating on {}", pod.node.as_deref().unwrap_or("its node"));
+        return (now.since(since) >= PATIENCE).then_some(PodFault {
+            code: ReasonCode::PodStuck,
+            since,
+            words,
+        });
+    }
+    let since = Moment::from(pod.created);
+    let Some(trouble) = &pod.trouble else {
+        let late = pod.ready_since.is_none() && now.since(since) >= start_limit;
+        return late.then(|| PodFault {
+            code: ReasonCode::PodsNotReady,
+            since,
+            words: "not ready".to_owned(),
+        });
+    };
+    let code = match trouble.reason.as_str() {
+        "ErrImagePull" | "ImagePullBackOff" | "InvalidImageName" | "ErrImageNeverPull" => {
+            ReasonCode::ImageUnavailable
+        }
+        "CrashLoopBackOff" | "OOMKilled" | "Error" | "StartError" => ReasonCode::PodsCrash,
+        "Unschedulable" => ReasonCode::PodsUnschedulable,
+        _ => ReasonCode::PodsNotReady,
+    };
+    let words = if trouble.message.is_empty() { &trouble.reason } else { &trouble.message };
+    Some(PodFault { code, since, words: words.clone() })
+}
+
+/// What is wrong with the new Pods, if anything.
+pub(super) fn trouble(
+    scope: &ReasonScope,
+    live: LiveWorkload<'_>,
+    now: Moment,
+) -> Option<StateReason> {
+    let limit = start_limit(live);
+    let relevant = live.pods().filter(|pod| live.is_updated(pod) || pod.deletion.is_some());
+    let faults: Vec<_> =
+        relevant.filter_map(|pod| Some((&pod.name, fault(pod, limit, now)?))).collect();
+    let clearest =
+        faults.iter().min_by_key(|(_, it)| (it.code == ReasonCode::PodsNotReady, it.since));
+    let Some((_, PodFault { code, since, words })) = clearest else {
+        let failure = live.workload?.problem("ReplicaFailure")?;
+        return Some(scope.trouble(
+            ReasonCode::PodsNotCreated,
+            failure.since,
+            &failure.message,
+            &[],
+        ));
+    };
+    let names = faults.iter().filter(|(_, fault)| fault.code == *code).map(|(name, _)| *name);
+    let (pods, version) = (listed(names.clone()), live.version().unwrap_or("The new version"));
+    let message = match code {
+        ReasonCode::ImageUnavailable => {
+            format!("{version} can't start: its image can't be pulled ({words})")
+        }
+        ReasonCode::PodsCrash => format!("{version} crashes in {pods}: {words}"),
+        ReasonCode::PodsUnschedulable => format!("The cluster can't place {pods}: {words}"),
+        ReasonCode::PodStuck => format!("The cluster can't remove {pods}: {words}"),
+        _ => format!("{version} doesn't come up in {pods}: {words}"),
+    };
+    Some(scope.trouble(*code, *since, &message, &names.map(String::as_str).collect::<Vec<_>>()))
+}
+
+/// The Pods of a target. "New" means the release's version, also during a rollback.
+pub(crate) fn grid(
+    name: String,
+    target: &TargetRecord,
+    live: LiveWorkload<'_>,
+    nodes: bool,
+    now: Moment,
+) -> PodGrid {
+    let mut grid = PodGrid { name, ..PodGrid::default() };
+    let source = live.source().filter(|_| target.latest);
+    grid.first = source.map_or(0, |source| source.first_ordinal);
+    // The letters of Pods with and without the template that the cluster has now.
+    let written =
+        source.and_then(|source| target.attempts.iter().find(|it| it.identity == *source.identity));
+    let (updated, other) = match written {
+        None => ('o', 'o'),
+        Some(attempt) if attempt.rolling_back => ('o', 'n'),
+        Some(_) => ('n', 'o'),
+    };
+    if let Some(source) = source {
+        if live.pods.is_some() && target.outcome.is_none() {
+            fill(&mut grid, live, (updated, other), now);
+        } else {
+            grid.pods = source
+                .letters
+                .chars()
+                .map(|letter| match letter {
+                    'n' => updated,
+                    'o' => other,
+                    letter => letter,
+                })
+                .collect();
+        }
+    }
+    if !nodes {
+        grid.nodes.clear();
+    }
+    let count = |letter| narrow(grid.pods.matches(letter).count());
+    grid.counts = PodCounts {
+        old: count('o'),
+        new: count('n'),
+        moving: count('m'),
+        broken: count('b'),
+        leaked: count('l'),
+    };
+    if grid.pods.is_empty() {
+        let moved = target.observed.updated;
+        let rest = target.observed.replicas.saturating_sub(moved);
+        (grid.counts.new, grid.counts.old) =
+            if target.rolling_back { (rest, moved) } else { (moved, rest) };
+    }
+    grid
+}
+
+fn fill(grid: &mut PodGrid, live: LiveWorkload<'_>, (updated, other): (char, char), now: Moment) {
+    let slots: Vec<Option<&Pod>> = if live.is_deployment {
+        let suffix = |pod: &Pod| pod.name.get(grid.name.len() + 1..).unwrap_or_default().to_owned();
+        grid.suffixes = live.pods().map(suffix).collect();
+        live.pods().map(Some).collect()
+    } else {
+        let by_ordinal: BTreeMap<_, _> = live.pods().map(|pod| (pod.ordinal, pod)).collect();
+        (0..live.size().0.min(MAX_PODS))
+            .map(|index| by_ordinal.get(&(grid.first + index)).copied())
+            .collect()
+    };
+    let limit = start_limit(live);
+    for (index, pod) in (0..).zip(slots) {
+        let special = match pod {
+            Some(pod) => special_letter(pod, live, limit, now),
+            None => Some(('m', None, "not created yet".to_owned())),
+        };
+        let node = pod.and_then(|pod| pod.node.clone());
+        if let Some(node) = &node {
+            grid.nodes.entry(node.clone()).or_default().push(index);
+        }
+        grid.pods.push(match special {
+            Some((letter, since, message)) => {
+                grid.details.push(PodDetail { index, node, since, message });
+                letter
+            }
+            None if pod.is_some_and(|pod| live.is_updated(pod)) => updated,
+            None => other,
+        });
+    }
+}
+
+fn special_letter(
+    pod: &Pod,
+    live: LiveWorkload<'_>,
+    limit: Duration,
+    now: Moment,
+) -> Option<(char, Option<Moment>, String)> {
+    let created = Some(pod.created.into());
+    if let Some(fault) = fault(pod, limit, now) {
+        // An old Pod may have been fine for weeks after its creation.
+        Some(('b', live.is_updated(pod).then_some(fault.since), fault.words))
+    } else if pod.deletion.is_some() {
+        Some(('m', None, "terminating".to_owned()))
+    } else if pod.ready_since.is_none() {
+        Some(('m', created, "starting".to_owned()))
+    } else {
+        live.rollout?
+            .leaked
+            .contains(&pod.name)
+            .then(|| ('l', created, "came back updated before its phase".to_owned()))
+    }
+}

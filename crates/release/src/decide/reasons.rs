@@ -1,0 +1,233 @@
+//! The wording of trouble: labels, remedies and commands.
+
+use serde::Deserialize;
+
+use crate::fleet::object::ObjectKind;
+use crate::model::{ClusterObject, Moment, ReasonCode, StateReason};
+use crate::record::{ReleaseRecord, TargetRecord};
+
+/// The workload that a reason is about.
+pub(crate) struct ReasonScope {
+    pub cluster: String,
+    pub context: String,
+    pub namespace: String,
+    pub name: String,
+    pub is_deployment: bool,
+    /// The version that a rollback would restore.
+    pub back_to: Option<String>,
+}
+
+impl StateReason {
+    pub(crate) fn new(
+        code: ReasonCode,
+        label: impl Into<String>,
+        since: Moment,
+        message: impl Into<String>,
+    ) -> Self {
+        Self {
+            code,
+            label: label.into(),
+            since,
+            object: None,
+            message: message.into(),
+            remedy: None,
+            command: None,
+        }
+    }
+
+    pub(crate) fn with_remedy(self, remedy: String) -> Self {
+        Self { remedy: Some(remedy), ..self }
+    }
+
+    /// Keeps the start time of a reason that still applies.
+    pub(crate) fn continuing(mut self, old: Option<&Self>) -> Self {
+        if let Some(old) = old.filter(|old| (old.code, &old.label) == (self.code, &self.label)) {
+            self.since = old.since;
+        }
+        self
+    }
+}
+
+impl ReasonCode {
+    /// Translates the reason of an operator's condition.
+    pub(crate) fn from_operator(reason: &str) -> Self {
+        match reason {
+            "EvictionRefused" | "CannotWriteStatefulSet" | "CannotWriteWorkload" => {
+                Self::WriteRefused
+            }
+            "WorkloadTaken" | "ReleaseTaken" | "OtherManager" => Self::OwnedByAnother,
+            "StatefulSetDeleted" | "WorkloadNotFound" => Self::WorkloadDeleted,
+            "InvalidStatefulSet" | "NotServed" | "InvalidPlan" | "UnsupportedWorkload" => {
+                Self::InvalidManifest
+            }
+            "ProgressDeadlineExceeded" | "RolledBack" => Self::NoProgress,
+            "PodsRestarting" => Self::PodsCrash,
+            "PauseRequested" => Self::Paused,
+            same => Self::deserialize(serde_json::Value::from(same)).unwrap_or(Self::Other),
+        }
+    }
+
+    pub(crate) fn is_pod_trouble(self) -> bool {
+        use ReasonCode::*;
+        matches!(
+            self,
+            ImageUnavailable
+                | PodsCrash
+                | PodsNotReady
+                | PodsUnschedulable
+                | PodsNotCreated
+                | PodStuck
+        )
+    }
+}
+
+impl ReasonScope {
+    pub(crate) fn of(release: &ReleaseRecord, target: &TargetRecord) -> Self {
+        Self {
+            cluster: target.cluster.clone(),
+            context: target.setup.context.clone(),
+            namespace: target.setup.namespace.clone(),
+            name: release.workload(),
+            is_deployment: release.details.is_deployment,
+            back_to: target.from_version.clone().filter(|_| !target.rolling_back),
+        }
+    }
+
+    pub(crate) fn silent(&self, since: Moment) -> StateReason {
+        let message = format!("{} has not answered since {since}. Its Pods run on.", self.cluster);
+        StateReason {
+            object: None,
+            ..self.trouble(ReasonCode::ClusterSilent, since, &message, &[])
+        }
+    }
+
+    /// A reason with the operator's, the API server's or our own words. `pods` are those at fault.
+    pub(crate) fn trouble(
+        &self,
+        code: ReasonCode,
+        since: Moment,
+        words: &str,
+        pods: &[&str],
+    ) -> StateReason {
+        use ReasonCode::*;
+        let kind = match code {
+            BudgetExhausted
+            | UnhealthyPodsHoldBudget
+            | BudgetNeverAllows
+            | AmbiguousBudget
+            | BudgetNotReady => ObjectKind::PodDisruptionBudget,
+            _ if code == WorkloadPaused || code.is_pod_trouble() => {
+                ObjectKind::workload(self.is_deployment)
+            }
+            _ => ObjectKind::rollout(self.is_deployment),
+        };
+        let (label, remedy) = self.advice(code, pods.first().unwrap_or(&"a Pod"));
+        let object = ClusterObject {
+            cluster: Some(self.cluster.clone()),
+            kind: kind.to_string(),
+            namespace: self.namespace.clone(),
+            name: self.name.clone(),
+        };
+        let message = format!("{}.", words.trim().trim_end_matches('.'));
+        StateReason {
+            code,
+            label,
+            since,
+            object: Some(object),
+            message,
+            remedy: Some(remedy),
+            command: Some(self.command(code, kind, pods)),
+        }
+    }
+
+    fn advice(&self, code: ReasonCode, pod: &str) -> (String, String) {
+        use ReasonCode::*;
+        let back = self.back_to.as_deref();
+        let leave =
+            back.map_or("Launch a fixed version".to_owned(), |to| format!("Roll back to {to}"));
+        let retry = if self.is_deployment { "" } else { " and retry" };
+        let pair = |label: &str, remedy: &str| (label.to_owned(), remedy.to_owned());
+        match code {
+            LeakFound | HoldLost => {
+                pair("Pods updated too early", &or_roll_back("Retry to accept that", back))
+            }
+            BudgetExhausted => {
+                pair("blocked by a budget", "Fix the Pods it names, or wait for what uses it up.")
+            }
+            UnhealthyPodsHoldBudget => pair(
+                "blocked by a budget",
+                "Fix them, or set the budget's unhealthyPodEvictionPolicy to AlwaysAllow.",
+            ),
+            BudgetNeverAllows => pair(
+                "budget allows nothing",
+                "Allow at least 1 in disruption_policy and launch again.",
+            ),
+            AmbiguousBudget => pair("two budgets", "Delete one, or narrow its selector."),
+            BudgetNotReady | ApiServerBusy => {
+                pair("waits for the API server", "It goes on by itself.")
+            }
+            LowerPodNotReady => (format!("{pod} isn't ready"), format!("Fix {pod}.")),
+            WriteRefused => {
+                pair("write refused", "Grant the missing right, or change the policy that refuses.")
+            }
+            OwnedByAnother => pair("managed by another", "Delete one of the two."),
+            CannotHold => pair("can't keep old Pods", "Promote to 100%, or fix them."),
+            WorkloadPaused => pair("Deployment is paused", "Resume it."),
+            DiscoveryUnreachable | ServiceVanished => pair(
+                "not confirmed by Consul",
+                "Bring Consul or the service back; it goes on by itself.",
+            ),
+            NoOperator => pair("no operator", &format!("Start the operator in {}.", self.cluster)),
+            ChangedSincePlan => pair(
+                "changed since the plan",
+                "Retry to overwrite the change, or cancel this cluster.",
+            ),
+            ClusterSilent => pair("no answer", "Check the network and the server's credentials."),
+            ImageUnavailable => {
+                pair("image can't be pulled", &format!("{leave}, or push the image{retry}."))
+            }
+            PodsCrash => pair("new Pods crash", &format!("{leave}.")),
+            PodsNotReady => pair("new Pods aren't ready", &format!("{leave}.")),
+            PodsUnschedulable | PodsNotCreated => {
+                pair("no room for new Pods", &or_roll_back("Add room or quota", back))
+            }
+            PodStuck => pair(&format!("{pod} won't terminate"), "Delete the Node if it is gone."),
+            NoProgress => pair("no progress", &format!("{leave}, or fix the cause{retry}.")),
+            WorkloadDeleted => pair("deleted", "Retry to create it again."),
+            InvalidManifest => pair("refused as invalid", "Correct bedrock.yaml and launch again."),
+            _ => pair("see details", &or_roll_back("Fix the cause", back)),
+        }
+    }
+
+    fn command(&self, code: ReasonCode, kind: ObjectKind, pods: &[&str]) -> String {
+        use ReasonCode::*;
+        let object = format!("{}/{}", kind.source().plural, self.name);
+        let arguments = match (code, pods) {
+            (ClusterSilent | PodStuck, _) => vec!["get", "nodes"],
+            (AmbiguousBudget, _) => vec!["get", "pdb"],
+            (WorkloadDeleted, _) => vec!["get", "events"],
+            (WorkloadPaused, _) => vec!["rollout", "resume", &object],
+            (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
+            (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _) | (_, []) => {
+                vec!["describe", &object]
+            }
+            _ => ["describe", "pod"].into_iter().chain(pods.iter().copied().take(3)).collect(),
+        };
+        let start = ["kubectl", "--context", &self.context, "-n", &self.namespace];
+        start.into_iter().chain(arguments).map(shell_word).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Completes a remedy with the way back, if there is one.
+pub(super) fn or_roll_back(remedy: &str, to: Option<&str>) -> String {
+    to.map_or(format!("{remedy}."), |to| format!("{remedy}, or roll back to {to}."))
+}
+
+fn shell_word(word: &str) -> String {
+    let plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:@".contains(c));
+    if plain && !word.is_empty() {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}

@@ -1,0 +1,131 @@
+//! Checks a new version.
+
+use serde_json::json;
+
+use super::narrow;
+use super::overview::Catalog;
+use crate::bedrock::{self, Bedrock, RenderError, workload_name};
+use crate::ids::short_hash;
+use crate::model::{Moment, VersionRequest};
+use crate::record::{StageClusters, VersionRecord};
+use crate::{ErrorCode, FieldError, Problem};
+
+const MAX_TEXT: usize = 1000;
+
+/// The version that a request describes, and its parsed file.
+pub(crate) fn from_request(
+    request: &VersionRequest,
+    by: &str,
+    now: Moment,
+) -> Result<(VersionRecord, Bedrock), Problem> {
+    let file = parse(&request.bedrock)?;
+    file.check_images(&request.service, &request.images)?;
+    let mut git = request.git.clone().unwrap_or_default();
+    git.branch = short_text("/git/branch", git.branch.as_deref())?;
+    git.commit = short_text("/git/commit", git.commit.as_deref())?;
+    git.origin =
+        short_text("/git/origin", git.origin.as_deref())?.map(super::git::without_credentials);
+    let name = request.version.clone().unwrap_or_else(|| {
+        format!("custom-{}", short_hash(&json!([request.bedrock, request.images, git])))
+    });
+    let edge = |c: char| c.is_ascii_alphanumeric();
+    if !(name.len() <= 63
+        && name.starts_with(edge)
+        && name.ends_with(edge)
+        && name.chars().all(|c| edge(c) || "-_.".contains(c)))
+    {
+        return Err(Problem::invalid("/version", "The version is not a valid label value.")
+            .with_remedy("Use up to 63 letters and digits, with '-', '_' or '.' between them."));
+    }
+    let version = VersionRecord {
+        service: request.service.clone(),
+        name,
+        bedrock: request.bedrock.clone(),
+        images: request.images.clone(),
+        git,
+        title: short_text("/title", request.title.as_deref())?,
+        created: now,
+        created_by: by.to_owned(),
+    };
+    Ok((version, file))
+}
+
+/// Refuses to give a known name to other content.
+pub(crate) fn check_same(known: &VersionRecord, new: &VersionRecord) -> Result<(), Problem> {
+    let differs = [
+        ("another bedrock.yaml", known.bedrock != new.bedrock),
+        ("other images", known.images != new.images),
+        ("another commit", known.git.commit != new.git.commit),
+    ];
+    let Some((what, _)) = differs.into_iter().find(|(_, differs)| *differs) else { return Ok(()) };
+    let VersionRecord { service, name, created_by, created, .. } = known;
+    let detail = format!("{created_by} registered {service} {name} at {created} with {what}.");
+    Err(Problem::new(ErrorCode::VersionTaken, detail)
+        .with_remedy("Give this version another name."))
+}
+
+/// `web` in `eu-prod` and `web-eu` in `prod` would write to the same objects.
+pub(crate) fn check_names(
+    service: &str,
+    stages: &StageClusters,
+    catalog: &Catalog,
+) -> Result<(), Problem> {
+    let ours: Vec<_> = stages.keys().map(|stage| workload_name(service, stage)).collect();
+    let others = catalog.services.iter().filter(|(other, _)| *other != service);
+    let mut theirs =
+        others.flat_map(|(other, stages)| stages.keys().map(|stage| workload_name(other, stage)));
+    match theirs.find(|name| ours.contains(name)) {
+        Some(name) => Err(Problem::invalid(
+            "/service",
+            format!("The workload name {name} belongs to another service."),
+        )
+        .with_remedy("Rename the service or the stage.")),
+        None => Ok(()),
+    }
+}
+
+pub(crate) fn stages(file: &Bedrock, service: &str) -> Result<StageClusters, Problem> {
+    Ok(file
+        .service(service)?
+        .stages
+        .iter()
+        .map(|(name, stage)| (name.clone(), stage.clusters.clone()))
+        .collect())
+}
+
+pub(crate) fn parse(text: &str) -> Result<Bedrock, Problem> {
+    bedrock::parse(text).map_err(|errors| {
+        let mut problem = Problem::new(
+            ErrorCode::InvalidBedrock,
+            errors.first().map(ToString::to_string).unwrap_or_default(),
+        );
+        problem.remedy = errors.first().map(|error| error.remedy.clone());
+        problem.errors.extend(errors.into_iter().map(|error| FieldError {
+            pointer: "/bedrock".to_owned(),
+            line: Some(narrow(error.line)),
+            column: Some(narrow(error.column)),
+            path: Some(error.path),
+            message: error.message,
+            remedy: Some(error.remedy),
+        }));
+        problem
+    })
+}
+
+/// Trims free text. Blank counts as absent.
+pub(super) fn short_text(pointer: &str, text: Option<&str>) -> Result<Option<String>, Problem> {
+    match text.map(str::trim).filter(|text| !text.is_empty()) {
+        Some(text) if text.chars().count() > MAX_TEXT => Err(Problem::invalid(
+            pointer,
+            format!("{} has more than {MAX_TEXT} characters.", &pointer[1..]),
+        )
+        .with_remedy("Shorten it.")),
+        text => Ok(text.map(str::to_owned)),
+    }
+}
+
+impl From<RenderError> for Problem {
+    fn from(error: RenderError) -> Self {
+        Self::invalid(error.pointer, error.message).with_remedy(error.remedy)
+    }
+}

@@ -1,0 +1,268 @@
+//! A release as a caller sees it.
+
+use super::advance::{destination, runs_on};
+use super::reasons::ReasonScope;
+use super::{clusters_of, earlier_version, estimate, narrow, pods_at, total, verb};
+use crate::model::{
+    GitLinks, LastRequest, LaunchInfo, Moment, PhaseView, ReasonCode, ReleaseState, ReleaseVerb,
+    ReleaseView, SlackLink, StateReason, TakesEffect, TargetView, VerbOffer, VerbOffers,
+    VerbRequest,
+};
+use crate::record::{ReleaseRecord, TargetRecord};
+use crate::{Caller, ReleaseSettings};
+
+/// Who is looking, and when.
+#[derive(Clone, Copy)]
+pub(crate) struct Viewer<'a> {
+    pub caller: &'a Caller,
+    pub settings: &'a ReleaseSettings,
+    pub now: Moment,
+}
+
+impl Viewer<'_> {
+    pub(crate) fn may_view(self, service: &str, stage: &str) -> bool {
+        self.caller.permissions.may_view(service, Some(stage))
+    }
+
+    pub(crate) fn summary(self, release: &ReleaseRecord) -> ReleaseView {
+        let (reason, details) = (release_reason(release), &release.details);
+        let (launch, ask) = (release.launch(), release.last_ask());
+        let also = release.targets.iter().filter(|target| {
+            target.state() != release.state()
+                && (target.state() <= ReleaseState::Silent || has_pod_trouble(target))
+        });
+        ReleaseView {
+            id: release.id.clone(),
+            url: self.settings.release_url(&release.id),
+            service: release.service.clone(),
+            stage: release.stage.clone(),
+            production: self.settings.is_production(&release.stage),
+            from: earlier_version(&release.targets).map(str::to_owned),
+            version: release.version.clone(),
+            title: details.title.clone(),
+            state: release.state(),
+            outcome: release.outcome(),
+            since: reason.since,
+            phase: release.phase(),
+            rolling_back: release.is_rolling_back(),
+            needs_you: needs_person(release, self.settings, self.now),
+            reason,
+            also: also
+                .min_by_key(|target| target.state())
+                .map(|target| target_reason(release, target)),
+            asked: LastRequest {
+                verb: ask.verb_name().to_owned(),
+                by: ask.by.clone(),
+                at: ask.at,
+                seen_by: narrow(release.targets.iter().filter(|it| has_seen(it)).count()),
+                of: narrow(release.targets.len()),
+            },
+            phases: Vec::new(),
+            targets: Vec::new(),
+            verbs: None,
+            launched: LaunchInfo {
+                by: launch.by.clone(),
+                at: launch.at,
+                through: launch.through,
+                run: details.run.clone(),
+            },
+            note: launch.note.clone(),
+            slack: details.channel.clone().map(|channel| SlackLink {
+                channel,
+                url: release.targets.iter().find_map(|it| it.observed.slack_url.clone()),
+            }),
+            git: Some(details.git.clone()).filter(|git| *git != GitLinks::default()),
+            event_count: release.event_count,
+        }
+    }
+
+    pub(crate) fn release(self, release: &ReleaseRecord) -> ReleaseView {
+        let offer = |verb| self.offer(release, verb);
+        ReleaseView {
+            phases: release.phases.iter().map(|percent| phase(release, *percent)).collect(),
+            targets: release.targets.iter().map(|it| target(release, it)).collect(),
+            verbs: Some(VerbOffers {
+                promote: offer(ReleaseVerb::Promote),
+                pause: offer(ReleaseVerb::Pause),
+                resume: offer(ReleaseVerb::Resume),
+                rollback: offer(ReleaseVerb::Rollback),
+                retry: offer(ReleaseVerb::Retry),
+                cancel: offer(ReleaseVerb::Cancel),
+            }),
+            ..self.summary(release)
+        }
+    }
+
+    fn offer(self, release: &ReleaseRecord, verb: ReleaseVerb) -> VerbOffer {
+        let request = VerbRequest { from_phase: Some(release.phase()), ..VerbRequest::default() };
+        let permitted = self.caller.permissions.may_release(&release.service, Some(&release.stage));
+        let effect = match permitted
+            .and_then(|()| verb::apply(release, verb, &request, self.caller, self.now))
+        {
+            Ok(effect) => effect,
+            Err(problem) => {
+                return VerbOffer {
+                    code: Some(problem.code),
+                    message: Some(problem.to_string()),
+                    ..VerbOffer::default()
+                };
+            }
+        };
+        let allowed = VerbOffer { allowed: true, ..VerbOffer::default() };
+        if !matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Rollback | ReleaseVerb::Retry) {
+            return allowed;
+        }
+        let results = &effect.results;
+        let clusters = |when| {
+            Some(results.iter().filter(|it| it.when == when).map(|it| it.cluster.clone()).collect())
+        };
+        let moving = results
+            .iter()
+            .zip(&release.targets)
+            .filter(|(it, _)| verb == ReleaseVerb::Rollback || it.when == TakesEffect::Now);
+        VerbOffer {
+            to_phase: (verb == ReleaseVerb::Promote).then(|| effect.release.phase()),
+            to_version: effect.to_version,
+            now: clusters(TakesEffect::Now),
+            later: clusters(TakesEffect::Later),
+            pods: Some(total(moving.clone().map(|(it, _)| it.pods))),
+            seconds: moving
+                .map(|(it, target)| estimate(target, it.pods, &self.settings.timings))
+                .max(),
+            ..allowed
+        }
+    }
+}
+
+pub(crate) fn needs_person(
+    release: &ReleaseRecord,
+    settings: &ReleaseSettings,
+    now: Moment,
+) -> bool {
+    let troubled = release
+        .unfinished()
+        .filter(|it| it.state() == ReleaseState::Blocked || has_pod_trouble(it));
+    matches!(release.state(), ReleaseState::Failed | ReleaseState::Waiting | ReleaseState::Paused)
+        || troubled
+            .filter_map(TargetRecord::known_reason)
+            .any(|it| now.since(it.since) >= settings.timings.needs_you_after)
+}
+
+fn has_pod_trouble(target: &TargetRecord) -> bool {
+    target.known_reason().is_some_and(|reason| reason.code.is_pod_trouble())
+}
+
+/// True also where there was nothing to write, or nothing more to watch.
+fn has_seen(target: &TargetRecord) -> bool {
+    target.observed.seen
+        || (!target.needs_write() && (target.outcome.is_some() || target.attempts.is_empty()))
+}
+
+pub(super) fn target_reason(release: &ReleaseRecord, target: &TargetRecord) -> StateReason {
+    match target.observed.silent_since.filter(|_| target.state() == ReleaseState::Silent) {
+        Some(since) => ReasonScope::of(release, target).silent(since),
+        None => target.known_reason().expect("the launch gives every target a state").clone(),
+    }
+}
+
+/// The reason of the target that best explains the release's state, extended to the others.
+pub(super) fn release_reason(release: &ReleaseRecord) -> StateReason {
+    let (state, outcome) = (release.state(), release.outcome());
+    let (alike, others): (Vec<_>, Vec<_>) =
+        release.targets.iter().partition(|it| it.state() == state && it.outcome == outcome);
+    let alike = alike.iter().copied();
+    let telling = alike.clone().min_by_key(|it| {
+        (!has_pod_trouble(it), !it.observed.seen, std::cmp::Reverse(it.percent()))
+    });
+    let telling = telling.expect("a release has the state of one of its targets");
+    let mut reason = target_reason(release, telling);
+    let version = destination(&release.version, telling);
+    if matches!(state, ReleaseState::Waiting | ReleaseState::Done) {
+        reason.since = alike
+            .clone()
+            .filter_map(|it| Some(it.known_reason()?.since))
+            .fold(reason.since, Moment::max);
+    }
+    match reason.code {
+        ReasonCode::PhaseReached => {
+            reason.message = format!("{}% reached in {}", release.phase(), clusters_of(alike));
+            for state in ReleaseState::ALL {
+                let clusters =
+                    clusters_of(others.iter().copied().filter(|it| it.state() == *state));
+                if !clusters.is_empty() {
+                    reason.message += &format!("; {state} in {clusters}");
+                }
+            }
+            reason.message.push('.');
+        }
+        ReasonCode::Moving => {
+            let moving =
+                release.targets.iter().filter(|it| it.rolling_back == telling.rolling_back);
+            let goal = total(
+                moving
+                    .clone()
+                    .map(|it| pods_at(it.percent().max(release.phase()), it.observed.replicas)),
+            );
+            reason.message = format!(
+                "{} of {goal} Pods run {version}.",
+                total(moving.map(|it| it.observed.updated))
+            );
+        }
+        ReasonCode::Succeeded | ReasonCode::RolledBack if telling.is_touched() => {
+            let same = alike.filter(|it| {
+                reason.code == ReasonCode::Succeeded || it.from_version == telling.from_version
+            });
+            reason.message = runs_on(version, total(same.map(|it| it.observed.replicas)));
+        }
+        _ => {}
+    }
+    reason
+}
+
+fn phase(release: &ReleaseRecord, percent: u8) -> PhaseView {
+    let Some(ask) = release.asked.iter().find(|ask| ask.phase == percent) else {
+        return PhaseView { percent, ..PhaseView::default() };
+    };
+    let targets = release.targets.iter();
+    let reached = targets.clone().filter_map(|target| target.reached(percent));
+    let complete = release.unfinished().all(|target| target.reached(percent).is_some());
+    let goal = |target: &TargetRecord| pods_at(percent, target.observed.replicas);
+    let updated = |target: &TargetRecord| match target.reached(percent) {
+        Some(_) => goal(target),
+        None if target.rolling_back => 0,
+        None => target.observed.updated.min(goal(target)),
+    };
+    PhaseView {
+        percent,
+        asked_by: Some(ask.by.clone()),
+        asked_at: Some(ask.at),
+        reached_at: reached.clone().max().filter(|_| complete),
+        reached_by: Some(narrow(reached.count())),
+        target_replicas: Some(total(targets.clone().map(goal))),
+        updated_replicas: Some(total(targets.map(updated))),
+    }
+}
+
+fn target(release: &ReleaseRecord, target: &TargetRecord) -> TargetView {
+    let (reason, observed) = (target_reason(release, target), &target.observed);
+    TargetView {
+        cluster: target.cluster.clone(),
+        namespace: target.setup.namespace.clone(),
+        name: release.workload(),
+        state: target.state(),
+        outcome: target.outcome,
+        since: reason.since,
+        phase: target.percent(),
+        rolling_back: target.rolling_back,
+        seen: has_seen(target),
+        from: target.from_version.clone(),
+        reason,
+        last_seen: observed.silent_since.filter(|_| target.outcome.is_none()),
+        replicas: observed.replicas,
+        target_replicas: pods_at(target.percent(), observed.replicas),
+        updated_replicas: observed.updated,
+        ready_replicas: observed.ready,
+        leaked_replicas: observed.leaked,
+        restarts: observed.restarts,
+    }
+}

@@ -1,0 +1,121 @@
+//! What is known about each cluster, as plain data.
+
+use std::collections::BTreeMap;
+
+use cluster::cached::CachedPod;
+use engine::world::Pod;
+
+use super::object::{LiveObject, ObjectKind};
+use crate::model::Moment;
+
+pub(crate) type FleetCache = BTreeMap<String, ClusterCache>;
+
+/// Pods by workload and name.
+pub(super) type PodIndex = BTreeMap<String, BTreeMap<String, Pod>>;
+
+#[derive(Default)]
+pub(crate) struct ClusterCache {
+    pub namespace: String,
+    pub context: String,
+    pub dc: Option<String>,
+    /// A kind is missing until it has been listed.
+    pub objects: BTreeMap<ObjectKind, BTreeMap<String, Box<LiveObject>>>,
+    /// `None` while Pods are not watched.
+    pub pods: Option<PodIndex>,
+    /// The cluster doesn't serve StatefulsetRollouts.
+    pub lacks_crds: bool,
+    /// The current error of each watch and of the probe.
+    pub errors: BTreeMap<&'static str, String>,
+    /// When everything last worked, or else when the cluster was added.
+    pub last_answer: Moment,
+    pub silent: bool,
+}
+
+/// The objects that share a workload's name.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct LiveWorkload<'a> {
+    pub is_deployment: bool,
+    /// The StatefulsetRollout or Rollout.
+    pub rollout: Option<&'a LiveObject>,
+    /// The StatefulSet or Deployment.
+    pub workload: Option<&'a LiveObject>,
+    pub pods: Option<&'a BTreeMap<String, Pod>>,
+}
+
+impl ClusterCache {
+    pub(crate) fn is_listed(&self) -> bool {
+        self.objects.len() == ObjectKind::ALL.len()
+    }
+
+    /// Whether the caches can be trusted to be current.
+    pub(crate) fn answers(&self) -> bool {
+        self.is_listed() && self.errors.is_empty()
+    }
+
+    pub(crate) fn silent_since(&self) -> Option<Moment> {
+        self.silent.then_some(self.last_answer)
+    }
+
+    pub(crate) fn get(&self, kind: ObjectKind, name: &str) -> Option<&LiveObject> {
+        Some(self.objects.get(&kind)?.get(name)?)
+    }
+
+    pub(crate) fn all(&self, kind: ObjectKind) -> impl Iterator<Item = &LiveObject> {
+        self.objects.get(&kind).into_iter().flat_map(BTreeMap::values).map(Box::as_ref)
+    }
+
+    pub(crate) fn workload(&self, name: &str, is_deployment: bool) -> LiveWorkload<'_> {
+        LiveWorkload {
+            is_deployment,
+            rollout: self.get(ObjectKind::rollout(is_deployment), name),
+            workload: self.get(ObjectKind::workload(is_deployment), name),
+            pods: self.pods.as_ref().and_then(|pods| pods.get(name)),
+        }
+    }
+
+    /// The workload of this name, of either kind.
+    pub(crate) fn find(&self, name: &str) -> Option<LiveWorkload<'_>> {
+        [false, true]
+            .into_iter()
+            .map(|kind| self.workload(name, kind))
+            .find(|live| live.source().is_some())
+    }
+}
+
+impl<'a> LiveWorkload<'a> {
+    /// The object that has the desired Pod template.
+    pub(crate) fn source(self) -> Option<&'a LiveObject> {
+        self.rollout.filter(|_| !self.is_deployment).or(self.workload)
+    }
+
+    pub(crate) fn version(self) -> Option<&'a str> {
+        self.source().map(|source| &*source.version).filter(|version| !version.is_empty())
+    }
+
+    /// The desired and the ready number of Pods.
+    pub(crate) fn size(self) -> (u32, u32) {
+        self.workload.or(self.source()).map_or((0, 0), |object| (object.replicas, object.ready))
+    }
+
+    pub(crate) fn pods(self) -> impl Iterator<Item = &'a Pod> {
+        self.pods.into_iter().flat_map(BTreeMap::values)
+    }
+
+    /// Whether a Pod has the desired template.
+    pub(crate) fn is_updated(self, pod: &Pod) -> bool {
+        match self.is_deployment {
+            true => self.version() == Some(&pod.version),
+            false => self.source().is_some_and(|source| *source.update_revision == pod.revision),
+        }
+    }
+}
+
+/// The StatefulSet or Deployment that a Pod belongs to.
+pub(super) fn workload_of(pod: &CachedPod) -> Option<String> {
+    let owner = pod.owner.as_ref()?;
+    match owner.kind.as_str() {
+        "StatefulSet" => Some(owner.name.clone()),
+        "ReplicaSet" => Some(owner.name.rsplit_once('-')?.0.to_owned()),
+        _ => None,
+    }
+}

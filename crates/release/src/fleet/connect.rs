@@ -1,0 +1,136 @@
+//! Makes clients from kubeconfig contexts, the Pod's own account, or a directory of kubeconfigs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use cluster::{Clock, chain};
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
+use tracing::{info, warn};
+
+use super::Fleet;
+use crate::ids::sha256_hex;
+use crate::settings::ClusterSettings;
+use crate::{ErrorCode, Problem, ReleaseSettings};
+
+impl Fleet {
+    /// Starts watching the clusters of the settings. One that doesn't answer is not an error.
+    pub async fn connect(settings: &ReleaseSettings, clock: Clock) -> Result<Self, Problem> {
+        let invalid = |detail: String| Problem::new(ErrorCode::Internal, detail);
+        let fleet = Self::new(clock, settings.timings);
+        let mut names = BTreeSet::new();
+        if let Some(twice) = settings.clusters.iter().find(|cluster| !names.insert(&cluster.name)) {
+            return Err(invalid(format!("The settings name the cluster {} twice.", twice.name)));
+        }
+        if let Some(path) = &settings.kubeconfig_directory {
+            let mut directory = KubeconfigDirectory {
+                path: path.clone(),
+                settings: settings.clusters.clone(),
+                hashes: BTreeMap::new(),
+            };
+            directory
+                .scan(&fleet)
+                .await
+                .map_err(|error| invalid(format!("Cannot read {}: {error}.", path.display())))?;
+            directory.follow(&fleet);
+        }
+        // With only a directory, an entry may describe a file that is still to come.
+        let uses_contexts =
+            settings.kubeconfig.is_some() || settings.kubeconfig_directory.is_none();
+        for cluster in &settings.clusters {
+            if fleet.client(&cluster.name).is_some() || !(uses_contexts || cluster.in_cluster) {
+                continue;
+            }
+            let mut cluster = cluster.clone();
+            let name = cluster.name.clone();
+            cluster.context.get_or_insert_with(|| name.clone());
+            fleet.add(cluster, settings.kubeconfig.as_deref()).await.map_err(|error| {
+                invalid(format!("Cannot use the cluster {name}: {}.", chain(&*error)))
+                    .with_remedy("Check its context in the settings and the kubeconfig.")
+            })?;
+        }
+        Ok(fleet)
+    }
+
+    async fn add(
+        &self,
+        mut cluster: ClusterSettings,
+        file: Option<&Path>,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let mut config = if cluster.in_cluster {
+            Config::incluster()?
+        } else {
+            let kubeconfig = file.map_or_else(Kubeconfig::read, Kubeconfig::read_from)?;
+            cluster.context = cluster.context.or_else(|| kubeconfig.current_context.clone());
+            let options = KubeConfigOptions {
+                context: cluster.context.clone(),
+                ..KubeConfigOptions::default()
+            };
+            Config::from_custom_kubeconfig(kubeconfig, &options).await?
+        };
+        // The driver retries, with whatever is wanted by then.
+        config.default_retry = false;
+        self.insert(cluster, Client::try_from(config)?);
+        Ok(())
+    }
+}
+
+struct KubeconfigDirectory {
+    path: PathBuf,
+    settings: Vec<ClusterSettings>,
+    /// The content of each cluster's file at the last scan.
+    hashes: BTreeMap<String, String>,
+}
+
+impl KubeconfigDirectory {
+    /// Scans in the background until the fleet is dropped.
+    fn follow(mut self, fleet: &Fleet) {
+        let (shared, links) = (Arc::clone(&fleet.shared), Arc::downgrade(&fleet.links));
+        tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(shared.timings.retry).await;
+                let Some(links) = links.upgrade() else { return };
+                if let Err(error) = self.scan(&Fleet { shared: Arc::clone(&shared), links }).await {
+                    warn!(%error, path = %self.path.display(), "cannot read the kubeconfigs");
+                }
+            }
+        });
+    }
+
+    async fn scan(&mut self, fleet: &Fleet) -> std::io::Result<()> {
+        let mut files = BTreeMap::new();
+        let mut entries = tokio::fs::read_dir(&self.path).await?;
+        while let Some(entry) = entries.next_entry().await? {
+            let file = entry.file_name().to_string_lossy().into_owned();
+            // A mounted Secret keeps its versions in hidden directories.
+            if !file.starts_with('.') && entry.path().is_file() {
+                let stem = [".yaml", ".yml", ".kubeconfig", ".conf"]
+                    .iter()
+                    .find_map(|end| file.strip_suffix(end));
+                files.insert(stem.unwrap_or(&file).to_owned(), entry.path());
+            }
+        }
+        for (cluster, _) in self.hashes.extract_if(.., |name, _| !files.contains_key(name)) {
+            info!(cluster, "kubeconfig removed");
+            fleet.remove(&cluster);
+        }
+        for (name, path) in files {
+            // `add` reports an unreadable file.
+            let hash = sha256_hex(&tokio::fs::read(&path).await.unwrap_or_default());
+            if self.hashes.insert(name.clone(), hash.clone()) == Some(hash) {
+                continue;
+            }
+            let listed = self.settings.iter().find(|cluster| cluster.name == name).cloned();
+            let cluster = ClusterSettings { name, ..listed.unwrap_or_default() };
+            // After a bad edit, the cluster keeps the client that it had.
+            if let Err(error) = fleet.add(cluster, Some(&path)).await {
+                // A YAML error goes on to quote the file, credentials included.
+                let error = error.to_string();
+                warn!(error = error.lines().next(), path = %path.display(), "cannot use the kubeconfig");
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,138 @@
+//! The clusters: a client and watch caches for each.
+
+mod cache;
+mod connect;
+pub(crate) mod object;
+mod watch;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, RwLock, RwLockReadGuard};
+use std::time::Duration;
+
+use cluster::Clock;
+use kube::Client;
+use tokio::sync::watch::Sender;
+use tokio::task::AbortHandle;
+use verbs::Session;
+
+use crate::settings::{ClusterSettings, ReleaseTimings};
+
+pub(crate) use cache::{ClusterCache, FleetCache, LiveWorkload};
+
+const POISONED: &str = "no holder of the lock panics";
+
+/// All clusters of a server. Clones share them, and dropping the last one stops the watches.
+#[derive(Clone)]
+pub struct Fleet {
+    shared: Arc<FleetState>,
+    links: Arc<Mutex<BTreeMap<String, ClusterLink>>>,
+}
+
+/// What the watches write to.
+struct FleetState {
+    clock: Clock,
+    timings: ReleaseTimings,
+    caches: RwLock<FleetCache>,
+    changes: Mutex<FleetChanges>,
+}
+
+/// What has changed in the caches.
+#[derive(Default)]
+pub(crate) struct FleetChanges {
+    pub objects: bool,
+    /// The workloads whose Pods have changed.
+    pub pods_of: BTreeSet<String>,
+}
+
+struct ClusterLink {
+    client: Client,
+    wants_pods: Sender<bool>,
+    task: AbortHandle,
+}
+
+impl Drop for ClusterLink {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl Fleet {
+    /// A fleet without clusters.
+    pub fn new(clock: Clock, timings: ReleaseTimings) -> Self {
+        let shared =
+            FleetState { clock, timings, caches: RwLock::default(), changes: Mutex::default() };
+        Self { shared: Arc::new(shared), links: Arc::default() }
+    }
+
+    /// Starts watching a cluster, or replaces its client.
+    pub fn insert(&self, settings: ClusterSettings, client: Client) {
+        let ClusterSettings { name, context, namespace, dc, .. } = settings;
+        let namespace = namespace.unwrap_or_else(|| client.default_namespace().to_owned());
+        let mut links = self.links.lock().expect(POISONED);
+        links.remove(&name);
+        let mut caches = self.shared.caches.write().expect(POISONED);
+        // Rotated credentials keep what is known until the new watches have listed.
+        let known = caches.remove(&name).filter(|cache| cache.namespace == namespace);
+        let cache = known.unwrap_or_else(|| ClusterCache {
+            last_answer: self.shared.clock.now().into(),
+            ..ClusterCache::default()
+        });
+        let context = context.unwrap_or_else(|| name.clone());
+        caches.insert(
+            name.clone(),
+            ClusterCache { namespace: namespace.clone(), context, dc, ..cache },
+        );
+        let wants_pods = Sender::new(false);
+        let watcher = watch::ClusterWatcher {
+            fleet: Arc::clone(&self.shared),
+            name: name.clone(),
+            namespace,
+            client: client.clone(),
+        };
+        let task = tokio::spawn(watcher.run(wants_pods.subscribe())).abort_handle();
+        links.insert(name, ClusterLink { client, wants_pods, task });
+    }
+
+    fn remove(&self, cluster: &str) {
+        self.links.lock().expect(POISONED).remove(cluster);
+        self.shared.caches.write().expect(POISONED).remove(cluster);
+        self.shared.changes.lock().expect(POISONED).objects = true;
+    }
+
+    /// The client of a cluster.
+    pub fn client(&self, cluster: &str) -> Option<Client> {
+        self.links.lock().expect(POISONED).get(cluster).map(|link| link.client.clone())
+    }
+
+    pub(crate) fn session(&self, cluster: &str, namespace: &str) -> Option<Session> {
+        Some(Session::new(self.client(cluster)?, namespace, cluster, self.shared.clock.clone()))
+    }
+
+    pub(crate) fn caches(&self) -> RwLockReadGuard<'_, FleetCache> {
+        self.shared.caches.read().expect(POISONED)
+    }
+
+    pub(crate) fn take_changes(&self) -> FleetChanges {
+        std::mem::take(&mut self.shared.changes.lock().expect(POISONED))
+    }
+
+    /// Watches Pods in these clusters and no others.
+    pub(crate) fn watch_pods(&self, clusters: &BTreeSet<&str>) {
+        for (name, link) in self.links.lock().expect(POISONED).iter() {
+            let wanted = clusters.contains(name.as_str());
+            link.wants_pods.send_if_modified(|old| std::mem::replace(old, wanted) != wanted);
+        }
+    }
+
+    /// Gives clusters that were just added a moment to fill their caches.
+    pub(crate) async fn warm_up(&self) {
+        let starting =
+            |cache: &ClusterCache| !cache.is_listed() && cache.errors.is_empty() && !cache.silent;
+        for _ in 0..200 {
+            if !self.caches().values().any(starting) {
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(25)).await;
+        }
+    }
+}

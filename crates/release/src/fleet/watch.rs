@@ -1,0 +1,173 @@
+//! Keeps one cluster's cache current, and notices when the cluster stops answering.
+
+use std::sync::Arc;
+
+use cluster::cached::CachedPod;
+use cluster::watch::{Source, WatchUpdate, Watched, watch};
+use futures::future::join_all;
+use kube::Client;
+use tokio::sync::watch::Receiver;
+
+use super::cache::{ClusterCache, workload_of};
+use super::object::{LiveObject, ObjectKind};
+use super::{FleetChanges, FleetState, POISONED};
+use crate::model::Moment;
+
+const PROBE: &str = "discovery";
+
+pub(super) struct ClusterWatcher {
+    pub fleet: Arc<FleetState>,
+    pub name: String,
+    pub namespace: String,
+    pub client: Client,
+}
+
+impl ClusterWatcher {
+    pub(super) async fn run(self, mut wants_pods: Receiver<bool>) {
+        loop {
+            let objects = ObjectKind::ALL.map(|kind| self.watch_objects(kind));
+            tokio::select! {
+                biased;
+                () = self.probe_until_stale() => {}
+                _ = join_all(objects) => return,
+                () = self.watch_pods(&mut wants_pods) => return,
+            }
+        }
+    }
+
+    /// A quiet watch looks like a dead one, so this asks. Returns when the watches should start
+    /// over: after an outage, or when the CRDs have come or gone.
+    async fn probe_until_stale(&self) {
+        let silent_after = self.fleet.timings.silent_after;
+        let mut previous = None;
+        loop {
+            let answer = self.probe().await;
+            let now = Moment::from(self.fleet.clock.now());
+            self.update(|cache, changes| {
+                match &answer {
+                    Ok(installed) => {
+                        cache.lacks_crds = !installed;
+                        cache.errors.remove(PROBE);
+                    }
+                    Err(error) => {
+                        cache.errors.insert(PROBE, error.clone());
+                    }
+                }
+                if cache.answers() {
+                    cache.last_answer = now;
+                }
+                let silent = now.since(cache.last_answer) >= silent_after;
+                changes.objects |= std::mem::replace(&mut cache.silent, silent) != silent;
+            });
+            let installed = answer.ok();
+            if previous.replace(installed).is_some_and(|old| old != installed)
+                && installed.is_some()
+            {
+                return;
+            }
+            tokio::time::sleep(silent_after / 6).await;
+        }
+    }
+
+    /// Whether Sluice's resources are installed.
+    async fn probe(&self) -> Result<bool, String> {
+        let path = ObjectKind::StatefulsetRollout.source().served[0];
+        let request = http::Request::get(path).body(Vec::new()).expect("a constant path");
+        match tokio::time::timeout(cluster::TIME_OUT, self.client.request_text(request)).await {
+            Ok(Ok(_)) => Ok(true),
+            Ok(Err(kube::Error::Api(status))) if status.code == 404 => Ok(false),
+            Ok(Err(kube::Error::Api(status))) => Err(status.message.clone()),
+            Ok(Err(error)) => Err(cluster::chain(&error)),
+            Err(_) => Err(format!("no answer within {} s", cluster::TIME_OUT.as_secs())),
+        }
+    }
+
+    async fn watch_objects(&self, kind: ObjectKind) {
+        let source = kind.source();
+        self.watch(source, |update: WatchUpdate<LiveObject>, cache, changes| {
+            let entry = |object: LiveObject| (object.name.to_string(), Box::new(object));
+            changes.objects |= !matches!(update, WatchUpdate::Broken(_));
+            match update {
+                WatchUpdate::All(objects, _) => {
+                    cache.objects.insert(kind, objects.into_iter().map(entry).collect());
+                    cache.errors.remove(source.title);
+                }
+                WatchUpdate::Applied(object) => {
+                    cache.objects.entry(kind).or_default().extend([entry(object)])
+                }
+                WatchUpdate::Deleted(object) => {
+                    cache.objects.entry(kind).or_default().remove(&*object.name);
+                }
+                WatchUpdate::Broken(error) => {
+                    cache.errors.insert(source.title, error);
+                }
+                WatchUpdate::Open => {
+                    cache.errors.remove(source.title);
+                }
+                WatchUpdate::Served(_) => {}
+            }
+        })
+        .await;
+    }
+
+    /// Pods only add detail, so a failure to watch them doesn't make the cluster silent.
+    async fn watch_pods(&self, wanted: &mut Receiver<bool>) {
+        loop {
+            self.update(|cache, _| cache.pods = None);
+            if wanted.wait_for(|wanted| *wanted).await.is_err() {
+                return;
+            }
+            tokio::select! {
+                biased;
+                _ = wanted.wait_for(|wanted| !wanted) => {}
+                () = self.watch(CachedPod::SOURCE, update_pods) => {}
+            }
+        }
+    }
+
+    async fn watch<K: Watched>(
+        &self,
+        source: Source,
+        apply: impl Fn(WatchUpdate<K>, &mut ClusterCache, &mut FleetChanges),
+    ) {
+        let jitter =
+            self.name.bytes().fold(0, |seed: u64, byte| seed.rotate_left(7) ^ u64::from(byte));
+        let on_update = move |update| self.update(|cache, changes| apply(update, cache, changes));
+        let watch =
+            watch(self.client.clone(), source, Some(self.namespace.clone()), jitter, on_update);
+        tracing::Instrument::instrument(watch, tracing::warn_span!("watch", cluster = self.name))
+            .await;
+    }
+
+    fn update(&self, change: impl FnOnce(&mut ClusterCache, &mut FleetChanges)) {
+        if let Some(cache) = self.fleet.caches.write().expect(POISONED).get_mut(&self.name) {
+            change(cache, &mut self.fleet.changes.lock().expect(POISONED));
+        }
+    }
+}
+
+fn update_pods(
+    update: WatchUpdate<CachedPod>,
+    cache: &mut ClusterCache,
+    changes: &mut FleetChanges,
+) {
+    let (pods, deleted) = match update {
+        WatchUpdate::All(pods, _) => {
+            cache.pods = None;
+            (pods, false)
+        }
+        WatchUpdate::Applied(pod) => (vec![pod], false),
+        WatchUpdate::Deleted(pod) => (vec![pod], true),
+        WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => return,
+    };
+    let index = cache.pods.get_or_insert_default();
+    for cached in pods {
+        let Some(workload) = workload_of(&cached) else { continue };
+        let pods = index.entry(workload.clone()).or_default();
+        match deleted {
+            true => pods.remove(&cached.pod.name),
+            false => pods.insert(cached.pod.name.clone(), cached.pod),
+        };
+        changes.pods_of.insert(workload);
+    }
+}

@@ -1,0 +1,334 @@
+//! What is stored about versions and releases. Types that derive `Serialize` are JSON columns: a
+//! new field needs a default.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::bedrock::workload_name;
+use crate::model::{
+    GitLinks, GitSource, Moment, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb,
+    StateReason, Through,
+};
+
+/// The clusters of each stage of a service.
+pub(crate) type StageClusters = BTreeMap<String, Vec<String>>;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct VersionRecord {
+    pub service: String,
+    pub name: String,
+    pub bedrock: String,
+    pub images: BTreeMap<String, String>,
+    pub git: GitSource,
+    pub title: Option<String>,
+    pub created: Moment,
+    pub created_by: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct ReleaseRecord {
+    pub id: String,
+    pub service: String,
+    pub stage: String,
+    pub version: String,
+    pub phases: Vec<u8>,
+    /// The launch, then every verb. Never empty.
+    pub asked: Vec<Ask>,
+    pub details: ReleaseDetails,
+    pub targets: Vec<TargetRecord>,
+    pub event_count: u32,
+    /// Events that the next save will store.
+    pub new_events: Vec<ReleaseEvent>,
+}
+
+/// An accepted request.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Ask {
+    /// `None` for the launch.
+    pub verb: Option<ReleaseVerb>,
+    pub by: String,
+    pub through: Through,
+    pub at: Moment,
+    /// The release's phase afterwards.
+    pub phase: u8,
+    pub note: Option<String>,
+}
+
+/// Facts that are fixed at launch.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ReleaseDetails {
+    pub is_deployment: bool,
+    pub title: Option<String>,
+    pub run: Option<String>,
+    pub channel: Option<String>,
+    pub git: GitLinks,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct TargetRecord {
+    pub cluster: String,
+    pub from_version: Option<String>,
+    /// The hash of the document to write.
+    pub objects: String,
+    /// The hash of the document that a rollback writes.
+    pub earlier_objects: Option<String>,
+    pub setup: TargetSetup,
+    /// Nothing newer was launched here.
+    pub latest: bool,
+    pub rolling_back: bool,
+    pub paused: bool,
+    /// Raised whenever the cluster has to be written to.
+    pub wanted: i64,
+    /// The last `wanted` that the cluster has taken.
+    pub written: i64,
+    pub observed: TargetProgress,
+    pub outcome: Option<ReleaseOutcome>,
+    pub finished: Option<Moment>,
+    /// Oldest first. Empty while the target waits for its first turn.
+    pub attempts: Vec<Attempt>,
+}
+
+/// What the plan found in a cluster.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TargetSetup {
+    pub namespace: String,
+    pub context: String,
+    pub goes_first: bool,
+    /// The service doesn't run here yet, so there is nothing to phase.
+    pub first_install: bool,
+    /// An earlier release stopped halfway here.
+    pub inherits_rollout: bool,
+    /// The hash of the Pod spec that the first write may replace; `None` for any.
+    pub replaces: Option<String>,
+    pub at_once: u32,
+    pub eviction_interval: u32,
+}
+
+/// The last known facts about a target.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct TargetProgress {
+    /// The state and reason that follow from the other fields, ignoring silence.
+    pub status: Option<(ReleaseState, StateReason)>,
+    pub report: ClusterReport,
+    /// The operator has seen the last write.
+    pub seen: bool,
+    /// Since when a reachable operator could have seen it.
+    pub unseen_since: Option<Moment>,
+    /// The caches have shown the current attempt, so they no longer lag behind it.
+    pub was_cached: bool,
+    /// Why the pending write doesn't go through.
+    pub refusal: Option<StateReason>,
+    pub receipt: Option<WriteReceipt>,
+    pub silent_since: Option<Moment>,
+    pub replicas: u32,
+    pub updated: u32,
+    pub ready: u32,
+    pub leaked: u32,
+    pub restarts: u32,
+    pub startup_seconds: Option<u32>,
+    pub slack_url: Option<String>,
+}
+
+/// What the cluster says about the current attempt.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) enum ClusterReport {
+    #[default]
+    Moving,
+    PodsInTrouble(StateReason),
+    Reached,
+    Paused,
+    Blocked(StateReason),
+    Failed(StateReason),
+}
+
+/// What a write left in the cluster.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WriteReceipt {
+    /// The generation of the StatefulsetRollout or Rollout.
+    pub generation: i64,
+    /// The hash of the Pod spec, with the API server's defaults.
+    pub pod_spec: String,
+    pub identity: String,
+}
+
+/// One try to bring a target to a phase.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Attempt {
+    pub id: String,
+    pub percent: u8,
+    pub rolling_back: bool,
+    /// Kept by promote. A new one makes the next write replace the objects' specs.
+    pub identity: String,
+    pub asked: Moment,
+    pub seen: Option<Moment>,
+    pub ended: Option<Moment>,
+    pub result: Option<AttemptResult>,
+    /// The operator's callback, as JSON.
+    pub callback: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum AttemptResult {
+    Reached,
+    Failed,
+    Replaced,
+}
+
+impl AttemptResult {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Reached => "reached",
+            Self::Failed => "failed",
+            Self::Replaced => "replaced",
+        }
+    }
+}
+
+impl Ask {
+    pub(crate) fn verb_name(&self) -> &'static str {
+        self.verb.map_or("launch", ReleaseVerb::name)
+    }
+}
+
+impl ReleaseRecord {
+    pub(crate) fn workload(&self) -> String {
+        workload_name(&self.service, &self.stage)
+    }
+
+    pub(crate) fn launch(&self) -> &Ask {
+        &self.asked[0]
+    }
+
+    pub(crate) fn last_ask(&self) -> &Ask {
+        &self.asked[self.asked.len() - 1]
+    }
+
+    pub(crate) fn phase(&self) -> u8 {
+        self.last_ask().phase
+    }
+
+    pub(crate) fn next_phase(&self) -> Option<u8> {
+        self.phases.iter().copied().find(|phase| *phase > self.phase())
+    }
+
+    pub(crate) fn target(&self, cluster: &str) -> Option<&TargetRecord> {
+        self.targets.iter().find(|target| target.cluster == cluster)
+    }
+
+    pub(crate) fn unfinished(&self) -> impl Iterator<Item = &TargetRecord> {
+        self.targets.iter().filter(|target| target.outcome.is_none())
+    }
+
+    /// `None` while any target is unfinished.
+    pub(crate) fn outcome(&self) -> Option<ReleaseOutcome> {
+        self.targets.iter().map(|target| target.outcome).min().flatten()
+    }
+
+    /// Whether the driver still has work to do.
+    pub(crate) fn is_active(&self) -> bool {
+        self.targets.iter().any(|target| target.outcome.is_none() || target.needs_write())
+    }
+
+    pub(crate) fn is_rolling_back(&self) -> bool {
+        self.outcome().is_none() && self.unfinished().all(|target| target.rolling_back)
+    }
+
+    pub(crate) fn state(&self) -> ReleaseState {
+        use ReleaseState::{Blocked, Done, Failed, Held, Paused, Running, Silent, Waiting};
+        let any = |state| self.targets.iter().any(|target| target.state() == state);
+        [Failed, Waiting, Paused, Blocked, Running, Silent, Held]
+            .into_iter()
+            .find(|state| any(*state) && !(matches!(state, Waiting | Paused) && any(Running)))
+            .unwrap_or(Done)
+    }
+
+    /// Adds an event, and returns it for further details.
+    pub(crate) fn emit(&mut self, kind: &str, time: Moment, message: String) -> &mut ReleaseEvent {
+        self.event_count += 1;
+        self.new_events.push(ReleaseEvent {
+            kind: kind.to_owned(),
+            time,
+            release: Some(self.id.clone()),
+            service: Some(self.service.clone()),
+            stage: Some(self.stage.clone()),
+            version: Some(self.version.clone()),
+            phase: Some(self.phase()),
+            message,
+            ..ReleaseEvent::default()
+        });
+        self.new_events.last_mut().expect("just pushed")
+    }
+
+    /// Adds the event for a request.
+    pub(crate) fn emit_ask(&mut self, kind: &str, ask: &Ask, message: String) {
+        let event = self.emit(kind, ask.at, message);
+        event.by = Some(ask.by.clone());
+        event.through = Some(ask.through);
+        event.note.clone_from(&ask.note);
+    }
+}
+
+impl TargetRecord {
+    pub(crate) fn attempt(&self) -> Option<&Attempt> {
+        self.attempts.last()
+    }
+
+    /// The percentage of the current attempt; 0 before the first.
+    pub(crate) fn percent(&self) -> u8 {
+        self.attempt().map_or(0, |attempt| attempt.percent)
+    }
+
+    /// When the new version first reached `percent` or more.
+    pub(crate) fn reached(&self, percent: u8) -> Option<Moment> {
+        let mut forward =
+            self.attempts.iter().filter(|it| !it.rolling_back && it.percent >= percent);
+        forward.find(|it| it.result == Some(AttemptResult::Reached))?.ended
+    }
+
+    /// The state when the cluster last answered.
+    pub(crate) fn known_state(&self) -> ReleaseState {
+        self.observed.status.as_ref().map_or(ReleaseState::Held, |(state, _)| *state)
+    }
+
+    pub(crate) fn known_reason(&self) -> Option<&StateReason> {
+        self.observed.status.as_ref().map(|(_, reason)| reason)
+    }
+
+    /// Silence hides every state but a failure and the end.
+    pub(crate) fn state(&self) -> ReleaseState {
+        match self.known_state() {
+            state @ (ReleaseState::Failed | ReleaseState::Done) => state,
+            _ if self.observed.silent_since.is_some() => ReleaseState::Silent,
+            state => state,
+        }
+    }
+
+    /// Whether the cluster may have anything but the earlier version.
+    pub(crate) fn is_touched(&self) -> bool {
+        !self.attempts.is_empty() || self.setup.inherits_rollout
+    }
+
+    pub(crate) fn needs_write(&self) -> bool {
+        self.latest
+            && self.written < self.wanted
+            && matches!(self.outcome, None | Some(ReleaseOutcome::Cancelled))
+    }
+
+    pub(crate) fn request_write(&mut self) {
+        self.wanted += 1;
+        self.observed.seen = false;
+    }
+
+    /// Ends the current attempt, unless it already has this result.
+    pub(crate) fn end_attempt(&mut self, result: AttemptResult, now: Moment) {
+        let Some(attempt) = self.attempts.last_mut() else { return };
+        if attempt.result.is_none_or(|old| old != result && result != AttemptResult::Replaced) {
+            (attempt.result, attempt.ended) = (Some(result), Some(now));
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Reads. They use the store and the caches, never a cluster.
+
+use std::sync::Arc;
+
+use super::{Releases, not_found};
+use crate::bedrock::workload_name;
+use crate::decide::overview::{Catalog, Survey};
+use crate::decide::{pods, view};
+use crate::fleet::object::ObjectKind;
+use crate::model::{
+    ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView, ServiceView,
+    VersionView, WorkloadView, passes,
+};
+use crate::record::{ReleaseRecord, VersionRecord};
+use crate::store::Tx;
+use crate::{Caller, Problem};
+
+impl Releases {
+    pub async fn release(&self, caller: &Caller, id: &str) -> Result<ReleaseView, Problem> {
+        let release = self.record(caller, &*self.catalog().await?, id).await?;
+        Ok(self.viewer(caller).release(&release))
+    }
+
+    pub(super) async fn record(
+        &self,
+        caller: &Caller,
+        catalog: &Catalog,
+        id: &str,
+    ) -> Result<Arc<ReleaseRecord>, Problem> {
+        let release = match catalog.active.get(id) {
+            Some(release) => Some(Arc::clone(release)),
+            None => self.database().snapshot().await?.release(id).await?.map(Arc::new),
+        };
+        release
+            .filter(|it| self.viewer(caller).may_view(&it.service, &it.stage))
+            .ok_or_else(|| not_found(format!("release {id}")))
+    }
+
+    /// Summaries, newest first.
+    pub async fn releases(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<ReleaseView>, Problem> {
+        let (catalog, viewer) = (self.catalog().await?, self.viewer(caller));
+        let urgent = |id: &str| {
+            catalog
+                .active
+                .get(id)
+                .is_some_and(|it| view::needs_person(it, viewer.settings, viewer.now))
+        };
+        let ids = self
+            .database()
+            .release_ids(query, |id, service, stage| {
+                viewer.may_view(service, stage) && (!query.needs_you || urgent(id))
+            })
+            .await?;
+        let mut items = Vec::new();
+        for id in &ids.items {
+            items.push(viewer.summary(&*self.record(caller, &catalog, id).await?));
+        }
+        Ok(Listing { items, next_page_token: ids.next_page_token })
+    }
+
+    pub async fn pods(
+        &self,
+        caller: &Caller,
+        id: &str,
+        cluster: &str,
+        nodes: bool,
+    ) -> Result<PodGrid, Problem> {
+        let release = self.record(caller, &*self.catalog().await?, id).await?;
+        let target = release
+            .target(cluster)
+            .ok_or_else(|| not_found(format!("cluster {cluster} in this release")))?;
+        let (name, caches) = (release.workload(), self.fleet().caches());
+        let live =
+            caches.get(cluster).map(|cache| cache.workload(&name, release.details.is_deployment));
+        Ok(pods::grid(name, target, live.unwrap_or_default(), nodes, self.now()))
+    }
+
+    async fn survey<T>(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+        answer: impl FnOnce(Survey<'_>) -> T,
+    ) -> Result<T, Problem> {
+        let catalog = self.catalog().await?;
+        Ok(answer(Survey {
+            catalog: &catalog,
+            fleet: &self.fleet().caches(),
+            viewer: self.viewer(caller),
+            query,
+        }))
+    }
+
+    pub async fn overview(&self, caller: &Caller, query: &ListQuery) -> Result<Overview, Problem> {
+        let draft = self.survey(caller, query, |survey| survey.overview()).await?;
+        let order = self.database().version_order(&draft.versions_to_compare()).await?;
+        Ok(draft.finish(&order, query))
+    }
+
+    pub async fn workloads(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<WorkloadView>, Problem> {
+        self.survey(caller, query, |survey| survey.workloads()).await
+    }
+
+    pub async fn services(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<ServiceView>, Problem> {
+        self.survey(caller, query, |survey| survey.services()).await
+    }
+
+    pub async fn clusters(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<ClusterView>, Problem> {
+        let of_stages = self.survey(caller, query, |survey| survey.stage_clusters()).await?;
+        let (caches, now) = (self.fleet().caches(), self.now());
+        let wanted = caches.iter().filter(|(name, _)| {
+            query.matches_text(name)
+                && passes(&query.cluster, *name)
+                && (query.stage.is_empty() || of_stages.contains(*name))
+        });
+        let clusters = wanted.map(|(name, cache)| {
+            let mut rollouts =
+                cache.all(ObjectKind::StatefulsetRollout).chain(cache.all(ObjectKind::Rollout));
+            let ignored = rollouts.any(|it| {
+                it.phase.is_empty()
+                    && now.since(it.changed) >= self.settings().timings.no_operator_after
+            });
+            ClusterView {
+                name: name.clone(),
+                namespace: cache.namespace.clone(),
+                dc: cache.dc.clone(),
+                answers: cache.answers(),
+                has_operator: cache.is_listed() && !cache.lacks_crds && !ignored,
+                last_seen: cache.silent_since(),
+                message: cache.errors.iter().next().map(|(what, error)| format!("{what}: {error}")),
+            }
+        });
+        Ok(query.page_of(clusters, |cluster| cluster.name.clone()))
+    }
+
+    /// Newest first.
+    pub async fn versions(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<VersionView>, Problem> {
+        let page = self
+            .database()
+            .versions(query, |it| {
+                caller.permissions.may_view(&it.service, None)
+                    && query.matches_commit(it.git.commit.as_deref())
+            })
+            .await?;
+        let (mut tx, mut items) = (self.database().snapshot().await?, Vec::new());
+        for version in page.items {
+            items.push(VersionView {
+                bedrock: None,
+                ..self.version_view(&mut tx, caller, version).await?
+            });
+        }
+        Ok(Listing { items, next_page_token: page.next_page_token })
+    }
+
+    pub async fn version(
+        &self,
+        caller: &Caller,
+        service: &str,
+        name: &str,
+    ) -> Result<VersionView, Problem> {
+        let mut tx = self.database().snapshot().await?;
+        let version =
+            tx.version(service, name).await?.filter(|_| caller.permissions.may_view(service, None));
+        let version = version.ok_or_else(|| not_found(format!("version {name} of {service}")))?;
+        self.version_view(&mut tx, caller, version).await
+    }
+
+    pub(super) async fn version_view(
+        &self,
+        tx: &mut Tx,
+        caller: &Caller,
+        version: VersionRecord,
+    ) -> Result<VersionView, Problem> {
+        let mut stages = tx.launches_of(&version).await?;
+        let VersionRecord { service, name, bedrock, images, git, title, created, created_by } =
+            version;
+        stages.retain(|it| self.viewer(caller).may_view(&service, &it.stage));
+        for stage in &mut stages {
+            let workload = workload_name(&service, &stage.stage);
+            stage.runs = self
+                .fleet()
+                .caches()
+                .values()
+                .filter_map(|cache| cache.find(&workload))
+                .any(|live| live.version() == Some(&name));
+        }
+        Ok(VersionView {
+            service,
+            name,
+            title,
+            images,
+            git,
+            created,
+            created_by,
+            stages,
+            bedrock: Some(bedrock),
+        })
+    }
+
+    /// Newest first, or in order if the query has `after`.
+    pub async fn events(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Listing<ReleaseEvent>, Problem> {
+        self.database()
+            .events(query, |event| {
+                event.service.as_ref().is_none_or(|service| {
+                    caller.permissions.may_view(service, event.stage.as_deref())
+                }) && passes(&query.cluster, event.cluster.as_deref().unwrap_or_default())
+                    && passes(&query.by, event.by.as_deref().unwrap_or_default())
+                    && query.matches_text(&event.message)
+            })
+            .await
+    }
+
+    /// The numbers of the oldest and the newest stored event; zeros if there is none.
+    pub async fn event_range(&self) -> Result<(i64, i64), Problem> {
+        self.database().event_range().await
+    }
+}

@@ -1,0 +1,76 @@
+//! Brings the schema up to date. A released migration is never edited: add another.
+
+use sqlx::Executor;
+
+use super::{Database, Sql, Tx, cannot_open};
+use crate::Problem;
+use crate::ids::sha256_hex;
+
+struct Migration {
+    common: &'static str,
+    sqlite: &'static str,
+    postgres: &'static str,
+}
+
+const MIGRATIONS: &[Migration] = &[
+    Migration { common: include_str!("../../migrations/1-releases.sql"), sqlite: "", postgres: "" },
+    Migration {
+        common: include_str!("../../migrations/2-access.sql"),
+        sqlite: include_str!("../../migrations/2-access.sqlite.sql"),
+        postgres: include_str!("../../migrations/2-access.postgres.sql"),
+    },
+];
+
+impl Database {
+    pub(super) async fn migrate(&self) -> Result<(), Problem> {
+        let mut tx = Tx { inner: self.start("BEGIN").await?, revision: 0, _writer: None };
+        if self.postgres {
+            // Replicas may start together. The key is "sluice" in ASCII.
+            tx.script("SELECT pg_advisory_xact_lock(126909663503205)").await?;
+        }
+        tx.script(
+            "CREATE TABLE IF NOT EXISTS migrations \
+            (version BIGINT PRIMARY KEY, checksum TEXT NOT NULL)",
+        )
+        .await?;
+        let applied = tx.fetch(Sql::new("SELECT * FROM migrations ORDER BY version")).await?;
+        let found: u32 = applied.last().map_or(Ok(0), |row| row.get("version"))?;
+        let known = MIGRATIONS.len();
+        if found as usize > known {
+            let cause = format!(
+                "its schema has version {found}, and this Sluice knows up to version {known}"
+            );
+            return Err(cannot_open(cause).with_remedy(
+                "Run the newer Sluice, or restore a backup from before the upgrade.",
+            ));
+        }
+        for (index, migration) in MIGRATIONS.iter().enumerate() {
+            let dialect = if self.postgres { migration.postgres } else { migration.sqlite };
+            let checksum =
+                sha256_hex([migration.common, dialect].concat().replace('\r', "").as_bytes());
+            let version = index + 1;
+            if let Some(row) = applied.get(index) {
+                if row.get::<String>("checksum")? != checksum {
+                    return Err(cannot_open(format!(
+                        "its migration {version} differs from the one in this Sluice"
+                    ))
+                    .with_remedy("Run the build that created the database."));
+                }
+                continue;
+            }
+            tx.script(migration.common).await?;
+            tx.script(dialect).await?;
+            tx.execute(
+                Sql::new("INSERT INTO migrations VALUES (?, ?)").bind(version).bind(checksum),
+            )
+            .await?;
+        }
+        tx.commit().await
+    }
+}
+
+impl Tx {
+    async fn script(&mut self, statements: &'static str) -> Result<(), Problem> {
+        self.inner.execute(statements).await.map(drop).map_err(cannot_open)
+    }
+}

@@ -1,0 +1,163 @@
+//! The same tests on SQLite and PostgreSQL, and two replicas on PostgreSQL.
+
+use std::time::Duration;
+
+use release::model::{ListQuery, ReasonCode, ReleaseState, ReleaseVerb, VerbRequest};
+use release::{Call, Database, ErrorCode, IdempotencyKey, LiveUpdate};
+
+use crate::harness::{Rig, TestDatabase, call, caller, eventually, request};
+
+macro_rules! on_both_databases {
+    ($($test:ident),+ $(,)?) => {$(
+        mod $test {
+            use super::TestDatabase;
+
+            #[tokio::test]
+            async fn sqlite() {
+                super::$test(TestDatabase::sqlite()).await;
+            }
+
+            #[tokio::test]
+            async fn postgres() {
+                let Some(database) = TestDatabase::postgres().await else { return };
+                super::$test(database).await;
+            }
+        }
+    )+};
+}
+
+on_both_databases!(releases_are_stored_listed_guarded_and_pruned);
+
+async fn releases_are_stored_listed_guarded_and_pruned(database: TestDatabase) {
+    let mut rig = Rig::on(database, &["a"], |it| it.timings.lease = Duration::from_secs(3)).await;
+    rig.install(request("web", "v1", &["a"])).await;
+    let mut launch = rig.planned(request("web", "v2", &["a"])).await;
+    launch.note = Some("100% of 'it'?".to_owned());
+    let keyed = |hash: &str| Call {
+        idempotency: Some(IdempotencyKey {
+            path: "/".into(),
+            key: "k".into(),
+            request_hash: hash.into(),
+        }),
+        ..call()
+    };
+    let once = keyed("a");
+    let (first, second) =
+        tokio::join!(rig.releases.launch(&once, &launch), rig.releases.launch(&once, &launch));
+    assert_eq!(first, second);
+    assert_eq!(
+        rig.releases.launch(&keyed("b"), &launch).await.unwrap_err().code,
+        ErrorCode::KeyReused
+    );
+    let id = first.unwrap().id;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+
+    lists_filter_and_page(&rig).await;
+    for (statement, complaint) in [
+        ("UPDATE targets SET outcome = NULL, finished = NULL", "unique"),
+        ("UPDATE targets SET written = wanted + 1", "check"),
+        ("DELETE FROM events WHERE number = 2", "one_oldest_event"),
+        ("UPDATE audit SET actor = 'ci'", "append-only"),
+        ("DELETE FROM audit", "append-only"),
+    ] {
+        let error = rig.database.sql(statement).await.unwrap_err().to_string();
+        assert!(error.to_lowercase().contains(complaint), "{statement}: {error}");
+    }
+
+    rig.database
+        .sql("UPDATE events SET time = 0; UPDATE idempotency SET expires = 0")
+        .await
+        .unwrap();
+    rig.restart().await;
+    eventually("pruning", async || (rig.events().await[0].number > 1).then_some(())).await;
+    assert!(rig.database.sql("SELECT path FROM idempotency").await.unwrap().is_empty());
+    rig.verb(&id, ReleaseVerb::Rollback).await;
+    rig.until_all(&id, ReasonCode::RolledBack).await;
+    let trail =
+        rig.database.sql("SELECT verb || ' ' || outcome FROM audit ORDER BY number").await.unwrap();
+    assert_eq!(
+        trail.join(", "),
+        "launch done, finish done, launch done, launch refused, rollback done, finish done"
+    );
+
+    rig.kill().await;
+    rig.database.sql("INSERT INTO migrations VALUES (99, '')").await.unwrap();
+    let problem = Database::open(&rig.database.location).await.err().unwrap();
+    assert!(
+        problem.detail.contains("version 99, and this Sluice knows up to version 2"),
+        "{problem}"
+    );
+}
+
+async fn lists_filter_and_page(rig: &Rig) {
+    let all = ListQuery::default;
+    let first =
+        rig.releases.releases(&caller(), &ListQuery { limit: Some(1), ..all() }).await.unwrap();
+    for (query, expected) in [
+        (all(), "v2 v1"),
+        (ListQuery { page_token: first.next_page_token, ..all() }, "v1"),
+        (ListQuery { q: Some("% OF 'it'?".into()), ..all() }, "v2"),
+        (ListQuery { q: Some("_".into()), ..all() }, ""),
+        (ListQuery { service: vec!["\0".into()], ..all() }, ""),
+        (ListQuery { state: vec![ReleaseState::Done], cluster: vec!["a".into()], ..all() }, "v1"),
+        (ListQuery { needs_you: true, by: vec!["ci".into(), "oncall".into()], ..all() }, "v2"),
+    ] {
+        let found = rig.releases.releases(&caller(), &query).await.unwrap().items;
+        assert_eq!(
+            found.iter().map(|it| &*it.version).collect::<Vec<_>>().join(" "),
+            expected,
+            "{query:?}"
+        );
+    }
+    let versions = rig.releases.versions(&caller(), &all()).await.unwrap().items;
+    assert_eq!(
+        versions.iter().map(|it| (&*it.name, it.stages[0].runs)).collect::<Vec<_>>(),
+        [("v2", true), ("v1", false)]
+    );
+    assert_eq!(rig.releases.event_range().await.unwrap().0, 1);
+}
+
+#[tokio::test]
+async fn a_second_server_on_an_sqlite_file_is_refused() {
+    let file = TestDatabase::sqlite();
+    let _first = Database::open(&file.location).await.unwrap();
+    let problem = Database::open(&file.location).await.err().unwrap();
+    assert!(problem.detail.contains("another server is using"), "{problem}");
+}
+
+#[tokio::test]
+async fn two_replicas_accept_one_promotion_and_the_survivor_finishes() {
+    let Some(database) = TestDatabase::postgres().await else { return };
+    let (a, b) =
+        tokio::join!(Database::open(&database.location), Database::open(&database.location));
+    assert_eq!((a.err(), b.err()), (None, None));
+    let mut rig = Rig::on(database, &["a"], |it| it.timings.lease = Duration::from_secs(3)).await;
+    rig.install(request("web", "v1", &["a"])).await;
+    let other = rig.replica().await;
+    let mut updates = other.subscribe();
+    tokio::spawn(other.clone().run(std::future::pending()));
+    let id = rig.launch(request("web", "v2", &["a"])).await.id;
+    eventually("the other replica to hear of it", async || {
+        updates.try_recv().ok().filter(|it| *it == LiveUpdate::Events)
+    })
+    .await;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+    assert!(!(rig.releases.stats().leader && other.stats().leader));
+
+    let (call, press) = (call(), VerbRequest { from_phase: Some(1), ..VerbRequest::default() });
+    let presses = [&rig.releases, &other]
+        .map(|replica| replica.verb(&call, &id, ReleaseVerb::Promote, &press));
+    let refusals: Vec<_> = futures::future::join_all(presses)
+        .await
+        .into_iter()
+        .filter_map(|it| Some(it.err()?.code))
+        .collect();
+    assert_eq!(refusals, [ErrorCode::PhaseChanged]);
+
+    rig.kill().await;
+    rig.releases = other;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+    assert_eq!(rig.cluster("a").pods_at("v2").await, 2);
+    rig.verb(&id, ReleaseVerb::Promote).await;
+    rig.until_all(&id, ReasonCode::Succeeded).await;
+}

@@ -1,0 +1,115 @@
+//! An embedded cluster on the wall clock, whose link to the release service can be disturbed.
+
+use std::sync::{Arc, Mutex};
+
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn};
+use axum::response::IntoResponse;
+use cluster::Clock;
+use http::StatusCode;
+use jiff::SignedDuration;
+use kube::Client;
+use serde_json::{Value, json};
+use simulation::{Harness, send};
+
+/// What happens to a request of the release service.
+pub(crate) enum Interference {
+    Refuse(StatusCode),
+    LoseRequest,
+    LoseResponse,
+}
+
+type Rule = Box<dyn FnMut(&Request) -> Option<Interference> + Send>;
+
+pub(crate) struct TestCluster {
+    /// An admin's client, never disturbed.
+    pub client: Client,
+    pub harness: Harness,
+    rule: Arc<Mutex<Rule>>,
+}
+
+impl TestCluster {
+    pub(crate) async fn start() -> Self {
+        let cluster = Self::without_operator().await;
+        let mut settings = controller::ControllerSettings::default();
+        settings.engine.interval = SignedDuration::from_millis(100);
+        settings.rollout.initial_wait = SignedDuration::ZERO;
+        let operator = cluster.harness.operator(cluster.harness.router(), "operator", settings);
+        cluster.harness.admit_by(operator.admission.clone()).await;
+        cluster
+    }
+
+    pub(crate) async fn without_operator() -> Self {
+        let mut harness = Harness::with(1, |options| {
+            options.clock = Arc::new(|| Clock::system().now());
+            options.start_up = SignedDuration::from_millis(50);
+        })
+        .await;
+        harness.clock = Clock::system();
+        Self { client: harness.client(), harness, rule: Arc::new(Mutex::new(Box::new(|_| None))) }
+    }
+
+    pub(crate) fn interfere(
+        &self,
+        rule: impl FnMut(&Request) -> Option<Interference> + Send + 'static,
+    ) {
+        *self.rule.lock().unwrap() = Box::new(rule);
+    }
+
+    pub(crate) fn set_reachable(&self, reachable: bool) {
+        self.interfere(move |_| {
+            (!reachable).then_some(Interference::Refuse(StatusCode::BAD_GATEWAY))
+        });
+    }
+
+    pub(super) fn service_client(&self) -> Client {
+        let rule = Arc::clone(&self.rule);
+        let layer = from_fn(move |request: Request, next: Next| {
+            let interference = rule.lock().unwrap()(&request);
+            async move {
+                match interference {
+                    None => return next.run(request).await,
+                    Some(Interference::Refuse(code)) => {
+                        let status = json!({"status": "Failure", "code": code.as_u16(), "message": "refused"});
+                        return (code, axum::Json(status)).into_response();
+                    }
+                    Some(Interference::LoseResponse) => drop(tokio::spawn(next.run(request))),
+                    Some(Interference::LoseRequest) => {}
+                }
+                std::future::pending().await
+            }
+        });
+        Client::new(self.harness.router().layer(layer), "default")
+    }
+
+    /// Sends a request for a path such as `pods` or `deployments/web-dev`.
+    pub(crate) async fn send(&self, method: &str, path: &str, body: Value) -> Value {
+        let group = match path.split('/').next().unwrap() {
+            "statefulsetrollouts" => "apis/bedrock.operator.slack.com/v1",
+            "rollouts" => "apis/rollouts.kruise.io/v1beta1",
+            "poddisruptionbudgets" => "apis/policy/v1",
+            "pods" => "api/v1",
+            _ => "apis/apps/v1",
+        };
+        send(&self.client, method, &format!("/{group}/namespaces/default/{path}"), &body)
+            .await
+            .unwrap()
+    }
+
+    pub(crate) async fn get(&self, path: &str) -> Value {
+        self.send("GET", path, Value::Null).await
+    }
+
+    /// How many Pods have this image tag and are not terminating.
+    pub(crate) async fn pods_at(&self, version: &str) -> usize {
+        let pods = self.get("pods").await;
+        let staying = pods["items"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|pod| pod["metadata"]["deletionTimestamp"].is_null());
+        staying
+            .filter(|pod| api::bedrock::pod_version(pod).image.ends_with(&format!(":{version}")))
+            .count()
+    }
+}

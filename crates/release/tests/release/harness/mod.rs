@@ -1,0 +1,233 @@
+//! A release service with embedded clusters, each with an operator and its webhook.
+
+mod cluster;
+mod database;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use ::cluster::Clock;
+use release::model::{
+    LaunchRequest, ListQuery, ReasonCode, ReleaseEvent, ReleaseState, ReleaseVerb, ReleaseView,
+    Through, VerbRequest, VerbResponse,
+};
+use release::settings::{ClusterSettings, ReleaseTimings};
+use release::{Call, Caller, Database, Fleet, Problem, ReleaseSettings, Releases};
+use tokio::task::JoinHandle;
+
+pub(crate) use cluster::{Interference, TestCluster};
+pub(crate) use database::TestDatabase;
+
+const PATIENCE: Duration = Duration::from_secs(120);
+
+pub(crate) struct Rig {
+    pub releases: Releases,
+    pub database: TestDatabase,
+    clusters: BTreeMap<String, TestCluster>,
+    driver: JoinHandle<()>,
+}
+
+impl Rig {
+    pub(crate) async fn start(clusters: &[&str]) -> Self {
+        Self::with(clusters, |_| {}).await
+    }
+
+    pub(crate) async fn with(clusters: &[&str], change: impl FnOnce(&mut ReleaseSettings)) -> Self {
+        Self::on(TestDatabase::sqlite(), clusters, change).await
+    }
+
+    pub(crate) async fn on(
+        database: TestDatabase,
+        names: &[&str],
+        change: impl FnOnce(&mut ReleaseSettings),
+    ) -> Self {
+        let mut settings = settings();
+        change(&mut settings);
+        let mut clusters = BTreeMap::new();
+        for name in names {
+            clusters.insert((*name).to_owned(), TestCluster::start().await);
+        }
+        let releases = open(settings, &database, &clusters).await;
+        let driver = tokio::spawn(releases.clone().run(std::future::pending()));
+        Self { releases, database, clusters, driver }
+    }
+
+    /// Stops the service wherever it is, without a shutdown.
+    pub(crate) async fn kill(&mut self) {
+        if !self.driver.is_finished() {
+            self.driver.abort();
+            let _ = (&mut self.driver).await;
+        }
+        self.releases.database().close().await;
+    }
+
+    /// Kills the service and starts another on the same database, with empty caches.
+    pub(crate) async fn restart(&mut self) {
+        self.kill().await;
+        self.releases = self.replica().await;
+        self.driver = tokio::spawn(self.releases.clone().run(std::future::pending()));
+    }
+
+    /// Another service on the same database and clusters. The caller runs it.
+    pub(crate) async fn replica(&self) -> Releases {
+        open(self.releases.settings().clone(), &self.database, &self.clusters).await
+    }
+
+    pub(crate) fn cluster(&self, name: &str) -> &TestCluster {
+        &self.clusters[name]
+    }
+
+    /// Adds the hash of the current plan.
+    pub(crate) async fn planned(&self, request: LaunchRequest) -> LaunchRequest {
+        let plan = self.releases.plan(&caller(), &request).await.unwrap();
+        LaunchRequest { plan: Some(plan.hash), ..request }
+    }
+
+    pub(crate) async fn launch(&self, request: LaunchRequest) -> ReleaseView {
+        eventually("a stable plan", async || {
+            match self.releases.launch(&call(), &self.planned(request.clone()).await).await {
+                Err(problem) if problem.plan.is_some() => None,
+                launched => Some(launched.unwrap()),
+            }
+        })
+        .await
+    }
+
+    /// Launches in a single phase and waits for the end.
+    pub(crate) async fn install(&self, request: LaunchRequest) -> ReleaseView {
+        let id = self.launch(LaunchRequest { phases: vec![100], ..request }).await.id;
+        self.until_all(&id, ReasonCode::Succeeded).await
+    }
+
+    pub(crate) async fn verb(&self, id: &str, verb: ReleaseVerb) -> VerbResponse {
+        self.try_verb(id, verb).await.unwrap()
+    }
+
+    pub(crate) async fn try_verb(
+        &self,
+        id: &str,
+        verb: ReleaseVerb,
+    ) -> Result<VerbResponse, Problem> {
+        let from_phase = Some(self.releases.release(&caller(), id).await?.phase);
+        self.releases
+            .verb(&call(), id, verb, &VerbRequest { from_phase, ..VerbRequest::default() })
+            .await
+    }
+
+    pub(crate) async fn until(
+        &self,
+        id: &str,
+        reached: impl Fn(&ReleaseView) -> bool,
+    ) -> ReleaseView {
+        let start = tokio::time::Instant::now();
+        loop {
+            let release = self.releases.release(&caller(), id).await.unwrap();
+            if reached(&release) {
+                return release;
+            }
+            assert!(start.elapsed() < PATIENCE, "the release is stuck: {:?}", release.targets);
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    /// Waits until every target has this reason.
+    pub(crate) async fn until_all(&self, id: &str, code: ReasonCode) -> ReleaseView {
+        self.until(id, |release| release.targets.iter().all(|target| target.reason.code == code))
+            .await
+    }
+
+    pub(crate) async fn until_states(&self, id: &str, states: &[ReleaseState]) -> ReleaseView {
+        self.until(id, |release| release.targets.iter().map(|target| &target.state).eq(states))
+            .await
+    }
+
+    /// The first 200 events.
+    pub(crate) async fn events(&self) -> Vec<ReleaseEvent> {
+        let query = ListQuery { after: Some(0), limit: Some(200), ..ListQuery::default() };
+        self.releases.events(&caller(), &query).await.unwrap().items
+    }
+}
+
+impl Drop for Rig {
+    fn drop(&mut self) {
+        self.driver.abort();
+    }
+}
+
+async fn open(
+    settings: ReleaseSettings,
+    database: &TestDatabase,
+    clusters: &BTreeMap<String, TestCluster>,
+) -> Releases {
+    let fleet = Fleet::new(Clock::system(), settings.timings);
+    for (name, cluster) in clusters {
+        let listed = settings.clusters.iter().find(|it| it.name == *name).cloned();
+        fleet.insert(
+            ClusterSettings { name: name.clone(), ..listed.unwrap_or_default() },
+            cluster.service_client(),
+        );
+    }
+    let database = Database::open(&database.location).await.unwrap();
+    Releases::new(settings, database, fleet, Clock::system()).await.unwrap()
+}
+
+pub(crate) fn settings() -> ReleaseSettings {
+    let timings = ReleaseTimings {
+        tick: Duration::from_millis(100),
+        retry: Duration::from_millis(400),
+        ..ReleaseTimings::default()
+    };
+    ReleaseSettings { timings, ..ReleaseSettings::new("http://127.0.0.1:8088") }
+}
+
+pub(crate) fn caller() -> Caller {
+    Caller::unrestricted("oncall", Through::Api)
+}
+
+pub(crate) fn call() -> Call {
+    Call::new(caller(), "test")
+}
+
+/// A StatefulSet of 4 Pods in `dev`. `broken` or `crash` in the version does that to the image.
+pub(crate) fn request(service: &str, version: &str, clusters: &[&str]) -> LaunchRequest {
+    let bedrock = format!(
+        "images:
+  app: {{dockerfile: Dockerfile}}
+services:
+  {service}:
+    kind: StatefulSet
+    disruption_policy: {{max_unavailable: 50%}}
+    containers: [{{image: app}}]
+    stages:
+      dev:
+        orchestration: {{phases: [1, 50, 100]}}
+        clusters: {clusters:?}
+        replicas: 4
+"
+    );
+    LaunchRequest {
+        service: service.to_owned(),
+        stage: "dev".to_owned(),
+        version: Some(version.to_owned()),
+        bedrock: Some(bedrock),
+        images: [("app".to_owned(), format!("registry.example.com/app:{version}"))].into(),
+        ..LaunchRequest::default()
+    }
+}
+
+/// Replaces text in a request's `bedrock.yaml`.
+pub(crate) fn edited(request: LaunchRequest, from: &str, to: &str) -> LaunchRequest {
+    let bedrock = request.bedrock.filter(|text| text.contains(from)).unwrap().replace(from, to);
+    LaunchRequest { bedrock: Some(bedrock), ..request }
+}
+
+pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
+    let start = tokio::time::Instant::now();
+    loop {
+        if let Some(value) = check().await {
+            return value;
+        }
+        assert!(start.elapsed() < PATIENCE, "timed out waiting for {what}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}

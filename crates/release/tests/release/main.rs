@@ -1,0 +1,11 @@
+//! The release service against embedded clusters and real databases. These tests run in real time,
+//! because sqlx works on threads that a paused clock doesn't wait for.
+#![allow(clippy::unwrap_used, reason = "helpers of tests may panic too")]
+
+mod harness;
+
+mod clusters;
+mod crash;
+mod database;
+mod launches;
+mod phases;
