@@ -54,6 +54,10 @@ pub(super) fn add(
         name: metadata("name"),
     };
     let mut add = |path: &str, before: &Value, after: &Value| {
+        // The operator applies the StatefulSet, which removes nothing that others have set.
+        if kind == ObjectKind::StatefulSet && after.is_null() {
+            return;
+        }
         let [before, after] =
             [before, after].map(|value| (!value.is_null()).then(|| value.clone()));
         let same = changes.iter_mut().find(|it| {

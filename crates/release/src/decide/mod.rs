@@ -4,9 +4,11 @@
 //! [`advance`] draws the conclusions: who starts, who is done, and why the others wait. The
 //! remaining modules turn records and caches into answers.
 
+mod adopt;
 pub(crate) mod advance;
 mod diff;
 mod git;
+pub(crate) mod launch;
 pub(crate) mod observe;
 pub(crate) mod overview;
 pub(crate) mod plan;

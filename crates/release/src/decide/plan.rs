@@ -6,20 +6,19 @@ use cluster::cached::budget::Selector;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::advance::{advance, finish};
+use super::adopt::{as_found, check_containers, workload_of};
+use super::launch::is_in_the_way;
 use super::reasons::ReasonScope;
 use super::view::Viewer;
 use super::{diff, earlier_version, estimate, listed, pods, total};
 use crate::Problem;
-use crate::bedrock::{
-    self, Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec, VERSION_LABEL,
-};
+use crate::bedrock::{self, Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
 use crate::fleet::object::{LiveObject, ObjectKind, step_percents};
 use crate::fleet::{ClusterCache, FleetCache, LiveWorkload};
 use crate::ids::{sha256_hex, short_hash};
 use crate::model::{
-    GitSource, LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget,
-    ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason, passes,
+    LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode,
+    ReleaseOutcome, passes,
 };
 use crate::record::{
     Ask, ReleaseDetails, ReleaseRecord, TargetProgress, TargetRecord, TargetSetup, VersionRecord,
@@ -102,69 +101,6 @@ pub(crate) fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Problem> {
     Ok(planner.finish())
 }
 
-/// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
-pub(crate) fn launch(
-    draft: &ReleaseRecord,
-    id: String,
-    git: &GitSource,
-    earlier: Option<&GitSource>,
-) -> ReleaseRecord {
-    let mut release = ReleaseRecord { id, ..draft.clone() };
-    release.details.git = super::git::links(git, earlier);
-    release.emit_ask("release.launched", draft.launch(), format!("launched {}", draft.version));
-    advance(draft, &mut release, draft.launch().at);
-    release
-}
-
-/// Takes the clusters of a new release away from an older one.
-pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
-    let (mut release, ask) = (old.clone(), new.launch());
-    if is_in_the_way(old, new) {
-        release.emit_ask("release.superseded", ask, format!("replaced it with {}", new.version));
-    }
-    for target in release.targets.iter_mut().filter(|it| new.target(&it.cluster).is_some()) {
-        target.latest = false;
-        if target.outcome.is_none() {
-            let message = format!("{} launched {} in its place.", ask.by, new.version);
-            finish(
-                target,
-                ReleaseOutcome::Superseded,
-                StateReason::new(
-                    ReasonCode::Superseded,
-                    format!("replaced by {}", new.version),
-                    ask.at,
-                    message,
-                ),
-            );
-        }
-    }
-    // Where the superseded clusters went first or had failed, nothing has vouched for the old
-    // version, so the clusters that waited for them must not start by themselves.
-    if is_in_the_way(old, new) {
-        let mut held = release
-            .targets
-            .iter_mut()
-            .filter(|it| it.known_state() == ReleaseState::Held)
-            .peekable();
-        if held.peek().is_some() {
-            held.for_each(|target| target.paused = true);
-            let note = Some(format!("{} replaced it in other clusters", new.version));
-            release.asked.push(Ask {
-                verb: Some(ReleaseVerb::Pause),
-                phase: old.phase(),
-                note,
-                ..ask.clone()
-            });
-        }
-    }
-    advance(old, &mut release, ask.at);
-    release
-}
-
-fn is_in_the_way(old: &ReleaseRecord, new: &ReleaseRecord) -> bool {
-    old.unfinished().any(|target| new.target(&target.cluster).is_some())
-}
-
 struct Planner<'a> {
     input: &'a PlanInput<'a>,
     service: &'a ServiceSpec,
@@ -193,6 +129,7 @@ impl Planner<'_> {
             .iter()
             .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
         let objects = self.render(cache, live)?;
+        check_containers(cluster, live, &objects)?;
         let mut target = self.target(cluster, cache, live, previous.map(|(_, target)| target));
         target.objects = self.store(&objects);
         if !target.setup.first_install {
@@ -310,7 +247,11 @@ impl Planner<'_> {
         };
         let replaces = match previous {
             // Our own last write may still be on its way.
-            Some(previous) if previous.is_touched() && !previous.observed.was_cached => None,
+            Some(previous)
+                if !is_cached(previous, live) && (inherits_rollout || !first_install) =>
+            {
+                None
+            }
             Some(previous) if !cache.is_listed() => {
                 previous.observed.receipt.as_ref().map(|it| it.pod_spec.clone())
             }
@@ -355,7 +296,10 @@ impl Planner<'_> {
         new: &Objects,
     ) -> Option<(String, String)> {
         if let Some((release, target)) = previous {
-            let written = target.observed.receipt.as_ref().filter(|_| target.observed.was_cached);
+            let written = target.observed.receipt.as_ref().filter(|receipt| {
+                is_cached(target, live)
+                    && target.attempt().is_some_and(|it| it.identity == receipt.identity)
+            });
             let changed_by_hand = written
                 .zip(live.source())
                 .is_some_and(|(written, live)| written.pod_spec != *live.pod_spec);
@@ -523,54 +467,18 @@ impl Planner<'_> {
     }
 }
 
+/// Whether the caches have caught up with a target's last attempt, which a callback may have ended.
+fn is_cached(target: &TargetRecord, live: LiveWorkload<'_>) -> bool {
+    match target.attempt() {
+        Some(attempt) => {
+            target.observed.was_cached
+                || live.source().is_some_and(|it| *it.identity == attempt.identity)
+        }
+        None => !target.setup.inherits_rollout,
+    }
+}
+
 fn stopped_halfway(target: &TargetRecord) -> bool {
     target.is_touched()
         && !matches!(target.outcome, Some(ReleaseOutcome::Succeeded | ReleaseOutcome::RolledBack))
-}
-
-fn workload_of(objects: &Objects) -> &Value {
-    objects.deployment.as_ref().unwrap_or(&objects.rollout["spec"]["statefulset"])
-}
-
-/// The objects that restore a workload which somebody else wrote.
-fn as_found(
-    live: LiveWorkload<'_>,
-    budget: Option<&LiveObject>,
-    new: &Objects,
-    version: &str,
-) -> Option<Objects> {
-    let mut found = new.clone();
-    let spec = live.source()?.manifest()["spec"].take();
-    if let Some(budget) = budget {
-        found.budget["spec"] = budget.manifest()["spec"].take();
-    }
-    // An image tag can be longer than a label value.
-    let label: String = version.chars().take(63).collect();
-    for object in std::iter::once(&mut found.rollout).chain(&mut found.deployment) {
-        object["metadata"]["labels"][VERSION_LABEL] = label.trim_matches(['-', '_', '.']).into();
-        object["metadata"]["annotations"] = json!({});
-    }
-    let workload = match &mut found.deployment {
-        Some(deployment) => {
-            deployment["spec"] = spec;
-            deployment
-        }
-        None if live.rollout.is_some() => {
-            found.rollout["spec"] = spec;
-            &mut found.rollout["spec"]["statefulset"]
-        }
-        None => {
-            let set = &mut found.rollout["spec"]["statefulset"];
-            for field in ["template", "replicas"] {
-                set["spec"][field] = spec[field].clone();
-            }
-            set
-        }
-    };
-    // Without replicas in bedrock.yaml, an autoscaler owns the number.
-    let autoscaled = workload_of(new)["spec"]["replicas"].is_null();
-    workload["spec"].as_object_mut()?.retain(|key, _| {
-        !(key == "paused" || key == "strategy" || (autoscaled && key == "replicas"))
-    });
-    Some(found)
 }

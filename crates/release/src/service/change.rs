@@ -7,7 +7,7 @@ use super::{Releases, not_found};
 use crate::bedrock::Bedrock;
 use crate::decide::advance::advance;
 use crate::decide::plan::{self, LaunchDraft, PlanInput};
-use crate::decide::{earlier_version, observe, verb, version};
+use crate::decide::{earlier_version, launch, observe, verb, version};
 use crate::ids::uuid_v7;
 use crate::model::{
     AuditEntry, AuditOutcome, CallbackRequest, LaunchPlan, LaunchRequest, ReleaseEvent,
@@ -83,14 +83,14 @@ impl Releases {
         }
         let earlier =
             tx.version(&request.service, entry.before.as_deref().unwrap_or_default()).await?;
-        let release = plan::launch(
+        let release = launch::start(
             &draft.release,
             uuid_v7(self.now()),
             &version.record.git,
             earlier.as_ref().map(|it| &it.git),
         );
         for old in &latest {
-            save(&mut tx, old, &plan::supersede(old, &release)).await?;
+            save(&mut tx, old, &launch::supersede(old, &release)).await?;
         }
         tx.save_release(None, &release).await?;
         entry.release = Some(release.id.clone());

@@ -134,7 +134,11 @@ async fn an_adopted_workload_is_restored_as_it_was_found(kind: &str) {
     })
     .await;
 
-    let id = rig.launch(web(kind, "v1")).await.id;
+    if kind == "StatefulSet" {
+        let problem = rig.releases.plan(&caller(), &web(kind, "v1")).await.unwrap_err();
+        assert_eq!(problem.remedy.as_deref(), Some("Use the names that they have: main."));
+    }
+    let id = rig.launch(edited(web(kind, "v1"), "image: app", "name: main, image: app")).await.id;
     assert_eq!(rig.until_all(&id, PhaseReached).await.from.as_deref(), Some("v0"));
     assert_eq!(cluster.pods_at("v1").await, 1);
     rig.verb(&id, Rollback).await;

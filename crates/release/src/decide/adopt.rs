@@ -1,0 +1,80 @@
+//! Taking over a workload that somebody else wrote.
+
+use serde_json::{Value, json};
+
+use super::listed;
+use crate::Problem;
+use crate::bedrock::{Objects, VERSION_LABEL};
+use crate::fleet::LiveWorkload;
+use crate::fleet::object::LiveObject;
+
+/// The operator keeps the containers that others gave a StatefulSet. Under a new name, the new
+/// version would run beside the old one in each Pod.
+pub(super) fn check_containers(
+    cluster: &str,
+    live: LiveWorkload<'_>,
+    objects: &Objects,
+) -> Result<(), Problem> {
+    let LiveWorkload { is_deployment: false, rollout: None, workload: Some(set), .. } = live else {
+        return Ok(());
+    };
+    let names = |workload: &Value| -> Vec<String> {
+        let containers =
+            workload["spec"]["template"]["spec"]["containers"].as_array().into_iter().flatten();
+        containers.filter_map(|it| Some(it["name"].as_str()?.to_owned())).collect()
+    };
+    let found = names(&set.manifest());
+    if names(workload_of(objects)).iter().any(|name| found.contains(name)) {
+        return Ok(());
+    }
+    let detail = format!("bedrock.yaml names none of the containers of {} in {cluster}.", set.name);
+    Err(Problem::invalid("/bedrock", detail)
+        .with_remedy(format!("Use the names that they have: {}.", listed(&found))))
+}
+
+pub(super) fn workload_of(objects: &Objects) -> &Value {
+    objects.deployment.as_ref().unwrap_or(&objects.rollout["spec"]["statefulset"])
+}
+
+/// The objects that restore a workload which somebody else wrote.
+pub(super) fn as_found(
+    live: LiveWorkload<'_>,
+    budget: Option<&LiveObject>,
+    new: &Objects,
+    version: &str,
+) -> Option<Objects> {
+    let mut found = new.clone();
+    let spec = live.source()?.manifest()["spec"].take();
+    if let Some(budget) = budget {
+        found.budget["spec"] = budget.manifest()["spec"].take();
+    }
+    // An image tag can be longer than a label value.
+    let label: String = version.chars().take(63).collect();
+    for object in std::iter::once(&mut found.rollout).chain(&mut found.deployment) {
+        object["metadata"]["labels"][VERSION_LABEL] = label.trim_matches(['-', '_', '.']).into();
+        object["metadata"]["annotations"] = json!({});
+    }
+    let workload = match &mut found.deployment {
+        Some(deployment) => {
+            deployment["spec"] = spec;
+            deployment
+        }
+        None if live.rollout.is_some() => {
+            found.rollout["spec"] = spec;
+            &mut found.rollout["spec"]["statefulset"]
+        }
+        None => {
+            let set = &mut found.rollout["spec"]["statefulset"];
+            for field in ["template", "replicas"] {
+                set["spec"][field] = spec[field].clone();
+            }
+            set
+        }
+    };
+    // Without replicas in bedrock.yaml, an autoscaler owns the number.
+    let autoscaled = workload_of(new)["spec"]["replicas"].is_null();
+    workload["spec"].as_object_mut()?.retain(|key, _| {
+        !(key == "paused" || key == "strategy" || (autoscaled && key == "replicas"))
+    });
+    Some(found)
+}

@@ -1,0 +1,68 @@
+//! Starts a planned release, and ends those that it replaces.
+
+use super::advance::{advance, finish};
+use crate::model::{GitSource, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason};
+use crate::record::{Ask, ReleaseRecord};
+
+/// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
+pub(crate) fn start(
+    draft: &ReleaseRecord,
+    id: String,
+    git: &GitSource,
+    earlier: Option<&GitSource>,
+) -> ReleaseRecord {
+    let mut release = ReleaseRecord { id, ..draft.clone() };
+    release.details.git = super::git::links(git, earlier);
+    release.emit_ask("release.launched", draft.launch(), format!("launched {}", draft.version));
+    advance(draft, &mut release, draft.launch().at);
+    release
+}
+
+/// Takes the clusters of a new release away from an older one.
+pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
+    let (mut release, ask) = (old.clone(), new.launch());
+    if is_in_the_way(old, new) {
+        release.emit_ask("release.superseded", ask, format!("replaced it with {}", new.version));
+    }
+    for target in release.targets.iter_mut().filter(|it| new.target(&it.cluster).is_some()) {
+        target.latest = false;
+        if target.outcome.is_none() {
+            let message = format!("{} launched {} in its place.", ask.by, new.version);
+            finish(
+                target,
+                ReleaseOutcome::Superseded,
+                StateReason::new(
+                    ReasonCode::Superseded,
+                    format!("replaced by {}", new.version),
+                    ask.at,
+                    message,
+                ),
+            );
+        }
+    }
+    // Where the superseded clusters went first or had failed, nothing has vouched for the old
+    // version, so the clusters that waited for them must not start by themselves.
+    if is_in_the_way(old, new) {
+        let mut held = release
+            .targets
+            .iter_mut()
+            .filter(|it| it.known_state() == ReleaseState::Held)
+            .peekable();
+        if held.peek().is_some() {
+            held.for_each(|target| target.paused = true);
+            let note = Some(format!("{} replaced it in other clusters", new.version));
+            release.asked.push(Ask {
+                verb: Some(ReleaseVerb::Pause),
+                phase: old.phase(),
+                note,
+                ..ask.clone()
+            });
+        }
+    }
+    advance(old, &mut release, ask.at);
+    release
+}
+
+pub(super) fn is_in_the_way(old: &ReleaseRecord, new: &ReleaseRecord) -> bool {
+    old.unfinished().any(|target| new.target(&target.cluster).is_some())
+}
