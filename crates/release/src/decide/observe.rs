@@ -34,7 +34,7 @@ pub(crate) fn write(release: &mut ReleaseRecord, write: &WriteResult, now: Momen
             match (&mut observed.receipt, receipt) {
                 // This write left the Pod spec alone, so a different one is somebody else's.
                 (Some(old), Some(new)) if old.identity == new.identity => {
-                    old.generation = new.generation
+                    old.generation = new.generation;
                 }
                 (old, Some(new)) => *old = Some(new.clone()),
                 (_, None) => {}

@@ -138,7 +138,7 @@ impl Planner<'_> {
         }
         if cache.is_listed() {
             let mut compare = |kind, desired| {
-                diff::add(&mut self.changes, cluster, kind, cache.get(kind, &self.name), desired)
+                diff::add(&mut self.changes, cluster, kind, cache.get(kind, &self.name), desired);
             };
             compare(ObjectKind::PodDisruptionBudget, &objects.budget);
             compare(ObjectKind::rollout(live.is_deployment), &objects.rollout);

@@ -85,7 +85,12 @@ impl TargetWriter<'_> {
             verbs::change::apply(&self.session, &self.rollout_name(), RolloutVerb::Pause).await?;
             return if attempt.is_some() { Err(WriteError::NotYet) } else { Ok(None) };
         }
-        let Some(attempt) = attempt else { return Ok(None) };
+        let Some(attempt) = attempt else {
+            if !is_ours && !target.attempts.is_empty() {
+                self.fence(if is_deployment { workload } else { rollout }).await?;
+            }
+            return Ok(None);
+        };
         if !is_ours
             && target.setup.replaces.as_ref().is_some_and(|planned| *planned != *source.pod_spec)
         {
@@ -131,6 +136,17 @@ impl TargetWriter<'_> {
             pod_spec: LiveObject::read(&source).pod_spec.into(),
             identity: attempt.identity.clone(),
         }))
+    }
+
+    /// Raises the resourceVersion, so that a cancelled launch's write fails if it is still under way.
+    async fn fence(&self, source: Option<Value>) -> Result<(), WriteError> {
+        let Some(mut source) = source else { return Ok(()) };
+        let kind = match self.release.details.is_deployment {
+            true => ObjectKind::Deployment,
+            false => ObjectKind::StatefulsetRollout,
+        };
+        source["metadata"]["annotations"]["sluice.dev/cancelled-release"] = json!(self.release.id);
+        self.put(kind, Some(&source), &source).await.map(drop)
     }
 
     async fn objects(&self, attempt: &Attempt) -> Result<Objects, WriteError> {

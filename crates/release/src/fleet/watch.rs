@@ -93,7 +93,7 @@ impl ClusterWatcher {
                     cache.errors.remove(source.title);
                 }
                 WatchUpdate::Applied(object) => {
-                    cache.objects.entry(kind).or_default().extend([entry(object)])
+                    cache.objects.entry(kind).or_default().extend([entry(object)]);
                 }
                 WatchUpdate::Deleted(object) => {
                     cache.objects.entry(kind).or_default().remove(&*object.name);

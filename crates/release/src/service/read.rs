@@ -21,7 +21,7 @@ impl Releases {
         Ok(self.viewer(caller).release(&release))
     }
 
-    pub(super) async fn record(
+    async fn record(
         &self,
         caller: &Caller,
         catalog: &Catalog,

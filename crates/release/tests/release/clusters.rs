@@ -150,7 +150,7 @@ async fn kubeconfigs_may_come_change_and_go() {
             (found == expected && clusters.iter().all(|it| it.answers && it.has_operator))
                 .then_some(())
         })
-        .await
+        .await;
     };
     expect(&["a/default"]).await;
     write("a.yaml", "kube-public");
@@ -158,4 +158,24 @@ async fn kubeconfigs_may_come_change_and_go() {
     expect(&["a/kube-public", "b/default"]).await;
     std::fs::remove_file(directory.path().join("a.yaml")).unwrap();
     expect(&["b/default"]).await;
+}
+
+#[tokio::test]
+async fn a_write_that_arrives_after_the_cancel_is_refused() {
+    let rig = Rig::start(&["a"]).await;
+    rig.install(request("web", "v1", &["a"])).await;
+    let (sender, diverted) = tokio::sync::oneshot::channel();
+    let mut sender = Some(sender);
+    rig.cluster("a").interfere(move |it| {
+        let is_launch = it.method() == Method::PATCH && it.uri().path().contains("rollouts/");
+        sender.take_if(|_| is_launch).map(Interference::Divert)
+    });
+    let id = rig.launch(request("web", "v2", &["a"])).await.id;
+    let (head, body) = diverted.await.unwrap().into_parts();
+    rig.verb(&id, ReleaseVerb::Cancel).await;
+    rig.until(&id, |release| release.asked.seen_by == 1).await;
+    let body = axum::body::to_bytes(body, usize::MAX).await.unwrap().to_vec();
+    let late = http::Request::patch(head.uri).header("content-type", &head.headers["content-type"]);
+    let answer = rig.cluster("a").client.request_text(late.body(body).unwrap()).await;
+    assert!(matches!(&answer, Err(kube::Error::Api(status)) if status.code == 409), "{answer:?}");
 }

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use cluster::Clock;
 use release::model::{ListQuery, ReasonCode, ReleaseState, ReleaseVerb, VerbRequest};
-use release::{Call, Database, ErrorCode, IdempotencyKey, LiveUpdate};
+use release::{Call, Database, ErrorCode, Fleet, IdempotencyKey, LiveUpdate, Releases};
 
-use crate::harness::{Rig, TestDatabase, call, caller, eventually, request};
+use crate::harness::{Rig, TestDatabase, call, caller, eventually, request, settings};
 
 macro_rules! on_both_databases {
     ($($test:ident),+ $(,)?) => {$(
@@ -26,7 +27,37 @@ macro_rules! on_both_databases {
     )+};
 }
 
-on_both_databases!(releases_are_stored_listed_guarded_and_pruned);
+on_both_databases!(
+    releases_are_stored_listed_guarded_and_pruned,
+    a_database_of_schema_1_opens_whole
+);
+
+/// The fixture has the migration's checksum, so this also fails if that file is edited.
+async fn a_database_of_schema_1_opens_whole(database: TestDatabase) {
+    database.sql(include_str!("../../migrations/1-releases.sql")).await.unwrap();
+    database.sql(include_str!("fixtures/schema-1.sql")).await.unwrap();
+    // Not running yet, so nothing is pruned or compared with a cluster.
+    let store = Database::open(&database.location).await.unwrap();
+    let fleet = Fleet::new(Clock::system(), settings().timings);
+    let service = Releases::new(settings(), store, fleet, Clock::system()).await.unwrap();
+    let (caller, all) = (caller(), ListQuery::default());
+    let releases = service.releases(&caller, &all).await.unwrap().items;
+    let messages: Vec<_> = releases.iter().map(|it| &it.reason.message).collect();
+    assert_eq!(messages, ["1% reached in a.", "v1 runs on 4 Pods."]);
+    assert_eq!(service.events(&caller, &all).await.unwrap().items.len(), 10);
+    assert_eq!(service.versions(&caller, &all).await.unwrap().items.len(), 2);
+    assert_eq!(service.services(&caller, &all).await.unwrap().items[0].stages[0].clusters, ["a"]);
+    let id = &releases[0].id;
+    let target = service.release(&caller, id).await.unwrap().targets.remove(0);
+    assert_eq!((target.updated_replicas, target.replicas, target.seen), (1, 4, true));
+    service.verb(&call(), id, ReleaseVerb::Rollback, &VerbRequest::default()).await.unwrap();
+    assert_eq!(database.sql("SELECT verb FROM audit").await.unwrap(), ["rollback"]);
+    service.database().close().await;
+
+    let rig = Rig::on(database, &["a"], |_| {}).await;
+    rig.until_all(id, ReasonCode::RolledBack).await;
+    assert_eq!(rig.cluster("a").pods_at("v1").await, 4);
+}
 
 async fn releases_are_stored_listed_guarded_and_pruned(database: TestDatabase) {
     let mut rig = Rig::on(database, &["a"], |it| it.timings.lease = Duration::from_secs(3)).await;

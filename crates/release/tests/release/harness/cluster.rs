@@ -17,6 +17,8 @@ pub(crate) enum Interference {
     Refuse(StatusCode),
     LoseRequest,
     LoseResponse,
+    /// Hands the request to the test, to be delivered later.
+    Divert(tokio::sync::oneshot::Sender<Request>),
 }
 
 type Rule = Box<dyn FnMut(&Request) -> Option<Interference> + Send>;
@@ -75,6 +77,7 @@ impl TestCluster {
                     }
                     Some(Interference::LoseResponse) => drop(tokio::spawn(next.run(request))),
                     Some(Interference::LoseRequest) => {}
+                    Some(Interference::Divert(test)) => drop(test.send(request)),
                 }
                 std::future::pending().await
             }
