@@ -7,6 +7,7 @@ mod demo;
 mod embedded;
 mod exit;
 mod out;
+mod release_server;
 mod screen;
 mod show;
 #[cfg(test)]

@@ -1,25 +1,25 @@
 //! Sets up logging to standard error, as text or JSON.
 
-use crate::flags::{Flags, LogFormat};
+use crate::flags::LogFormat;
 use std::io::IsTerminal;
 use tracing_subscriber::EnvFilter;
 
 /// Validates `--log-level`: one level, or levels per module.
-pub(crate) fn level(text: &str) -> Result<String, String> {
+pub fn level(text: &str) -> Result<String, String> {
     EnvFilter::try_new(text).map(|_| text.to_owned()).map_err(|error| {
         format!("a level is error, warn, info, debug or trace, optionally per module: {error}")
     })
 }
 
 /// Starts logging for this process. A second call changes nothing.
-pub fn start(flags: &Flags) {
-    let filter = EnvFilter::try_new(quiet(&flags.log_level));
+pub fn start(format: LogFormat, level: &str) {
+    let filter = EnvFilter::try_new(quiet(level));
     let filter = filter.unwrap_or_else(|_| EnvFilter::new("info"));
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(std::io::stderr)
         .with_ansi(std::io::stderr().is_terminal());
-    let started = match flags.log_format {
+    let started = match format {
         LogFormat::Text => lines.try_init(),
         LogFormat::Json => lines.json().flatten_event(true).try_init(),
     };

@@ -1,6 +1,9 @@
 //! The release API and page: bedrock.yaml, launches and phases over many clusters.
 
+pub mod access;
 pub mod caller;
+pub mod client;
+pub mod http;
 mod decide;
 mod driver;
 mod fleet;

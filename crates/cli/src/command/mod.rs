@@ -2,6 +2,7 @@
 //! and a line in [`CommandLine::run`].
 
 mod abort;
+mod api;
 mod approve;
 mod change;
 mod cluster;
@@ -11,11 +12,13 @@ mod describe;
 mod get;
 mod history;
 mod install;
+mod launch;
 mod lint;
 mod list;
 mod operator;
 mod pause;
 mod plan;
+mod releases;
 mod restart;
 mod resume;
 mod retry;
@@ -61,10 +64,13 @@ enum Command {
     History(history::HistoryArgs),
     Plan(plan::PlanArgs),
     Lint(lint::LintArgs),
+    Launch(Box<launch::LaunchArgs>),
+    Releases(Box<releases::ReleasesArgs>),
     Crds(crds::CrdsArgs),
     Install(install::InstallArgs),
     // It has many times the flags of the others.
     Operator(Box<operator::OperatorArgs>),
+    Api(Box<api::ApiArgs>),
     Cluster(cluster::ClusterArgs),
     Demo(demo::DemoArgs),
 }
@@ -87,9 +93,12 @@ impl CommandLine {
             Command::History(flags) => history::run(&flags, out).await,
             Command::Plan(flags) => plan::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
+            Command::Launch(flags) => launch::run(&flags, out).await,
+            Command::Releases(flags) => releases::run(&flags, out).await,
             Command::Crds(flags) => crds::run(&flags, out),
             Command::Install(flags) => install::run(&flags, out).await,
             Command::Operator(flags) => operator::run(*flags).await,
+            Command::Api(flags) => api::run(&flags, out).await,
             Command::Cluster(flags) => cluster::run(&flags, out).await,
             Command::Demo(flags) => demo::run(&flags, out).await,
         }

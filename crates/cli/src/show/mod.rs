@@ -5,6 +5,7 @@ pub(crate) mod fold;
 pub(crate) mod grid;
 pub(crate) mod line;
 pub(crate) mod paint;
+pub(crate) mod releases;
 pub(crate) mod rollout;
 pub(crate) mod row;
 pub(crate) mod steps;

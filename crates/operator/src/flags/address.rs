@@ -50,7 +50,7 @@ impl Address {
     ///
     /// # Errors
     /// The operating system's error.
-    pub(crate) async fn listen(self) -> std::io::Result<Option<TcpListener>> {
+    pub async fn listen(self) -> std::io::Result<Option<TcpListener>> {
         match self {
             Self::Off => Ok(None),
             Self::At(address) => TcpListener::bind(address).await.map(Some),

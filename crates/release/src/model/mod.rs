@@ -1,5 +1,6 @@
 //! The requests and responses of `/v1`. A field without a value is left out, never null.
 
+mod access;
 mod event;
 mod launch;
 mod moment;
@@ -10,6 +11,7 @@ mod reason;
 mod release;
 mod verb;
 
+pub use access::*;
 pub use event::*;
 pub use launch::*;
 pub use moment::*;

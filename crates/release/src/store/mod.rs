@@ -1,10 +1,13 @@
 //! The database: one set of statements for SQLite and PostgreSQL. No sqlx type leaves this module.
 
+mod audit;
 mod events;
 mod migrate;
 mod releases;
 mod requests;
+mod sessions;
 mod sql;
+mod tokens;
 mod upkeep;
 mod versions;
 

@@ -9,3 +9,4 @@ mod crash;
 mod database;
 mod launches;
 mod phases;
+mod server;

@@ -1,0 +1,277 @@
+//! `sluice api`: the release server.
+
+use std::fmt::Display;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use cluster::Clock;
+use futures::FutureExt;
+use operator::flags::{Address, LogFormat, go};
+use release::access::AccessSettings;
+use release::http::{Server, ServerSettings};
+use release::settings::{ClusterSettings, StageSettings};
+use release::{Database, Fleet, ReleaseSettings, Releases};
+use serde::Deserialize;
+use serde_json::json;
+use tokio::net::TcpListener;
+
+use crate::exit::{CommandResult, Exit, Failure};
+use crate::out::{Out, PlainFormat};
+use crate::release_server::origin;
+
+/// Run the release API and its web page
+#[derive(clap::Args, Debug)]
+#[command(mut_args = |flag| flag.hide_env_values(true))]
+pub(crate) struct ApiArgs {
+    /// A YAML file with stages, clusters and access
+    #[arg(long, env = "SLUICE_SETTINGS", value_name = "FILE")]
+    settings: Option<PathBuf>,
+
+    /// An SQLite file, or a postgres:// URL
+    #[arg(long, env = "SLUICE_DATABASE", value_name = "LOCATION", default_value = "sluice.db")]
+    database: String,
+
+    /// A cluster's name in bedrock.yaml, and its kubeconfig context if that differs; repeatable
+    #[arg(long, env = "SLUICE_CLUSTER", value_name = "NAME[=CONTEXT]", value_delimiter = ',')]
+    cluster: Vec<String>,
+
+    /// The name in bedrock.yaml of the cluster that this Pod runs in
+    #[arg(long, env = "SLUICE_IN_CLUSTER", value_name = "NAME")]
+    in_cluster: Option<String>,
+
+    /// The kubeconfig with the clusters' contexts; by default KUBECONFIG or ~/.kube/config
+    #[arg(long, env = "SLUICE_KUBECONFIG", value_name = "FILE")]
+    kubeconfig: Option<PathBuf>,
+
+    /// A directory with one kubeconfig per cluster, named after it; it may change at any time
+    #[arg(long, env = "SLUICE_KUBECONFIG_DIR", value_name = "DIR")]
+    kubeconfig_dir: Option<PathBuf>,
+
+    /// Where HTTP is served; loopback only, unless the settings have tokens or issuers
+    #[arg(
+        long,
+        env = "SLUICE_BIND_ADDRESS",
+        value_name = "ADDRESS",
+        default_value = "127.0.0.1:8088"
+    )]
+    bind_address: Address,
+
+    /// Where people reach the server; by default the bind address
+    #[arg(long, env = "SLUICE_URL", value_name = "URL", value_parser = origin)]
+    url: Option<String>,
+
+    /// Where operators reach the server; by default --url
+    #[arg(long, env = "SLUICE_CALLBACK_URL", value_name = "URL", value_parser = origin)]
+    callback_url: Option<String>,
+
+    /// Host names to answer to, besides loopback and those of the two URLs
+    #[arg(long, env = "SLUICE_ALLOWED_HOSTS", value_name = "NAMES", value_delimiter = ',')]
+    allowed_hosts: Vec<String>,
+
+    /// Where /metrics is served; 0 is off
+    #[arg(long, env = "SLUICE_METRICS_BIND_ADDRESS", value_name = "ADDRESS", default_value = "0")]
+    metrics_bind_address: Address,
+
+    /// Where /healthz and /readyz are served; 0 is off
+    #[arg(
+        long,
+        env = "SLUICE_HEALTH_PROBE_BIND_ADDRESS",
+        value_name = "ADDRESS",
+        default_value = "0"
+    )]
+    health_probe_bind_address: Address,
+
+    /// Time limit for a shutdown, which finishes the requests in flight
+    #[arg(long, env = "SLUICE_SHUTDOWN_TIMEOUT", value_name = "DURATION", default_value = "20s")]
+    #[arg(value_parser = go::period)]
+    shutdown_timeout: Duration,
+
+    /// Log format
+    #[arg(long, env = "SLUICE_LOG_FORMAT", value_name = "FORMAT", default_value = "text")]
+    log_format: LogFormat,
+
+    /// Log level: error, warn, info, debug, trace, or per module, as in info,release=debug
+    #[arg(long, env = "SLUICE_LOG_LEVEL", value_name = "LEVEL", default_value = "info")]
+    #[arg(value_parser = operator::logs::level)]
+    log_level: String,
+
+    /// Output format of the ready message
+    #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
+    output: PlainFormat,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct SettingsFile {
+    stages: Vec<StageSettings>,
+    clusters: Vec<ClusterSettings>,
+    access: AccessSettings,
+}
+
+/// Runs the server until SIGTERM or SIGINT.
+pub(crate) async fn run(flags: &ApiArgs, out: &mut Out) -> CommandResult {
+    operator::logs::start(flags.log_format, &flags.log_level);
+    let file = flags.settings.as_deref().map(read_settings).transpose()?.unwrap_or_default();
+    flags.check_address(&file.access)?;
+    let listener = listen("--bind-address", flags.bind_address).await?;
+    let listener = listener.ok_or_else(|| Failure::Usage("--bind-address can't be off".into()))?;
+    let metrics = listen("--metrics-bind-address", flags.metrics_bind_address).await?;
+    let probes = listen("--health-probe-bind-address", flags.health_probe_bind_address).await?;
+
+    let settings = flags.release_settings(&file, listener.local_addr()?)?;
+    let fleet = Fleet::connect(&settings, Clock::system()).await.map_err(failed)?;
+    let database = Database::open(&flags.database).await.map_err(failed)?;
+    let releases =
+        Releases::new(settings, database, fleet, Clock::system()).await.map_err(failed)?;
+    let settings =
+        ServerSettings { access: file.access, allowed_hosts: flags.allowed_hosts.clone() };
+    let client = outbound::Client::new().map_err(failed)?;
+    let server = Server::with(releases, settings, &client).map_err(failed)?;
+
+    let shutdown = operator::signals::shutdown()?;
+    let url = &server.releases.settings().public_url;
+    let mut ready = json!({"url": url});
+    for (name, listener, router) in [
+        ("metrics", metrics, operator::probes::metrics(server.registry().into())),
+        ("probes", probes, server.probes()),
+    ] {
+        let Some(listener) = listener else { continue };
+        ready[name] = json!(format!("http://{}", listener.local_addr()?));
+        tokio::spawn(axum::serve(listener, router).into_future());
+    }
+    match flags.output {
+        PlainFormat::Text => out.line(&format!("ready: release API and page at {url}"))?,
+        format => out.change(format.into(), &ready)?,
+    }
+    serve(&server, listener, shutdown, flags.shutdown_timeout).await
+}
+
+async fn serve(
+    server: &Server,
+    listener: TcpListener,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+    limit: Duration,
+) -> CommandResult {
+    let shutdown = shutdown.shared();
+    let work = async {
+        let writing = server.releases.clone().run(shutdown.clone()).map(Ok);
+        tokio::try_join!(server.serve(listener, shutdown.clone()), writing).map_err(failed)?;
+        server.releases.database().close().await;
+        Ok(Exit::Done)
+    };
+    tokio::select! { biased;
+        ended = work => ended,
+        () = shutdown.clone().then(|()| tokio::time::sleep(limit)) => {
+            Err(failed(operator::Error::StopTimedOut(limit)))
+        }
+    }
+}
+
+impl ApiArgs {
+    fn check_address(&self, access: &AccessSettings) -> Result<(), Failure> {
+        let problem = match self.bind_address {
+            Address::Off => return Ok(()),
+            Address::At(address) if address.ip().is_loopback() => return Ok(()),
+            _ if !access.requires_sign_in() => {
+                "anybody could release; add access.tokens or access.issuers to --settings"
+            }
+            _ if self.url.is_none() => "give --url too, for links and callbacks",
+            _ => return Ok(()),
+        };
+        Err(Failure::Usage(format!(
+            "--bind-address={} is not loopback: {problem}",
+            self.bind_address
+        )))
+    }
+
+    fn release_settings(
+        &self,
+        file: &SettingsFile,
+        bound: SocketAddr,
+    ) -> Result<ReleaseSettings, Failure> {
+        let mut clusters = file.clusters.clone();
+        for flag in &self.cluster {
+            let (name, context) = flag.split_once('=').unwrap_or((flag, flag));
+            named(&mut clusters, name).context = Some(context.to_owned());
+        }
+        if let Some(name) = &self.in_cluster {
+            named(&mut clusters, name).in_cluster = true;
+        }
+        if clusters.is_empty() && self.kubeconfig_dir.is_none() {
+            let remedy =
+                "give --cluster NAME=CONTEXT, --in-cluster, --kubeconfig-dir or --settings";
+            return Err(Failure::Usage(format!("no cluster to release to: {remedy}")));
+        }
+        let defaults =
+            ReleaseSettings::new(self.url.as_ref().unwrap_or(&format!("http://{bound}")));
+        Ok(ReleaseSettings {
+            callback_url: self.callback_url.clone(),
+            stages: if file.stages.is_empty() { defaults.stages } else { file.stages.clone() },
+            clusters,
+            kubeconfig: self.kubeconfig.clone(),
+            kubeconfig_directory: self.kubeconfig_dir.clone(),
+            ..defaults
+        })
+    }
+}
+
+/// Finds or adds a cluster, so that a flag can complete an entry of the settings file.
+fn named<'a>(clusters: &'a mut Vec<ClusterSettings>, name: &str) -> &'a mut ClusterSettings {
+    let index = clusters.iter().position(|cluster| cluster.name == name).unwrap_or_else(|| {
+        clusters.push(ClusterSettings { name: name.to_owned(), ..ClusterSettings::default() });
+        clusters.len() - 1
+    });
+    &mut clusters[index]
+}
+
+fn read_settings(path: &Path) -> Result<SettingsFile, Failure> {
+    let wrong = |error: &dyn Display| failed(format!("--settings {}: {error}", path.display()));
+    let text = std::fs::read_to_string(path).map_err(|error| wrong(&error))?;
+    serde_saphyr::from_str(&text).map_err(|error| wrong(&error))
+}
+
+async fn listen(flag: &str, address: Address) -> Result<Option<TcpListener>, Failure> {
+    address.listen().await.map_err(|error| {
+        failed(format!("{flag}={address}: cannot listen: {error}; give another address"))
+    })
+}
+
+fn failed(error: impl Display) -> Failure {
+    Failure::Failed(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Args;
+
+    use super::*;
+    use crate::testing::flags;
+
+    const MANUAL: &str = include_str!("../../../../docs/release-server.md");
+
+    fn documented_settings() -> SettingsFile {
+        let blocks = MANUAL.split("```").filter_map(|block| block.strip_prefix("yaml\n"));
+        serde_saphyr::from_str(&blocks.collect::<String>()).unwrap()
+    }
+
+    #[test]
+    fn every_flag_is_documented() {
+        for flag in ApiArgs::augment_args(clap::Command::new("api")).get_arguments() {
+            assert!(MANUAL.contains(&format!("`--{}", flag.get_long().unwrap())), "{flag:?}");
+        }
+    }
+
+    #[test]
+    fn leaving_loopback_needs_sign_in_and_a_url() {
+        let (open, closed) = (AccessSettings::default(), documented_settings().access);
+        let allowed =
+            |arguments: &[&str], access| flags::<ApiArgs>(arguments).check_address(access).is_ok();
+        assert!(allowed(&[], &open));
+        for address in ["--bind-address=:8088", "--bind-address=0.0.0.0:8088"] {
+            assert!(!allowed(&[address, "--url=https://a.invalid"], &open));
+            assert!(!allowed(&[address], &closed));
+            assert!(allowed(&[address, "--url=https://a.invalid"], &closed));
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The flags that choose a release server, and its errors as exit codes.
+
+use std::path::PathBuf;
+
+use outbound::Secret;
+use release::ErrorCode;
+use release::access::secure_url;
+use release::client::{ClientError, ReleaseClient};
+use release::http::printable;
+
+use crate::exit::Failure;
+use crate::out::print_error;
+
+const DEFAULT_URL: &str = "http://127.0.0.1:8088";
+
+/// Shared by every command that talks to `sluice api`.
+#[derive(clap::Args, Debug)]
+#[command(next_help_heading = "Release server")]
+pub(crate) struct ReleaseServer {
+    /// The address of `sluice api`
+    #[arg(long, global = true, env = "SLUICE_SERVER", hide_env_values = true, value_name = "URL")]
+    #[arg(default_value = DEFAULT_URL, value_parser = origin)]
+    server: String,
+
+    /// A file with an API token or OIDC token; by default the token in SLUICE_TOKEN
+    #[arg(
+        long,
+        global = true,
+        env = "SLUICE_TOKEN_FILE",
+        hide_env_values = true,
+        value_name = "FILE"
+    )]
+    token_file: Option<PathBuf>,
+}
+
+/// Parses a scheme, host and port.
+pub(crate) fn origin(text: &str) -> Result<String, String> {
+    let text = text.trim_end_matches('/').to_ascii_lowercase();
+    let plain = !text.contains(['?', '#', '@']);
+    match text.parse::<http::Uri>() {
+        Ok(url)
+            if plain && matches!(url.scheme_str(), Some("http" | "https")) && url.path() == "/" =>
+        {
+            Ok(text)
+        }
+        _ => Err("expected a URL without a path, like https://sluice.example.com".to_owned()),
+    }
+}
+
+impl ReleaseServer {
+    pub(crate) fn client(&self) -> Result<ReleaseClient, Failure> {
+        // There is no flag for the token itself, because other users can see a command line.
+        let variable = std::env::var("SLUICE_TOKEN").ok().filter(|token| !token.is_empty());
+        let token = self.token_file.as_ref().map(Secret::file).or(variable.map(Secret::value));
+        if token.is_some() && secure_url(&self.server).is_err() {
+            print_error(&format!("warning: the token goes to {} unencrypted", self.server));
+        }
+        let transport =
+            outbound::Client::new().map_err(|error| Failure::Failed(error.to_string()))?;
+        Ok(ReleaseClient::new(transport, &self.server, token))
+    }
+
+    /// A `sluice releases` command to copy, with the flags that the environment does not cover.
+    pub(crate) fn command(&self, arguments: &str) -> String {
+        let mut command = format!("sluice releases {arguments}");
+        if self.server != std::env::var("SLUICE_SERVER").as_deref().unwrap_or(DEFAULT_URL) {
+            command += &format!(" --server {}", self.server);
+        }
+        if let Some(file) = &self.token_file
+            && std::env::var_os("SLUICE_TOKEN_FILE").is_none_or(|known| known != file.as_os_str())
+        {
+            command +=
+                &format!(" --token-file '{}'", file.to_string_lossy().replace('\'', "'\\''"));
+        }
+        printable(&command)
+    }
+}
+
+impl From<ClientError> for Failure {
+    fn from(error: ClientError) -> Self {
+        let problem = match error {
+            ClientError::Refused(problem) => problem,
+            ClientError::Invalid(why) => return Self::Failed(why),
+            ClientError::Unreachable(why) => {
+                return Self::Failed(format!("{why}; check --server, or start `sluice api`"));
+            }
+        };
+        // The server's remedies for these speak of headers and fields.
+        let remedy = match problem.code {
+            ErrorCode::SignInRequired => Some("Set SLUICE_TOKEN or --token-file to a valid token."),
+            ErrorCode::ReleaseInTheWay => Some("Finish it first, or add --supersede."),
+            ErrorCode::PlanChanged => Some("Run the command again to see the new plan."),
+            ErrorCode::NoteRequired => Some("Add --note."),
+            _ => problem.remedy.as_deref(),
+        };
+        let mut message = printable(&format!("{} ({})", problem.detail, problem.code));
+        message.extend(remedy.map(|remedy| format!("\n  {}", printable(remedy))));
+        match problem.status {
+            401 | 403 | 404 => Self::NotFound(message),
+            500.. => {
+                Self::Failed(format!("{message}\n  Request id: {}", printable(&problem.request_id)))
+            }
+            _ => Self::Failed(message),
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! The release API's answers as text. Other people wrote much of it, so all of it is made printable.
+
+use jiff::Timestamp;
+use release::ErrorCode;
+use release::http::{printable, summary};
+use release::model::{
+    ClusterResult, LaunchPlan, Listing, PlannedChange, ReleaseEvent, ReleaseState, ReleaseVerb,
+    ReleaseView,
+};
+use serde_json::Value;
+use verbs::view::age::{age, span};
+
+use super::paint::{Paint, Tone};
+use super::table::{Cell, columns, toned};
+use crate::release_server::ReleaseServer;
+
+fn cell(text: impl std::fmt::Display) -> Cell {
+    printable(&text.to_string()).into()
+}
+
+/// Lines with an empty one after them, or nothing.
+fn paragraph(lines: impl IntoIterator<Item = String>) -> String {
+    let text: String = lines.into_iter().map(|line| printable(&line) + "\n").collect();
+    if text.is_empty() { text } else { text + "\n" }
+}
+
+pub(crate) fn list(paint: Paint, releases: &Listing<ReleaseView>, now: Timestamp) -> String {
+    if releases.items.is_empty() {
+        return "No releases found. `sluice launch` starts one.\n".to_owned();
+    }
+    let row = |release: &ReleaseView| {
+        let tone = match release.state {
+            ReleaseState::Failed | ReleaseState::Blocked | ReleaseState::Silent => Tone::Bad,
+            ReleaseState::Done => Tone::Plain,
+            _ => Tone::Busy,
+        };
+        vec![
+            cell(format!("{}/{}", release.service, release.stage)),
+            cell(&release.version),
+            toned(tone, release.state.name()),
+            cell(release.outcome.map_or(release.reason.label.as_str(), |outcome| outcome.name())),
+            cell(age(release.since.timestamp(), now)),
+            cell(&release.launched.by),
+            cell(&release.id),
+        ]
+    };
+    let heading = ["SERVICE/STAGE", "VERSION", "STATE", "REASON", "FOR", "BY", "ID"];
+    let more = releases.next_page_token.as_ref().map_or("", |_| "There are more; raise --limit.\n");
+    columns(paint, &heading, &Vec::from_iter(releases.items.iter().map(row))) + more
+}
+
+/// The summary, and a command for each verb that the server allows this caller.
+pub(crate) fn details(release: &ReleaseView, server: &ReleaseServer) -> String {
+    let text = summary(release);
+    let Some(offers) = &release.verbs else { return text };
+    let mut commands = String::new();
+    for &verb in ReleaseVerb::ALL {
+        let offer = offers.get(verb);
+        if let (Some(ErrorCode::RoleMissing), Some(why)) = (offer.code, &offer.message) {
+            return format!("{text}\n{}\n", printable(why));
+        }
+        if offer.allowed {
+            let mut arguments = format!("{verb} {}", release.id);
+            if matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Retry) {
+                arguments += &format!(" --from-phase {}", release.phase);
+            }
+            commands += &format!("  {}\n", server.command(&arguments));
+        }
+    }
+    if commands.is_empty() { text } else { format!("{text}\nYou can:\n{commands}") }
+}
+
+pub(crate) fn progress(release: &ReleaseView) -> String {
+    printable(&format!("{}: {}", release.state, release.reason.message))
+}
+
+pub(crate) fn event(event: &ReleaseEvent) -> String {
+    let place = [&event.service, &event.stage].into_iter().flatten().map(String::as_str);
+    let place = Vec::from_iter(place).join("/");
+    let who = event.cluster.as_ref().or(event.by.as_ref()).map(|who| format!("{who} "));
+    let note = event.note.as_ref().map(|note| format!(": \"{note}\""));
+    let [who, note] = [who, note].map(Option::unwrap_or_default);
+    printable(&format!("{}  {place}  {who}{}{note}", event.time, event.message))
+}
+
+pub(crate) fn results(paint: Paint, results: &[ClusterResult]) -> String {
+    let row = |result: &ClusterResult| {
+        let reason = result.reason.as_ref().map(|reason| reason.message.as_str());
+        let why = reason.or(result.code.map(ErrorCode::title)).unwrap_or_default();
+        vec![cell(&result.cluster), cell(result.pods), cell(result.when), cell(why)]
+    };
+    columns(paint, &["CLUSTER", "PODS", "WHEN", ""], &Vec::from_iter(results.iter().map(row)))
+        + "\n"
+}
+
+pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
+    let about = |seconds: u32| format!("about {}", span(seconds.into()));
+    let production = if plan.production { " (PRODUCTION)" } else { "" };
+    let phases = Vec::from_iter(plan.phases.iter().map(|phase| format!("{phase}%"))).join(" → ");
+    let rollback =
+        plan.rollback.as_ref().map(|it| format!("to {}, {}", it.to_version, about(it.seconds)));
+    let head = paragraph([
+        format!("Launch:    {} {} in {}{production}", plan.service, plan.version, plan.stage),
+        format!("Phases:    {phases}, {}", about(plan.seconds)),
+        format!("Rollback:  {}", rollback.as_deref().unwrap_or("no earlier version")),
+    ]);
+    let rows = Vec::from_iter(plan.targets.iter().map(|target| {
+        vec![
+            cell(&target.cluster),
+            cell(target.from.as_deref().unwrap_or("-")),
+            cell(target.replicas),
+            cell(target.at_once),
+            cell(span(target.seconds.into())),
+            cell(if target.goes_first { "goes first" } else { "" }),
+        ]
+    }));
+    let table = columns(paint, &["CLUSTER", "FROM", "PODS", "AT ONCE", "TIME", ""], &rows);
+    let changes = paragraph(plan.changes.iter().flat_map(|it| change(it, plan.targets.len())));
+    let obstacles = plan.targets.iter().filter_map(|target| {
+        let reason = target.reason.as_ref()?;
+        let remedy = reason.remedy.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+        Some(format!("! {}: {}{remedy}", target.cluster, reason.message))
+    });
+    let others = plan.in_the_way.iter().map(|it| {
+        format!(
+            "! In the way: {} by {}, {} ({})",
+            it.version, it.launched.by, it.reason.label, it.id
+        )
+    });
+    format!("{head}{table}\n{changes}{}", paragraph(obstacles.chain(others)))
+}
+
+fn change(change: &PlannedChange, clusters: usize) -> Vec<String> {
+    let mut object = format!("{} {}", change.object.kind, change.object.name);
+    if change.clusters.len() < clusters {
+        object += &format!(" in {}", change.clusters.join(", "));
+    }
+    if change.path.is_empty() {
+        return vec![format!("+ {object}")];
+    }
+    let value = |value: &Option<Value>| value.as_ref().map_or("none".to_owned(), Value::to_string);
+    vec![
+        format!("~ {object}: {}", change.path),
+        format!("    {} → {}", value(&change.before), value(&change.after)),
+    ]
+}

@@ -1,0 +1,50 @@
+//! Refuses requests that a foreign web page could have caused.
+
+use std::sync::Arc;
+
+use http::header;
+use http::request::Parts;
+use http::uri::{Authority, Uri};
+
+use super::extract::header_text;
+use crate::{ErrorCode, Problem, ReleaseSettings};
+
+pub(super) fn allowed_hosts(settings: &ReleaseSettings, mut hosts: Vec<String>) -> Arc<[String]> {
+    let urls = settings.callback_url.iter().chain([&settings.public_url]);
+    hosts.extend(urls.filter_map(|url| Some(url.parse::<Uri>().ok()?.host()?.to_owned())));
+    hosts.extend(["localhost", "127.0.0.1", "[::1]"].map(String::from));
+    hosts.into()
+}
+
+fn authority(request: &Parts) -> &str {
+    let in_uri = request.uri.authority().map(Authority::as_str);
+    header_text(&request.headers, header::HOST).or(in_uri).unwrap_or_default()
+}
+
+/// Stops DNS rebinding, by which a foreign page reaches a server on loopback under its own name.
+pub(super) fn check_host(allowed: &[String], request: &Parts) -> Result<(), Problem> {
+    let authority = authority(request).parse::<Authority>();
+    let host = authority.as_ref().map_or("", Authority::host);
+    if allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(host)) {
+        return Ok(());
+    }
+    Err(Problem::new(ErrorCode::UnknownHost, format!("This server is not called {host:?}."))
+        .with_remedy("Use its public address, or add the name to --allowed-hosts."))
+}
+
+/// Stops cross-site request forgery. Browsers send at least one of the two headers with a write;
+/// other clients send neither.
+pub(super) fn check_site(request: &Parts) -> Result<(), Problem> {
+    let same_origin =
+        match (request.headers.get("sec-fetch-site"), request.headers.get(header::ORIGIN)) {
+            (Some(site), _) => site == "same-origin" || site == "none",
+            (None, Some(origin)) => Uri::try_from(origin.as_bytes())
+                .is_ok_and(|origin| origin.authority().is_some_and(|it| it == authority(request))),
+            (None, None) => true,
+        };
+    if same_origin || request.method.is_safe() {
+        return Ok(());
+    }
+    Err(Problem::new(ErrorCode::CrossSite, "A page of another site sent this request.")
+        .with_remedy("Open this server's own page and try again."))
+}

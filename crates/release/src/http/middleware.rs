@@ -1,0 +1,97 @@
+//! What happens to every request: guards, the size limit, error bodies, ETags, headers and metrics.
+
+use std::panic::AssertUnwindSafe;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{MatchedPath, Request, State};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use futures::{FutureExt, StreamExt};
+use http::request::Parts;
+use http::{HeaderValue, header};
+use tokio::time::{Instant, timeout_at};
+
+use super::extract::RequestId;
+use super::{Server, errors, etag, guard};
+use crate::ids::uuid_v7;
+use crate::{ErrorCode, Problem};
+
+const BODY_LIMIT: usize = 1 << 20;
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Set on every response that does not have its own.
+const HEADERS: [(&str, &str); 5] = [
+    (
+        "content-security-policy",
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+         connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
+    ),
+    ("x-content-type-options", "nosniff"),
+    ("referrer-policy", "same-origin"),
+    ("cache-control", "private, no-cache"),
+    ("vary", "Accept"),
+];
+
+pub(super) async fn handle(
+    State(server): State<Server>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let (started, id) = (Instant::now(), uuid_v7(server.releases.now()));
+    let method = request.method().clone();
+    let route = request.extensions().get::<MatchedPath>().cloned();
+    let route = route.as_ref().map_or("other", MatchedPath::as_str);
+    let known = request.headers().get(header::IF_NONE_MATCH).cloned();
+    request.extensions_mut().insert(RequestId(id.clone()));
+
+    let work = admit_and_run(server.clone(), request, next);
+    let response = if method.is_safe() {
+        AssertUnwindSafe(work).catch_unwind().await.ok()
+    } else {
+        // A change and its audit entry must finish even if the client hangs up.
+        tokio::spawn(work).await.ok()
+    };
+    let mut response = response.unwrap_or_else(|| errors::internal().into_response());
+    errors::write_body(&mut response, &id);
+    if method.is_safe() {
+        response = etag::apply(response, known.as_ref()).await;
+    }
+    let headers = response.headers_mut();
+    for (name, value) in HEADERS {
+        headers.entry(name).or_insert(HeaderValue::from_static(value));
+    }
+    headers.insert("x-request-id", id.parse().expect("a UUID is a valid header value"));
+
+    let status = response.status().as_u16();
+    server.metrics.observe(route, &method, status, started.elapsed());
+    tracing::debug!(request_id = id, %method, route, status, "request");
+    response
+}
+
+async fn admit_and_run(server: Server, request: Request, next: Next) -> Response {
+    let (mut parts, body) = request.into_parts();
+    match admit(&server, &parts, body).await {
+        Ok(body) => next.run(Request::from_parts(parts, body)).await,
+        Err(problem) => server.refuse(&mut parts, problem).await.into_response(),
+    }
+}
+
+async fn admit(server: &Server, request: &Parts, body: Body) -> Result<Body, Problem> {
+    guard::check_host(&server.hosts, request)?;
+    guard::check_site(request)?;
+    // PostgreSQL can't even compare such text.
+    if request.uri.path_and_query().is_some_and(|it| it.as_str().contains("%00")) {
+        return Err(Problem::new(ErrorCode::Unreadable, "The URL contains a NUL character."));
+    }
+    let incomplete = || Problem::new(ErrorCode::Unreadable, "The body did not arrive in full.");
+    let deadline = Instant::now() + BODY_TIMEOUT;
+    let (mut chunks, mut whole) = (body.into_data_stream(), Vec::new());
+    while let Some(chunk) = timeout_at(deadline, chunks.next()).await.map_err(|_| incomplete())? {
+        whole.extend_from_slice(&chunk.map_err(|_| incomplete())?);
+        if whole.len() > BODY_LIMIT {
+            return Err(Problem::new(ErrorCode::TooLarge, "The body is larger than 1 MiB."));
+        }
+    }
+    Ok(whole.into())
+}

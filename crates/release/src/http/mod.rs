@@ -1,0 +1,145 @@
+//! The HTTP server. `routes` lists the operations, for both the router and the OpenAPI document.
+//! Every request, including the page's, passes through `middleware`.
+
+mod audit;
+mod changes;
+mod cookies;
+mod errors;
+mod etag;
+mod extract;
+mod guard;
+mod metrics;
+mod middleware;
+mod openapi;
+mod query;
+mod reads;
+mod routes;
+mod sign_in;
+mod stream;
+mod text;
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::routing::get;
+use axum::serve::ListenerExt;
+use http::StatusCode;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+
+pub(crate) use query::Filters;
+pub use text::{printable, summary};
+
+use crate::Releases;
+use crate::access::{Access, AccessSettings};
+
+/// Who may call the server, and under which names.
+#[derive(Clone, Debug, Default)]
+pub struct ServerSettings {
+    pub access: AccessSettings,
+    /// Host names besides loopback and those of the public and callback URLs.
+    pub allowed_hosts: Vec<String>,
+}
+
+/// The HTTP interface of a release service. Clones share their state.
+#[derive(Clone)]
+pub struct Server {
+    pub releases: Releases,
+    access: Arc<Access>,
+    hosts: Arc<[String]>,
+    metrics: Arc<metrics::HttpMetrics>,
+    refusals: Arc<audit::RefusalLimit>,
+    stopping: watch::Sender<bool>,
+}
+
+impl Server {
+    /// A server without sign-in, for loopback.
+    pub fn new(releases: Releases) -> Self {
+        Self {
+            access: Arc::new(Access::open(releases.clone())),
+            hosts: guard::allowed_hosts(releases.settings(), Vec::new()),
+            metrics: Arc::default(),
+            refusals: Arc::default(),
+            stopping: watch::Sender::new(false),
+            releases,
+        }
+    }
+
+    /// A server that reaches its identity providers through `client`.
+    ///
+    /// # Errors
+    /// The first mistake in the access settings, with its place.
+    pub fn with(
+        releases: Releases,
+        settings: ServerSettings,
+        client: &outbound::Client,
+    ) -> Result<Self, String> {
+        Ok(Self {
+            access: Arc::new(Access::new(releases.clone(), settings.access, client)?),
+            hosts: guard::allowed_hosts(releases.settings(), settings.allowed_hosts),
+            ..Self::new(releases)
+        })
+    }
+
+    /// Whether callers have to authenticate.
+    pub fn requires_sign_in(&self) -> bool {
+        self.access.settings.requires_sign_in()
+    }
+
+    /// The label of the identity provider at which people sign in.
+    pub fn sign_in_provider(&self) -> Option<&str> {
+        self.access.provider().map(|(_, label)| label)
+    }
+
+    /// The API and the page.
+    pub fn router(&self) -> Router {
+        routes::router()
+            .merge(sign_in::router())
+            .fallback(errors::not_found)
+            .method_not_allowed_fallback(errors::method_not_allowed)
+            .layer(axum::middleware::from_fn_with_state(self.clone(), middleware::handle))
+            .with_state(self.clone())
+    }
+
+    /// `/healthz` and `/readyz`. Readiness depends on the database, but not on any cluster.
+    pub fn probes(&self) -> Router {
+        let server = self.clone();
+        let ready = async move || match server.releases.database().ping().await {
+            _ if *server.stopping.borrow() => {
+                (StatusCode::SERVICE_UNAVAILABLE, "stopping\n".to_owned())
+            }
+            Ok(()) => (StatusCode::OK, "ok\n".to_owned()),
+            Err(problem) => (StatusCode::SERVICE_UNAVAILABLE, format!("{}\n", problem.detail)),
+        };
+        Router::new().route("/healthz", get(async || "ok\n")).route("/readyz", get(ready))
+    }
+
+    /// Serves until `shutdown`, then ends the streams and finishes the requests in flight.
+    ///
+    /// # Errors
+    /// The listener is reachable from other machines although nobody has to sign in.
+    pub async fn serve(
+        &self,
+        listener: TcpListener,
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> io::Result<()> {
+        if !self.requires_sign_in() && !listener.local_addr()?.ip().is_loopback() {
+            return Err(io::Error::other("without sign-in the server listens on loopback only"));
+        }
+        let stopping = self.stopping.clone();
+        // Events are small, and must not wait for the previous one's acknowledgement.
+        let listener = listener.tap_io(|socket| drop(socket.set_nodelay(true)));
+        axum::serve(listener, self.router().into_make_service_with_connect_info::<SocketAddr>())
+            .with_graceful_shutdown(async move {
+                shutdown.await;
+                stopping.send_replace(true);
+            })
+            .await
+    }
+
+    async fn stopped(&self) {
+        let _ = self.stopping.subscribe().wait_for(|stopping| *stopping).await;
+    }
+}

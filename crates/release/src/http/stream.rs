@@ -1,0 +1,174 @@
+//! Server-sent events. Each stream reads the store from its own position and only when the client
+//! takes more, so nothing queues up for a slow client and any replica can resume it.
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::response::{IntoResponse, Response};
+use futures::{StreamExt, stream};
+use http::HeaderMap;
+use serde_json::json;
+use tokio::sync::broadcast::{self, error::RecvError};
+use tokio::time::{Instant, sleep_until};
+
+use super::extract::header_text;
+use super::{Server, text};
+use crate::access::Credential;
+use crate::model::ListQuery;
+use crate::{Caller, ErrorCode, LiveUpdate, Problem};
+
+pub(super) const EVENT_STREAM: &str = "text/event-stream";
+pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
+const PING_INTERVAL: Duration = Duration::from_secs(10);
+const MAX_STREAMS: i64 = 5_000;
+
+pub(super) async fn open(
+    server: Server,
+    caller: Caller,
+    query: ListQuery,
+    headers: &HeaderMap,
+) -> Result<Response, Problem> {
+    // A browser reconnects to the same URL, so the header wins over `after`.
+    let resumed = header_text(headers, "last-event-id").map(str::parse::<i64>).transpose();
+    let resumed = resumed
+        .map_err(|_| Problem::new(ErrorCode::Unreadable, "Last-Event-ID must be a number."))?;
+    let updates = server.releases.subscribe();
+    let position = match resumed.or(query.after) {
+        Some(position) => position,
+        None => server.releases.event_range().await?.1,
+    };
+    let others = server.metrics.streams.inc();
+    let subscriber = Subscriber {
+        credential: server.credential(headers),
+        query: ListQuery { limit: Some(200), page_token: None, ..query },
+        server,
+        caller,
+        updates,
+        position,
+        behind: true,
+        changed: None,
+        next_progress: Instant::now(),
+        next_ping: Instant::now(),
+    };
+    if others >= MAX_STREAMS {
+        let detail = format!("{MAX_STREAMS} streams are open already.");
+        return Err(Problem::new(ErrorCode::TooManyRequests, detail));
+    }
+    // With this id, a client that is cut off before its first event still resumes without a gap.
+    let start = stream::iter([format!("retry: 1000\nid: {position}\n\n")]);
+    let rest = stream::unfold(subscriber, |mut it| async { Some((it.next().await?, it)) });
+    let headers = [
+        ("content-type", EVENT_STREAM),
+        // These two keep proxies from buffering and compressing.
+        ("cache-control", "private, no-cache, no-transform"),
+        ("x-accel-buffering", "no"),
+    ];
+    Ok((headers, Body::from_stream(start.chain(rest).map(Ok::<_, Infallible>))).into_response())
+}
+
+struct Subscriber {
+    server: Server,
+    credential: Credential,
+    caller: Caller,
+    query: ListQuery,
+    updates: broadcast::Receiver<LiveUpdate>,
+    /// The last event that was sent or filtered out.
+    position: i64,
+    /// Whether the store may have events after `position`.
+    behind: bool,
+    /// The releases for the next `progress`. Empty if only workloads or clusters changed.
+    changed: Option<BTreeSet<String>>,
+    next_progress: Instant,
+    next_ping: Instant,
+}
+
+impl Subscriber {
+    /// The next frames. An error ends the stream; the client learns of it when it reconnects.
+    async fn next(&mut self) -> Option<String> {
+        loop {
+            tokio::select! { biased;
+                () = self.server.stopped() => return None,
+                () = sleep_until(self.next_ping) => {
+                    self.next_ping = Instant::now() + PING_INTERVAL;
+                    // Makes an idle stream check its credential too.
+                    self.behind = true;
+                    let data = json!({"time": self.server.releases.now()});
+                    return Some(format!("event: ping\ndata: {data}\n\n"));
+                }
+                () = sleep_until(self.next_progress), if self.changed.is_some() => {
+                    self.next_progress = Instant::now() + PROGRESS_INTERVAL;
+                    let data = json!({"releases": self.changed.take()});
+                    return Some(format!("event: progress\ndata: {data}\n\n"));
+                }
+                update = self.updates.recv() => match update {
+                    Ok(update) => self.note(update),
+                    // Only progress was lost. Stored events continue from `position`.
+                    Err(RecvError::Lagged(_)) => {
+                        self.updates = self.updates.resubscribe();
+                        self.behind = true;
+                        return Some(self.reset());
+                    }
+                    Err(RecvError::Closed) => return None,
+                },
+                () = std::future::ready(()), if self.behind => {
+                    let frames = self.read_events().await.ok()?;
+                    if !frames.is_empty() {
+                        return Some(frames);
+                    }
+                }
+            }
+        }
+    }
+
+    fn note(&mut self, update: LiveUpdate) {
+        let wants = |filter: &[String], name| filter.is_empty() || filter.contains(name);
+        match update {
+            LiveUpdate::Events => self.behind = true,
+            LiveUpdate::Release { id, service, stage } => {
+                if self.caller.permissions.may_view(&service, Some(&stage))
+                    && wants(&self.query.release, &id)
+                    && wants(&self.query.service, &service)
+                    && wants(&self.query.stage, &stage)
+                {
+                    self.changed.get_or_insert_default().insert(id);
+                }
+            }
+            LiveUpdate::Fleet => {
+                if self.query.release.is_empty() {
+                    self.changed.get_or_insert_default();
+                }
+            }
+        }
+    }
+
+    async fn read_events(&mut self) -> Result<String, Problem> {
+        let (oldest, newest) = self.server.releases.event_range().await?;
+        // The events were pruned, or the database was restored from a backup.
+        if !(oldest - 1..=newest).contains(&self.position) {
+            self.position = newest;
+            return Ok(self.reset());
+        }
+        self.query.after = Some(self.position);
+        let page = self.server.releases.events(&self.caller, &self.query).await?;
+        // After the read, so that nothing newer than a revocation gets out.
+        self.server.access.authenticate(&self.credential, self.caller.through).await?;
+        self.behind = page.next_page_token.is_some();
+        let last = page.items.last().map_or(self.position, |event| event.number);
+        self.position = if self.behind { last } else { last.max(newest) };
+        let frames =
+            page.items.iter().map(|it| format!("id: {}\ndata: {}\n\n", it.number, text::json(it)));
+        Ok(frames.collect())
+    }
+
+    fn reset(&self) -> String {
+        format!("event: reset\nid: {}\ndata: {{}}\n\n", self.position)
+    }
+}
+
+impl Drop for Subscriber {
+    fn drop(&mut self) {
+        self.server.metrics.streams.dec();
+    }
+}

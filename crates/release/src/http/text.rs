@@ -1,0 +1,46 @@
+//! Bodies as JSON, and as plain text for chat and terminals.
+
+use serde::Serialize;
+
+use crate::model::{ReleaseState, ReleaseView, StateReason};
+
+pub(super) fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("the model has only string keys")
+}
+
+/// Blanks out the characters with which a note could control a terminal or fake another line.
+pub fn printable(line: &str) -> String {
+    let reorders = |it| matches!(it, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    line.replace(|it: char| it.is_control() || reorders(it), " ")
+}
+
+/// A release in a few lines: its state, the reason, each cluster, and the link.
+pub fn summary(release: &ReleaseView) -> String {
+    let ReleaseView { service, stage, version, state, reason, launched, .. } = release;
+    let from = release.from.as_ref().map(|from| format!("{from} → ")).unwrap_or_default();
+    let state = release.outcome.map_or(state.name(), |outcome| outcome.name());
+    let mut lines = vec![format!("{service} in {stage}, {from}{version}: {state}")];
+    lines.extend(explain(reason, ""));
+    for target in &release.targets {
+        lines.push(format!(
+            "  {}: {}; {} of {} Pods updated, {} ready",
+            target.cluster,
+            target.reason.label,
+            target.updated_replicas,
+            target.replicas,
+            target.ready_replicas
+        ));
+        if target.state <= ReleaseState::Silent && target.reason != *reason {
+            lines.extend(explain(&target.reason, "    "));
+        }
+    }
+    let note = release.note.as_ref().map(|note| format!(": \"{note}\"")).unwrap_or_default();
+    lines.push(format!("Launched by {} at {}{note}", launched.by, launched.at));
+    lines.push(release.url.clone());
+    lines.iter().map(|line| printable(line) + "\n").collect()
+}
+
+fn explain(reason: &StateReason, indent: &str) -> impl Iterator<Item = String> {
+    let lines = [&reason.message].into_iter().chain(&reason.remedy).chain(&reason.command);
+    lines.map(move |line| format!("{indent}{line}"))
+}

@@ -1,0 +1,101 @@
+//! Roles, API tokens, and pages of the audit trail.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{AuditEntry, AuditOutcome, Moment, named_enum};
+
+named_enum! {
+    /// What somebody may do. Each role includes those before it.
+    AccessRole {
+        View = "view",
+        Release = "release",
+        Admin = "admin",
+    }
+}
+
+/// A role for some services and stages. A name that ends in `*` is a prefix.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RoleGrant {
+    pub role: AccessRole,
+    /// All services if left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub services: Option<Vec<String>>,
+    /// All stages if left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stages: Option<Vec<String>>,
+}
+
+/// Who the caller is.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct CallerView {
+    pub name: String,
+    pub roles: Vec<RoleGrant>,
+    /// When the session or token ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<Moment>,
+}
+
+/// A request for a new API token.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewToken {
+    /// The audit trail shows it as `token:NAME`.
+    pub name: String,
+    pub roles: Vec<RoleGrant>,
+    /// In 90 days by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<Moment>,
+}
+
+/// An API token.
+#[derive(Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TokenView {
+    pub id: String,
+    pub name: String,
+    /// Who created it.
+    pub owner: String,
+    pub roles: Vec<RoleGrant>,
+    pub expires: Moment,
+    /// Accurate to an hour.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_used: Option<Moment>,
+    /// Only in the first response to its creation. The server keeps a hash.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
+}
+
+/// The filters of the audit trail.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct AuditQuery {
+    pub q: Option<String>,
+    pub by: Vec<String>,
+    pub service: Vec<String>,
+    pub stage: Vec<String>,
+    pub release: Vec<String>,
+    pub since: Option<Moment>,
+    pub outcome: Vec<AuditOutcome>,
+    pub limit: Option<u32>,
+    pub page_token: Option<String>,
+}
+
+/// One page of the audit trail, newest first.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AuditPage {
+    pub items: Vec<AuditEntry>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_page_token: Option<String>,
+    pub counts: AuditCounts,
+}
+
+/// How many entries of each outcome match the other filters, up to 1,000.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct AuditCounts {
+    pub done: u32,
+    pub refused: u32,
+    pub failed: u32,
+}

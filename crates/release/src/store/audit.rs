@@ -1,0 +1,122 @@
+//! Reads the audit trail.
+
+use super::events::Order;
+use super::{Database, Row, Sql};
+use crate::Problem;
+use crate::model::{
+    AccessRole, AuditCounts, AuditEntry, AuditOutcome, AuditQuery, ListQuery, Listing, RoleGrant,
+    Through,
+};
+
+const SEARCHED: &[&str] = &[
+    "actor",
+    "verb",
+    "service",
+    "stage",
+    "cluster",
+    "before",
+    "after",
+    "note",
+    "message",
+    "request_id",
+];
+
+impl Database {
+    /// One page of the entries that `grants` may see, newest first.
+    pub(crate) async fn audit_entries(
+        &self,
+        grants: &[RoleGrant],
+        query: &AuditQuery,
+    ) -> Result<Listing<AuditEntry>, Problem> {
+        let outcomes: Vec<String> = query.outcome.iter().map(ToString::to_string).collect();
+        let sql = Sql::new("SELECT * FROM audit WHERE 1 = 1").any_of("outcome", &outcomes);
+        let (limit, page_token) = (query.limit, query.page_token.clone());
+        let page = ListQuery { limit, page_token, ..ListQuery::default() };
+        let sql = filter(sql, grants, query);
+        self.page(sql, "number", Order::NewestFirst, &page, |row| read(row).map(Some)).await
+    }
+
+    pub(crate) async fn audit_counts(
+        &self,
+        grants: &[RoleGrant],
+        query: &AuditQuery,
+    ) -> Result<AuditCounts, Problem> {
+        let mut counts = AuditCounts::default();
+        for (outcome, count) in [
+            (AuditOutcome::Done, &mut counts.done),
+            (AuditOutcome::Refused, &mut counts.refused),
+            (AuditOutcome::Failed, &mut counts.failed),
+        ] {
+            let sql = Sql::new("SELECT COUNT(*) AS n FROM (SELECT 1 FROM audit WHERE outcome = ?");
+            let sql = filter(sql.bind(outcome.name()), grants, query).push(" LIMIT 1000) AS found");
+            if let Some(row) = self.fetch(sql).await?.first() {
+                *count = row.get::<i64>("n")? as u32;
+            }
+        }
+        Ok(counts)
+    }
+}
+
+fn filter(sql: Sql, grants: &[RoleGrant], query: &AuditQuery) -> Sql {
+    visible(sql, grants)
+        .push(" AND time >= ?")
+        .bind(query.since.unwrap_or_default())
+        .any_of("actor", &query.by)
+        .any_of("service", &query.service)
+        .any_of("stage", &query.stage)
+        .any_of("release_id", &query.release)
+        .contains(SEARCHED, query.q.as_deref())
+}
+
+/// Entries without a service, such as sign-ins and tokens, are for administrators.
+fn visible(mut sql: Sql, grants: &[RoleGrant]) -> Sql {
+    if grants.iter().any(|grant| grant.role == AccessRole::Admin) {
+        return sql;
+    }
+    sql = sql.push(" AND (1 = 0");
+    for grant in grants {
+        sql = sql.push(" OR (service IS NOT NULL");
+        sql = matching(sql, "service", grant.services.as_deref());
+        sql = matching(sql, "stage", grant.stages.as_deref()).push(")");
+    }
+    sql.push(")")
+}
+
+fn matching(sql: Sql, column: &'static str, patterns: Option<&[String]>) -> Sql {
+    let Some(patterns) = patterns else { return sql };
+    let mut sql = sql.push(" AND (").push(column).push(" IS NULL");
+    for pattern in patterns {
+        sql = match pattern.strip_suffix('*') {
+            Some(prefix) => sql
+                .push(" OR substr(")
+                .push(column)
+                .push(", 1, length(?)) = ?")
+                .bind(prefix)
+                .bind(prefix),
+            None => sql.push(" OR ").push(column).push(" = ?").bind(pattern),
+        };
+    }
+    sql.push(")")
+}
+
+fn read(row: &Row) -> Result<AuditEntry, Problem> {
+    Ok(AuditEntry {
+        number: row.get("number")?,
+        time: row.get("time")?,
+        by: row.get("actor")?,
+        through: Through::from_name(&row.get::<String>("through")?).unwrap_or(Through::Api),
+        verb: row.get("verb")?,
+        service: row.get("service")?,
+        stage: row.get("stage")?,
+        cluster: row.get("cluster")?,
+        release: row.get("release_id")?,
+        before: row.get("before")?,
+        after: row.get("after")?,
+        note: row.get("note")?,
+        message: row.get("message")?,
+        outcome: AuditOutcome::from_name(&row.get::<String>("outcome")?)
+            .unwrap_or(AuditOutcome::Failed),
+        request_id: row.get("request_id")?,
+        address: row.get("address")?,
+    })
+}

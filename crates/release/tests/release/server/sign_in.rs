@@ -1,0 +1,95 @@
+//! OpenID Connect for people and for CI.
+
+use serde_json::{Value, json};
+
+use super::provider::{Provider, encode};
+use super::{Reply, TestApi, databases};
+
+pub(super) fn cookie(reply: &Reply) -> [(&str, &str); 1] {
+    [("cookie", reply.header("set-cookie").split(';').next().unwrap())]
+}
+
+async fn sign_in(api: &TestApi, claims: Value, added_to_state: &str) -> Reply {
+    let start = api.send("", "GET /auth/start?next=/audit", &[], "").await;
+    let back = api.provider.authorize(start.header("location"), claims);
+    api.send("", &format!("GET {back}{added_to_state}"), &cookie(&start), "").await
+}
+
+#[tokio::test]
+async fn a_person_signs_in_returns_to_their_page_and_signs_out() {
+    for database in databases().await {
+        let api = TestApi::on(database).await;
+        let claims = json!({"email": "oncall@example.com", "groups": ["staff", "oncall"]});
+        let session = sign_in(&api, claims, "").await;
+        assert_eq!(session.header("location"), "/audit");
+        let set = session.header("set-cookie");
+        assert!(set.starts_with("__Host-") && set.ends_with("HttpOnly; SameSite=Lax; Secure"));
+        let me = api.send("", "GET /v1/me", &cookie(&session), "").await;
+        assert_eq!(
+            (me.text("name"), &me.body["roles"]),
+            ("oncall@example.com", &json!([{"role": "release"}]))
+        );
+
+        let left = api.send("", "POST /auth/sign-out", &cookie(&session), "").await;
+        assert_eq!(api.audited(&left).await[0]["by"], "oncall@example.com");
+        assert_eq!(api.send("", "GET /v1/me", &cookie(&session), "").await.status, 401);
+    }
+}
+
+#[tokio::test]
+async fn a_sign_in_needs_its_state_its_nonce_and_a_role() {
+    let api = TestApi::start().await;
+    for (claims, added_to_state, code) in [
+        (json!({"groups": "oncall"}), "0", "SignInRequired"),
+        (json!({"groups": "oncall", "nonce": "other"}), "", "SignInRequired"),
+        (json!({"groups": "staff"}), "", "RoleMissing"),
+    ] {
+        let refused = sign_in(&api, claims, added_to_state).await;
+        assert!(
+            refused.header("location").starts_with(&format!("/sign-in?error={code}")),
+            "{refused:?}"
+        );
+        assert!(!refused.headers.contains_key("set-cookie"));
+        assert_eq!(api.audited(&refused).await[0]["outcome"], "refused");
+    }
+}
+
+#[tokio::test]
+async fn a_bearer_token_needs_our_issuer_audience_and_time_and_a_binding() {
+    let api = TestApi::start().await;
+    let (token, now) = (|claims| api.provider.token(&claims), api.provider.now);
+    let valid = token(json!({"groups": "oncall"}));
+    let with_algorithm = |name| {
+        let header = encode(json!({"alg": name, "kid": "1"}).to_string());
+        format!("{header}.{}", valid.split_once('.').unwrap().1)
+    };
+    for (index, (token, status)) in [
+        (valid.clone(), 200),
+        (token(json!({"email": "admin@example.com", "aud": ["other", "sluice"]})), 200),
+        (token(json!({"email": "admin@example.com", "email_verified": false})), 403),
+        (token(json!({"repository": "shop/search", "ref": "feature"})), 403),
+        (token(json!({"aud": "other"})), 401),
+        (token(json!({"aud": null})), 401),
+        (token(json!({"iss": "https://other.invalid"})), 401),
+        (token(json!({"exp": now - 61})), 401),
+        (token(json!({"exp": null})), 401),
+        (token(json!({"nbf": now + 3000})), 401),
+        (with_algorithm("none"), 401),
+        (with_algorithm("HS256"), 401),
+        (Provider::new(api.rig.releases.now()).token(&json!({"groups": "oncall"})), 401),
+    ]
+    .iter()
+    .enumerate()
+    {
+        assert_eq!(
+            api.send(token, "GET /v1/clusters", &[], "").await.status,
+            *status,
+            "case {index}"
+        );
+    }
+
+    let ci = token(json!({"repository": "shop/search", "ref": "main", "run_id": 4711}));
+    let request = api.planned("search", "v1").await.to_string();
+    let launched = &api.send(&ci, "POST /v1/releases", &[], &request).await.body["launched"];
+    assert_eq!([&launched["by"], &launched["through"], &launched["run"]], ["1234", "ci", "4711"]);
+}
