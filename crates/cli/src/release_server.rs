@@ -91,6 +91,9 @@ impl From<ClientError> for Failure {
             ErrorCode::ReleaseInTheWay => Some("Finish it first, or add --supersede."),
             ErrorCode::PlanChanged => Some("Run the command again to see the new plan."),
             ErrorCode::NoteRequired => Some("Add --note."),
+            _ if problem.errors.iter().any(|error| error.pointer == "/images") => {
+                Some("Give --image NAME=IMAGE for each entry under `images` that the service uses.")
+            }
             _ => problem.remedy.as_deref(),
         };
         let mut message = printable(&format!("{} ({})", problem.detail, problem.code));

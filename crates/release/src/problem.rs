@@ -56,7 +56,6 @@ error_codes! {
     NotLatest 409 "A newer release was launched",
     NotFailed 409 "There is nothing to retry",
     Finished 409 "The release is over",
-    RequestRunning 409 "The first request with this key is still running",
     PreconditionFailed 412 "The release has changed",
     TooLarge 413 "The request is too large",
     UnknownHost 421 "The host name is not allowed",

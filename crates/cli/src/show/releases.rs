@@ -77,7 +77,8 @@ pub(crate) fn progress(release: &ReleaseView) -> String {
 pub(crate) fn event(event: &ReleaseEvent) -> String {
     let place = [&event.service, &event.stage].into_iter().flatten().map(String::as_str);
     let place = Vec::from_iter(place).join("/");
-    let who = event.cluster.as_ref().or(event.by.as_ref()).map(|who| format!("{who} "));
+    let cluster = event.cluster.as_ref().map(|cluster| format!("{cluster}: "));
+    let who = cluster.or(event.by.as_ref().map(|by| format!("{by} ")));
     let note = event.note.as_ref().map(|note| format!(": \"{note}\""));
     let [who, note] = [who, note].map(Option::unwrap_or_default);
     printable(&format!("{}  {place}  {who}{}{note}", event.time, event.message))

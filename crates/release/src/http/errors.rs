@@ -86,7 +86,6 @@ fn advice(code: ErrorCode) -> &'static str {
         NotLatest => "Roll back the newer release, or launch the version you want.",
         NotFailed => "The release's reason says what it waits for.",
         Finished => "Launch a new one.",
-        RequestRunning => "Send the request again in a moment.",
         TooLarge => "A body may have 1 MiB.",
         UnknownHost => "Use the server's public address, or add the name to --allowed-hosts.",
         InvalidRequest => "The list of errors points to the field.",

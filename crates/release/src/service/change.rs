@@ -375,7 +375,7 @@ pub(crate) async fn save(
 }
 
 async fn known_version(tx: &mut Tx, request: &LaunchRequest) -> Result<ResolvedVersion, Problem> {
-    let remedy = "Name a known version, or send bedrock and images.";
+    let remedy = "Name a known version, or give its bedrock.yaml and images.";
     if !request.images.is_empty() || request.git.is_some() || request.title.is_some() {
         return Err(Problem::invalid(
             "/bedrock",

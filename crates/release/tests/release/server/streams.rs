@@ -40,7 +40,7 @@ async fn register(rig: &Rig, versions: std::ops::Range<u32>) {
 
 #[tokio::test]
 async fn two_hundred_streams_neither_miss_nor_repeat_an_event_across_restarts() {
-    let mut rig = Rig::start(CLUSTERS).await;
+    let mut rig = Rig::start(&[]).await;
     // The socket outlives each server, so that no other test can take its port.
     let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().into_std().unwrap();
     let url = format!("http://{}", socket.local_addr().unwrap());
