@@ -49,8 +49,8 @@ pub fn generated_files() -> Vec<(String, String)> {
         .collect()
 }
 
-/// Limits in a schema are floats in the typed CRD; `minimum: 0` reads better than `0.0`.
-fn whole_numbers(value: &mut Value) {
+/// Turns `5.0` into `5`. Limits in the typed CRD are floats, and templates print numbers that way.
+pub(crate) fn whole_numbers(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(whole_numbers),
         Value::Object(map) => map.values_mut().for_each(whole_numbers),

@@ -1,5 +1,6 @@
 //! Parses YAML and JSON manifests into raw values, reporting errors with line and column.
 
+use serde::de::IgnoredAny;
 use serde_json::Value;
 use thiserror::Error;
 
@@ -17,14 +18,50 @@ pub enum ParseError {
     NotAnObject { position: usize, found: &'static str },
 }
 
-/// All objects of a file, in order: several documents, and the items of a `List`.
+/// A part of a file that is valid YAML by itself.
+#[derive(Debug, Clone, Copy)]
+pub struct FilePart<'a> {
+    pub text: &'a str,
+    before: &'a str,
+}
+
+impl FilePart<'_> {
+    /// Converts a line and column of this part to those of the file.
+    pub fn in_file(&self, (line, column): (usize, usize)) -> (usize, usize) {
+        let shared = self.before.rsplit('\n').next().filter(|_| line == 1).unwrap_or_default();
+        (line + self.before.matches('\n').count(), column + shared.chars().count())
+    }
+}
+
+/// Splits JSON objects that follow one another, as `jq` prints them. Any other text is one part.
+pub fn parts(text: &str) -> Vec<FilePart<'_>> {
+    let is_object = |at: usize| text[at..].trim_start().starts_with('{');
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    let (mut parts, mut start) = (Vec::new(), 0);
+    while is_object(start)
+        && matches!(values.next(), Some(Ok(_)))
+        && is_object(values.byte_offset())
+    {
+        let end = values.byte_offset();
+        parts.push(FilePart { text: &text[start..end], before: &text[..start] });
+        start = end;
+    }
+    parts.push(FilePart { text: &text[start..], before: &text[..start] });
+    parts
+}
+
+/// All objects of a file, in order: its documents, and the items of a `List` or a typed list.
 ///
-/// Reads what `kubectl` reads: YAML 1.1 booleans and octal numbers (`defaultMode: 0644`) included,
-/// duplicate keys refused. Empty documents are skipped.
+/// Reads what `kubectl` reads: YAML 1.1 booleans, octal numbers (`defaultMode: 0644`) and `5.0` for 5
+/// included, duplicate keys refused. Empty documents are skipped.
 pub fn parse(yaml: &str) -> Result<Vec<Value>, ParseError> {
-    let options = serde_saphyr::options! { legacy_octal_numbers: true, with_snippet: false };
-    let documents: Vec<Value> = serde_saphyr::from_multiple_with_options(yaml, options)
-        .map_err(|error| malformed(&error))?;
+    let mut documents: Vec<Value> = Vec::new();
+    for part in parts(yaml) {
+        let options = serde_saphyr::options! { legacy_octal_numbers: true, with_snippet: false };
+        let read = serde_saphyr::from_multiple_with_options(part.text, options);
+        documents.append(&mut read.map_err(|error| malformed(&error, part))?);
+    }
+    documents.iter_mut().for_each(crate::crds::whole_numbers);
     let mut objects = Vec::new();
     for (index, document) in documents.into_iter().enumerate() {
         let found = match &document {
@@ -41,18 +78,21 @@ pub fn parse(yaml: &str) -> Result<Vec<Value>, ParseError> {
 }
 
 fn flatten(object: Value, objects: &mut Vec<Value>) {
-    let is_list = object.get("kind").and_then(Value::as_str) == Some("List");
-    match object.get("items").and_then(Value::as_array) {
-        Some(items) if is_list => {
-            for item in items {
-                flatten(item.clone(), objects);
-            }
+    let listed = object["kind"].as_str().and_then(|kind| kind.strip_suffix("List"));
+    let (Some(kind), Some(items)) = (listed, object["items"].as_array()) else {
+        return objects.push(object);
+    };
+    for mut item in items.iter().cloned() {
+        // The API server omits both fields in the items of a typed list.
+        if let Some(fields) = item.as_object_mut().filter(|_| !kind.is_empty()) {
+            fields.entry("kind").or_insert_with(|| kind.into());
+            fields.entry("apiVersion").or_insert_with(|| object["apiVersion"].clone());
         }
-        _ => objects.push(object),
+        flatten(item, objects);
     }
 }
 
-fn malformed(error: &serde_saphyr::Error) -> ParseError {
+fn malformed(error: &serde_saphyr::Error, part: FilePart<'_>) -> ParseError {
     let whole = error.to_string();
     let Some(place) = error.location() else { return ParseError::Refused(whole) };
     // The library repeats the place at the end of its message.
@@ -60,15 +100,21 @@ fn malformed(error: &serde_saphyr::Error) -> ParseError {
         Some(end) if whole[end..].contains("column") => whole[..end].to_owned(),
         _ => whole,
     };
+    let (line, column) = (place.line() as usize, place.column() as usize);
+    let source = part.text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
     // The library's advice is meant for programmers, not for the manifest's author.
     let message = match message.split_once(", set DuplicateKeyPolicy") {
         Some((said, _)) => format!("{said}; keep one of the two"),
         None if message.starts_with("budget breached") => {
             format!("is too deep, too large or has too many aliases ({message})")
         }
+        None if source.contains("{{") => {
+            format!("{message}; if this is a Helm template, render it first with `helm template`")
+        }
         None => message,
     };
-    ParseError::Malformed { line: place.line(), column: place.column(), message }
+    let (line, column) = part.in_file((line, column));
+    ParseError::Malformed { line: line as u64, column: column as u64, message }
 }
 
 #[cfg(test)]
@@ -116,7 +162,36 @@ mod tests {
         refuse("a: 1\n---\nhello\n", "document 2 is a single value");
     }
 
+    #[test]
+    fn items_of_a_typed_list_get_its_kind() {
+        check(
+            "{apiVersion: apps/v1, kind: DeploymentList, items: [{spec: {replicas: 5.0}}]}",
+            &[json!({"apiVersion": "apps/v1", "kind": "Deployment", "spec": {"replicas": 5}})],
+        );
+        check("kind: AccessList", &[json!({"kind": "AccessList"})]);
+    }
+
+    #[test]
+    fn an_error_in_a_later_json_object_has_its_place_in_the_file() {
+        refuse("{}\n{} {\"a\": 1, \"a\": 2}", "line 2, column 13: duplicate");
+    }
+
+    #[test]
+    fn an_unrendered_template_is_recognized() {
+        let error = parse("name: {{ .Release.Name }}\n").unwrap_err().to_string();
+        assert!(error.contains("helm template"), "{error}");
+    }
+
     proptest::proptest! {
+        #[test]
+        fn json_objects_may_follow_one_another(
+            texts in proptest::collection::vec("[a-zé{}\"\n ]{0,6}", 1..4),
+            gap in "[ \n]{0,2}",
+        ) {
+            let objects: Vec<Value> = texts.iter().map(|text| json!({"a": text})).collect();
+            check(&objects.iter().map(Value::to_string).collect::<Vec<_>>().join(&gap), &objects);
+        }
+
         #[test]
         fn no_text_makes_it_panic(text in "[ a-z:\\-\\[\\]{}&*!#|>'\"%@`\n\t0-9]{0,80}") {
             let _ = parse(&text);

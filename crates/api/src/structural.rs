@@ -7,25 +7,34 @@ use serde_json::{Map, Value};
 
 use crate::finding::Finding;
 
-/// Checks `metadata`-less parts of an object against its `openAPIV3Schema`.
+/// How the message about an unknown field begins.
+pub const UNKNOWN_FIELD: &str = "is not a field of this resource and would be dropped";
+
+/// Checks an object against its `openAPIV3Schema`, except for `metadata`, which the schema does not
+/// describe, and `status`, which the API server drops from a manifest.
 pub fn check(object: &Value, schema: &Value) -> Vec<Finding> {
-    let mut findings = Vec::new();
     let Some(map) = object.as_object() else {
         return vec![Finding::error("", format!("must be an object, but is {}", kind_of(object)))];
     };
-    let known = ["apiVersion", "kind", "metadata"];
+    let known = ["apiVersion", "kind", "metadata", "status"];
     let rest: Map<String, Value> = map
         .iter()
         .filter(|(key, _)| !known.contains(&key.as_str()))
         .map(|(key, value)| (key.clone(), value.clone()))
         .collect();
-    walk(&Value::Object(rest), schema, "", &mut findings);
+    check_field(&Value::Object(rest), schema, "")
+}
+
+/// Checks the value at `path` against its schema.
+pub fn check_field(value: &Value, schema: &Value, path: &str) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    walk(value, schema, path, &mut findings);
     findings
 }
 
 fn walk(value: &Value, schema: &Value, path: &str, out: &mut Vec<Finding>) {
     if schema["x-kubernetes-int-or-string"] == true {
-        if !(value.is_i64() || value.is_u64() || value.is_f64() || value.is_string()) {
+        if !(value.is_number() || value.is_string() || value.is_null()) {
             out.push(Finding::error(path, wrong("a number or a string", value)));
         }
         return;
@@ -64,7 +73,12 @@ fn walk(value: &Value, schema: &Value, path: &str, out: &mut Vec<Finding>) {
                 "boolean" => "true or false",
                 other => other,
             };
-            out.push(Finding::error(path, wrong(wanted, value)));
+            let mut message = wrong(wanted, value);
+            if let Some(text) = value.as_str().filter(|_| schema["properties"]["type"].is_object())
+            {
+                message.push_str(&format!("; write `{{type: {text}}}`"));
+            }
+            out.push(Finding::error(path, message));
         }
     }
 }
@@ -84,7 +98,7 @@ fn object(map: &Map<String, Value>, schema: &Value, path: &str, out: &mut Vec<Fi
         } else if schema["additionalProperties"].is_object() {
             walk(value, &schema["additionalProperties"], &path, out);
         } else if schema["x-kubernetes-preserve-unknown-fields"] != true {
-            let mut message = "is not a field of this resource and would be dropped".to_owned();
+            let mut message = UNKNOWN_FIELD.to_owned();
             if let Some(near) = nearest(key, properties.keys()) {
                 message.push_str(&format!("; did you mean {near:?}?"));
             }
@@ -136,6 +150,9 @@ fn wrong(wanted: &str, value: &Value) -> String {
             message.push_str("; begin each entry with a dash, as in `- name: …`");
         }
         ("a whole number", Value::String(text)) if text.parse::<i64>().is_ok() => {
+            message.push_str("; leave out the quotes");
+        }
+        ("true or false", Value::String(text)) if text.parse::<bool>().is_ok() => {
             message.push_str("; leave out the quotes");
         }
         ("a string", Value::Number(_) | Value::Bool(_)) => {

@@ -90,6 +90,15 @@ impl IntOrPercent {
     }
 }
 
+/// The Pods of a step in a workload that had `initial` replicas when its release began. `share` is the step's
+/// size for a number of replicas.
+///
+/// A step that left Pods on the stable revision at first still leaves one after a scale-down.
+pub fn step_size(share: impl Fn(u32) -> u32, replicas: u32, initial: Option<u32>) -> u32 {
+    let partial = initial.is_some_and(|pods| share(pods) < pods);
+    share(replicas).min(replicas.saturating_sub(partial.into()))
+}
+
 impl std::fmt::Display for IntOrPercent {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

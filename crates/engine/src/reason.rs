@@ -157,6 +157,20 @@ impl Reason {
         matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
     }
 
+    /// Whether a block lasts until somebody changes an object, so that waiting is pointless.
+    pub fn needs_person(self) -> bool {
+        matches!(
+            self,
+            Self::BudgetNeverAllows
+                | Self::AmbiguousBudget
+                | Self::OwnedByAnother
+                | Self::CannotHold
+                | Self::HoldLost
+                | Self::LeakFound
+                | Self::WorkloadPaused
+        )
+    }
+
     /// Whether Pods are due for an update and something outside the rollout prevents it.
     pub fn blocks(self) -> bool {
         matches!(

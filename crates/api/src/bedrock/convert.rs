@@ -45,12 +45,7 @@ pub fn engine_rollout(
             UnhealthyPodPolicy::Report => engine::world::UnhealthyPods::Report,
             UnhealthyPodPolicy::Replace => engine::world::UnhealthyPods::Replace,
         },
-        version_leak: match spec.version_leak.unwrap_or_default() {
-            VersionLeakPolicy::Ignore => engine::front::statefulset_rollout::VersionLeak::Ignore,
-            VersionLeakPolicy::Report => engine::front::statefulset_rollout::VersionLeak::Report,
-            VersionLeakPolicy::Pause => engine::front::statefulset_rollout::VersionLeak::Pause,
-            VersionLeakPolicy::Prevent => engine::front::statefulset_rollout::VersionLeak::Prevent,
-        },
+        version_leak: spec.version_leak.unwrap_or_default().into(),
         desired_hash: desired.hash().to_owned(),
         replicas: spec.statefulset.replicas().map(narrow),
         channel: spec.channel().map(str::to_owned),
@@ -320,6 +315,17 @@ pub fn selector(selector: Option<&Value>) -> String {
 /// Clamps a Pod count to the range of `u32`.
 fn narrow(number: i64) -> u32 {
     u32::try_from(number.max(0)).unwrap_or(u32::MAX)
+}
+
+impl From<VersionLeakPolicy> for engine::front::statefulset_rollout::VersionLeak {
+    fn from(policy: VersionLeakPolicy) -> Self {
+        match policy {
+            VersionLeakPolicy::Ignore => Self::Ignore,
+            VersionLeakPolicy::Report => Self::Report,
+            VersionLeakPolicy::Pause => Self::Pause,
+            VersionLeakPolicy::Prevent => Self::Prevent,
+        }
+    }
 }
 
 #[cfg(test)]

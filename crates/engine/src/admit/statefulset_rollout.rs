@@ -71,14 +71,9 @@ fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String>
     if let Some(hold) = room.hold.filter(|hold| hold.reason().blocks()) {
         warnings.push(format!("will be blocked: {hold}"));
     }
+    // Validation of the manifest warns of OrderedReady.
     let pacing = room.pacing.filter(|_| workload.management == PodManagement::Parallel);
     warnings.extend(pacing.map(|pacing| pacing.to_string()));
-    if workload.management == PodManagement::OrderedReady {
-        warnings.push(
-            "podManagementPolicy OrderedReady: Pods are updated one at a time whatever the budget allows"
-                .to_owned(),
-        );
-    }
     let moved = account.moved();
     let two = world.status.stable_revision != world.status.update_revision;
     let lower =

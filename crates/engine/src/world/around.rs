@@ -40,6 +40,17 @@ pub enum BudgetLimit {
     Unset,
 }
 
+impl BudgetLimit {
+    /// How many of `expected` Pods must stay healthy. Kubernetes rounds both percentages up.
+    pub fn needed(self, expected: u32) -> u32 {
+        match self {
+            Self::MaxUnavailable(limit) => expected - limit.of(expected),
+            Self::MinAvailable(limit) => limit.of(expected),
+            Self::Unset => expected,
+        }
+    }
+}
+
 impl std::fmt::Display for BudgetLimit {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {

@@ -19,7 +19,10 @@ pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Fin
         out.push(Finding::error(STEPS, "The number of Canary.Steps cannot be empty"));
         return;
     }
-    let limit = if view.is_in_batches() { rules.partition_percent_limit } else { 100 };
+    let has_traffic = !view.list(&format!("{CANARY}.trafficRoutings")).is_empty();
+    // The limit keeps enough stable Pods for routed traffic. Without routing, a weight is only a size.
+    let routed = has_traffic || view.traffic_routing().is_some();
+    let limit = if routed && view.is_in_batches() { rules.partition_percent_limit } else { 100 };
     let mut sizes = Vec::new();
     for (index, step) in steps.iter().enumerate() {
         let path = format!("{STEPS}[{index}]");
@@ -30,7 +33,6 @@ pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Fin
         pause(step, &path, out);
     }
     order(&sizes, "replicas", STEPS, out);
-    let has_traffic = !view.list(&format!("{CANARY}.trafficRoutings")).is_empty();
     if view.version == Version::V1alpha1 && has_traffic {
         weights(steps, out);
     }
@@ -127,6 +129,16 @@ pub(super) fn size(value: &Value, path: &str, out: &mut Vec<Finding>) -> Option<
 
 fn pause(step: &Value, path: &str, out: &mut Vec<Finding>) {
     let duration = field(step, "pause").and_then(|pause| field(pause, "duration"));
+    let with_unit = duration.and_then(Value::as_str).map(str::parse::<jiff::SignedDuration>);
+    if let Some(Ok(duration)) = with_unit {
+        let path = format!("{path}.pause.duration");
+        out.retain(|finding| finding.path != path);
+        let seconds = duration.as_secs();
+        out.push(Finding::error(
+            path,
+            format!("must be a whole number of seconds; write {seconds}"),
+        ));
+    }
     // The schema check covers type and range. Replace its message for a negative value with a more
     // helpful one.
     if duration.and_then(Value::as_f64).is_some_and(|seconds| seconds < 0.0) {

@@ -77,25 +77,54 @@ fn at_most_50_steps_where_the_original_has_that_limit() {
     accept(&old_steps(many));
 }
 
+fn routed(rollout: Value) -> Value {
+    with(rollout, "/spec/strategy/canary/trafficRoutings", json!([{"service": "web"}]))
+}
+
+/// The error applies only if traffic is routed.
+fn refuse_if_routed(rollout: Value, path: &str, words: &str) {
+    accept(&rollout);
+    let errors = errors(&routed(rollout));
+    assert!(errors.contains(&(path.into(), words.into())), "{errors:?}");
+}
+
+#[test]
+fn steps_by_weight_are_valid_in_both_versions() {
+    let rollout = old_steps(json!([{"weight": 20}, {"weight": 60}, {"weight": 100}]));
+    accept(&rollout);
+    accept(&api::batches::to_stored(&rollout).unwrap());
+}
+
+#[test]
+fn a_duration_with_a_unit_is_converted_in_the_remedy() {
+    let rollout = steps(json!([{"replicas": "100%", "pause": {"duration": "10m"}}]));
+    let words = "must be a whole number of seconds; write 600";
+    refuse(&rollout, &format!("{STEPS}[0].pause.duration"), words);
+}
+
 #[test]
 fn a_step_with_traffic_is_a_small_one_and_its_traffic_a_share() {
     let path = |key: &str| format!("{STEPS}[0].{key}");
     let words = "For partition style rollout: step[x].replicas must not greater than \
                  partition-percent-limit if traffic specified";
     let one = |step: Value| steps(json!([step, {"replicas": "100%"}]));
-    refuse(&one(json!({"replicas": "51%", "traffic": "5%"})), &path("replicas"), words);
-    refuse(&one(json!({"replicas": "51%", "matches": [{}]})), &path("replicas"), words);
-    accept(&one(json!({"replicas": "51%", "matches": []})));
-    accept(&one(json!({"replicas": "50%", "traffic": "5%"})));
-    accept(&one(json!({"replicas": 51, "traffic": "100%"})));
+    refuse_if_routed(one(json!({"replicas": "51%", "traffic": "5%"})), &path("replicas"), words);
+    refuse_if_routed(one(json!({"replicas": "51%", "matches": [{}]})), &path("replicas"), words);
+    let limited = |step: Value, context: &ValidationContext<'_>| {
+        let errors = said(&routed(one(step)), context, Severity::Error);
+        errors.iter().any(|(at, _)| *at == path("replicas"))
+    };
+    let default = ValidationContext::default();
+    assert!(!limited(json!({"replicas": "51%", "matches": []}), &default));
+    assert!(!limited(json!({"replicas": "50%", "traffic": "5%"}), &default));
+    assert!(!limited(json!({"replicas": 51, "traffic": "100%"}), &default));
     let words = "traffic must be percentage with \"0%\" < traffic <= \"100%\" in canary strategy";
     for traffic in ["0%", "101%", "5", "much", ""] {
         refuse(&one(json!({"replicas": 1, "traffic": traffic})), &path("traffic"), words);
     }
     let rules = ValidationOptions { partition_percent_limit: 60, ..ValidationOptions::default() };
     let context = ValidationContext { rules, ..ValidationContext::default() };
-    let step = one(json!({"replicas": "60%", "traffic": "5%"}));
-    assert_eq!(said(&step, &context, Severity::Error), []);
+    assert!(!limited(json!({"replicas": "60%", "traffic": "5%"}), &context));
 }
 
 #[test]
@@ -109,20 +138,16 @@ fn a_weight_alone_is_a_small_share() {
     }
     let words = "For patition style rollout: step[x].weight must not greater than \
                  replicasLimitWithTraffic if replicas is not specified";
-    refuse(&one(json!({"weight": 51})), &path, words);
+    refuse_if_routed(one(json!({"weight": 51})), &path, words);
     accept(&one(json!({"weight": 50})));
     let words = "For patition style rollout: step[x].replicas must not greater than \
                  replicasLimitWithTraffic if traffic or matches specified";
     let replicas = format!("{STEPS}[0].replicas");
-    refuse(&one(json!({"weight": 5, "replicas": "51%"})), &replicas, words);
-    refuse(&one(json!({"matches": [], "replicas": "51%"})), &replicas, words);
-    let routed = with(
-        old_steps(json!([
-            {"weight": 20, "replicas": 1}, {"weight": 10, "replicas": 2}, {"replicas": "100%"},
-        ])),
-        "/spec/strategy/canary/trafficRoutings",
-        json!([{"service": "web"}]),
-    );
+    refuse_if_routed(one(json!({"weight": 5, "replicas": "51%"})), &replicas, words);
+    refuse_if_routed(one(json!({"matches": [], "replicas": "51%"})), &replicas, words);
+    let routed = routed(old_steps(json!([
+        {"weight": 20, "replicas": 1}, {"weight": 10, "replicas": 2}, {"replicas": "100%"},
+    ])));
     let words = "Steps.Weight must be a non decreasing sequence";
     assert!(errors(&routed).contains(&(format!("{STEPS}[1].weight"), words.into())));
 }

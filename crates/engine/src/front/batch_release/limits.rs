@@ -7,7 +7,7 @@ use super::world::{Mechanism, Release, TargetWorkload, World};
 use crate::explain::Remedy;
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
-use crate::quantity::IntOrPercent;
+use crate::quantity::{IntOrPercent, step_size};
 use crate::traits::{Holds, KindTraits, Replaced};
 use crate::world::{Discovery, Strategy, UnhealthyPods};
 
@@ -54,9 +54,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
         let done = done.min(replicas);
         return done + share(step, body, replicas - done);
     }
-    // A batch that left Pods on the stable revision at first still leaves one after a scale-down.
-    let partial = status.baseline.is_some_and(|it| share(step, body, it.replicas) < it.replicas);
-    share(step, body, replicas).min(replicas.saturating_sub(partial.into()))
+    step_size(|pods| share(step, body, pods), replicas, status.baseline.map(|it| it.replicas))
 }
 
 /// The size of a batch out of `pods`, rounded as OpenKruise does for this kind.

@@ -81,7 +81,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         now: room.pods,
         hold: room.hold,
         pace,
-        guard: guard(&world),
+        guard: guard(world.rollout.version_leak),
     })
 }
 
@@ -115,18 +115,13 @@ fn pace(world: &World, management: PodManagement) -> (u32, String) {
     (pods, words)
 }
 
-fn guard(world: &World) -> String {
-    match world.rollout.version_leak {
-        VersionLeak::Prevent => {
-            "a partition holds the old revision: a lost Pod comes back as it was"
-        }
-        VersionLeak::Pause => {
-            "OnDelete: a lost Pod comes back at the new revision, and the rollout pauses"
-        }
-        VersionLeak::Report => {
-            "OnDelete: a lost Pod comes back at the new revision, and is counted as leaked"
-        }
-        VersionLeak::Ignore => "OnDelete: a lost Pod comes back at the new revision",
-    }
-    .to_owned()
+/// Names the `versionLeak` policy and says what it does.
+pub fn guard(policy: VersionLeak) -> String {
+    let effect = match policy {
+        VersionLeak::Prevent => "as it was, held by a partition",
+        VersionLeak::Pause => "updated (OnDelete), and the rollout pauses",
+        VersionLeak::Report => "updated (OnDelete), and counts as leaked",
+        VersionLeak::Ignore => "updated (OnDelete)",
+    };
+    format!("{policy:?}: a lost Pod comes back {effect}")
 }
