@@ -2,6 +2,7 @@
 
 mod tls;
 
+use std::fs::{File, TryLockError};
 use std::future::Future;
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -63,6 +64,8 @@ pub(crate) struct Embedded {
     /// `https://127.0.0.1:PORT`.
     pub(crate) url: String,
     kubeconfig: PathBuf,
+    /// The kubeconfig, locked while the cluster runs.
+    lock: File,
     listener: tls::Listener,
     router: Router,
     cluster: SimCluster,
@@ -90,9 +93,9 @@ impl Embedded {
         let url = format!("https://{address}");
         let (listener, identity) = tls::around(listener)
             .map_err(|error| Failure::Failed(format!("cannot make a certificate: {error}")))?;
-        write(&flags.kubeconfig, &kubeconfig(&url, &identity))?;
+        let lock = write(&flags.kubeconfig, &kubeconfig(&url, &identity))?;
         let (router, kubeconfig) = (cluster.router(), flags.kubeconfig.clone());
-        Ok(Self { url, kubeconfig, listener, router, cluster })
+        Ok(Self { url, kubeconfig, lock, listener, router, cluster })
     }
 
     /// Where the kubeconfig is.
@@ -103,10 +106,10 @@ impl Embedded {
     /// Serves and lives until it is dropped.
     pub(crate) fn run(self) -> impl Future<Output = std::io::Result<()>> + Send + 'static {
         let life = self.cluster.drive();
-        let Self { listener, router, cluster, .. } = self;
+        let Self { listener, router, cluster, lock, .. } = self;
         async move {
             // The store lives as long as it is served.
-            let _cluster = cluster;
+            let _kept = (cluster, lock);
             tokio::select! { biased;
                 // Whoever watches never hangs up by himself: the end does not wait for anybody.
                 served = simcluster::cluster::serve_on(router, listener, std::future::pending()) => served,
@@ -141,9 +144,9 @@ fn kubeconfig(url: &str, identity: &tls::Identity) -> String {
     }))
 }
 
-/// Puts the file in place whole, for its owner's eyes: nobody reads half of it, and nobody loses the way to
-/// another cluster.
-fn write(path: &Path, text: &str) -> Result<(), Failure> {
+/// Writes the kubeconfig atomically, readable by its owner only, and returns it locked. It only replaces
+/// that of an embedded cluster that has ended.
+fn write(path: &Path, text: &str) -> Result<File, Failure> {
     let failed = |why: &str| {
         Failure::Failed(format!("cannot write the kubeconfig {}: {why}", path.display()))
     };
@@ -154,13 +157,24 @@ fn write(path: &Path, text: &str) -> Result<(), Failure> {
             "it exists and is not from an embedded cluster; choose another path with --kubeconfig";
         return Err(failed(why));
     }
+    if File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock))) {
+        return Err(failed(
+            "a running cluster uses it; stop that one, or add --kubeconfig other.kubeconfig",
+        ));
+    }
     let beside = path.with_extension("kubeconfig.new");
     // One that a stopped process left may be open to others.
     let _ = std::fs::remove_file(&beside);
     let mut options = std::fs::OpenOptions::new();
     let opened = options.write(true).create_new(true).mode(0o600).open(&beside);
-    let written = opened.and_then(|mut file| file.write_all(text.as_bytes()));
-    written.and_then(|()| std::fs::rename(&beside, path)).map_err(|error| {
+    let written = opened.and_then(|mut file| {
+        // A file system without locks is no reason to fail.
+        let _ = file.try_lock();
+        file.write_all(text.as_bytes())?;
+        std::fs::rename(&beside, path)?;
+        Ok(file)
+    });
+    written.map_err(|error| {
         // What is left of it is of no use to anybody.
         let _ = std::fs::remove_file(&beside);
         failed(&error.to_string())
@@ -274,6 +288,8 @@ mod tests {
             }
         };
         assert_eq!(ask(None).await, 200);
+        let second = Embedded::start(&flags).await.err().unwrap().to_string();
+        assert!(second.contains("a running cluster uses it"), "{second}");
         assert_eq!(ask(Some("nobody's")).await, 401);
         served.abort();
     }

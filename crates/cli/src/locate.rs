@@ -37,7 +37,7 @@ pub(crate) fn objects(yaml: &str) -> Vec<Located> {
 fn flatten(object: Located, objects: &mut Vec<Located>) {
     let YamlNode::Map(fields) = &object.node else { return };
     let is_list = fields.iter().any(|(key, value)| {
-        key == "kind" && matches!(&value.node, YamlNode::Scalar(text) if text == "List")
+        key == "kind" && matches!(&value.node, YamlNode::Scalar(text) if text.ends_with("List"))
     });
     let has_items =
         fields.iter().any(|(key, value)| key == "items" && matches!(value.node, YamlNode::List(_)));

@@ -6,7 +6,9 @@ mod connection;
 mod demo;
 mod embedded;
 mod exit;
+mod invocation;
 mod locate;
+mod manifests;
 mod out;
 mod screen;
 mod show;
@@ -16,16 +18,16 @@ mod webhook;
 
 use std::process::ExitCode;
 
-use clap::Parser;
+use invocation::Invocation;
 
 fn main() -> ExitCode {
     // Wrong usage ends here with code 2, help and version with 0.
-    let line = command::CommandLine::parse();
+    let invocation = Invocation::parse();
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
         Err(error) => return exit::conclude(&Err(error.into())),
     };
-    let outcome = runtime.block_on(line.run(&mut out::Out::standard()));
+    let outcome = runtime.block_on(invocation.run(&mut out::Out::standard()));
     // What still runs beside (an idle connection, a server) is not waited for.
     runtime.shutdown_background();
     exit::conclude(&outcome)

@@ -72,6 +72,41 @@ spec: {replicas: 10, selector: {}, template: {}}
 }
 
 #[test]
+fn the_examples_are_planned_from_a_folder_in_any_namespace() {
+    let examples = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples");
+    check(&["lint", "-f", examples], 0, " 0 errors");
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().to_str().unwrap();
+    let copy = |name: &str, from: &str, to: &str| {
+        let text = std::fs::read_to_string(format!("{examples}/rollout-{name}.yaml")).unwrap();
+        for (index, document) in text.replace(from, to).split("---").enumerate() {
+            std::fs::write(format!("{path}/{name}-{index}.yaml"), document).unwrap();
+        }
+    };
+    copy("deployment", "replicas: 10\n", "replicas: 10.0\n");
+    check(&["-n", "shop", "plan", "-f", path], 0, "shop/web\nWorkload:   deployment/web, 10 Pods");
+    copy("statefulset", "30%", "0");
+    check(&["plan", "-f", path], 3, "(maxUnavailable: 0) never allows a disruption");
+    check(&["lint", "-f", path], 0, "(maxUnavailable: 0) never allows a disruption");
+    copy("deployment", "replicas: 10\n", "replicas: '10'\n");
+    check(&["plan", "-f", path], 1, "leave out the quotes");
+}
+
+#[test]
+fn the_binary_is_also_the_kubectl_plugin_and_its_completion() {
+    use std::os::unix::process::CommandExt;
+    let output = |name: &str, arguments: &[&str]| {
+        String::from_utf8(sluice(arguments).arg0(name).output().unwrap().stdout).unwrap()
+    };
+    assert!(output("/bin/kubectl-sluice", &["get", "-h"]).contains("Usage: kubectl sluice get"));
+    assert_eq!(output("/bin/kubectl_complete-sluice", &["appr"]), "approve\n:4\n");
+    assert_eq!(output("sluice", &["version"]), output("sluice", &["--version"]));
+    for shell in ["bash", "zsh", "fish"] {
+        check(&["completion", shell], 0, "to-revision");
+    }
+}
+
+#[test]
 fn a_reader_that_has_seen_enough_is_no_failure() {
     let mut child =
         sluice(&["crds"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();

@@ -13,6 +13,7 @@
 //! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
 //! BatchRelease that no Rollout owns.
 
+pub mod activity;
 pub mod change;
 mod error;
 pub mod facts;

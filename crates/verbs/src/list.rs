@@ -4,10 +4,15 @@ use std::collections::BTreeMap;
 
 use api::batches::{BatchRelease, Rollout, WorkloadRef};
 use cluster::{Front, Kind};
+use futures::join;
+use jiff::Timestamp;
+use serde::Serialize;
 use serde_json::Value;
 
+use crate::activity::RolloutActivity;
 use crate::facts::{decoded, kind, stored};
 use crate::find::{all, owning_rollout};
+use crate::session::escaped;
 use crate::view::RolloutSummary;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
@@ -15,23 +20,50 @@ use crate::view::steps::StepsSummary;
 use crate::warning::OperatorLeases;
 use crate::{Session, VerbError, resource};
 
+/// A rollout with what it is doing.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ListedRollout {
+    #[serde(flatten)]
+    pub summary: RolloutSummary,
+    pub activity: RolloutActivity,
+    /// Since when it has been stuck, or waiting for an approval.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Timestamp>,
+}
+
 /// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
 pub async fn list(
     session: &Session,
     namespace: Option<&str>,
 ) -> Result<Vec<RolloutSummary>, VerbError> {
-    let words = "statefulsetrollouts";
-    let percent =
-        session.list(&resource::collection(Front::StatefulsetRollout, namespace), words).await;
-    let steps = all(session, Front::Rollout, namespace).await?;
-    let releases = all(session, Front::BatchRelease, namespace).await?;
-    let (owned, releases): (Vec<_>, Vec<_>) =
-        releases.into_iter().partition(|release| owning_rollout(release).is_some());
-    let percent = match percent {
-        // One of the two resources is enough.
-        Err(VerbError::NotServed(_)) if !(steps.is_empty() && releases.is_empty()) => Vec::new(),
-        other => other?,
+    let listed = list_matching(session, namespace, "").await?;
+    Ok(listed.into_iter().map(|it| it.summary).collect())
+}
+
+/// Like [`list`], for the rollouts that match a label selector. An empty selector matches all.
+pub async fn list_matching(
+    session: &Session,
+    namespace: Option<&str>,
+    selector: &str,
+) -> Result<Vec<ListedRollout>, VerbError> {
+    let (percent, steps, releases) = join!(
+        matching(session, Front::StatefulsetRollout, namespace, selector),
+        matching(session, Front::Rollout, namespace, selector),
+        // A BatchRelease does not have the labels of its Rollout.
+        all(session, Front::BatchRelease, namespace),
+    );
+    // One of the two resources is enough.
+    let (percent, steps) = match (percent, steps) {
+        (Err(VerbError::NotServed(_)), Ok(steps)) => (Vec::new(), steps),
+        (percent, Err(VerbError::NotServed(_) | VerbError::NotFound(_))) => (percent?, Vec::new()),
+        (percent, steps) => (percent?, steps?),
     };
+    let (owned, mut releases): (Vec<_>, Vec<_>) =
+        releases?.into_iter().partition(|release| owning_rollout(release).is_some());
+    if !selector.is_empty() && !releases.is_empty() {
+        releases = matching(session, Front::BatchRelease, namespace, selector).await?;
+        releases.retain(|release| owning_rollout(release).is_none());
+    }
     let managers: Vec<&Value> = steps.iter().chain(&releases).collect();
     let workloads = workloads(session, &managers, namespace).await?;
     let leases = OperatorLeases::read(session).await;
@@ -39,13 +71,14 @@ pub async fn list(
     let mut add = |front, raw: &Value, summary: RolloutSummary| {
         let key = key_of(raw);
         let summary = summary.with_warnings(leases.silence(&key.namespace));
-        rows.insert((key, resource::word(front)), summary);
+        let (activity, since) = RolloutActivity::of(&summary, raw);
+        rows.insert((key, resource::word(front)), ListedRollout { summary, activity, since });
     };
     for raw in &percent {
         add(
             Front::StatefulsetRollout,
             raw,
-            RolloutSummary::Percent(PercentSummary::of(&decoded(raw, words)?)),
+            RolloutSummary::Percent(PercentSummary::of(&decoded(raw, "statefulsetrollout")?)),
         );
     }
     let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
@@ -62,6 +95,17 @@ pub async fn list(
         add(Front::BatchRelease, raw, RolloutSummary::Batch(summary));
     }
     Ok(rows.into_values().collect())
+}
+
+async fn matching(
+    session: &Session,
+    front: Front,
+    namespace: Option<&str>,
+    selector: &str,
+) -> Result<Vec<Value>, VerbError> {
+    let path =
+        format!("{}?labelSelector={}", resource::collection(front, namespace), escaped(selector));
+    session.list(&path, front.plural()).await
 }
 
 fn key_of(raw: &Value) -> cluster::Key {

@@ -1,30 +1,38 @@
 //! `sluice list`: the rollouts of a namespace, or of all.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::Clock;
-use jiff::Timestamp;
+use verbs::activity::RolloutActivity;
 use verbs::facts::require_namespace;
-use verbs::view::RolloutSummary;
-use verbs::view::age::age;
-use verbs::warning::Warning;
+use verbs::list::{ListedRollout, list_matching};
 use verbs::{Session, VerbError};
 
 use crate::connection::Connection;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
-use crate::show::paint::{Paint, Tone};
+use crate::show::list::{ListLayout, summary, table, warnings};
 use crate::show::row::Row;
-use crate::show::table::{Cell, columns, toned};
 
-/// List StatefulsetRollouts, Rollouts and standalone BatchReleases
+/// List rollouts, those in trouble first
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     /// List all namespaces
     #[arg(short = 'A', long)]
     all_namespaces: bool,
+
+    /// Only rollouts with these labels, such as team=data,tier!=test
+    #[arg(short = 'l', long, value_name = "SELECTOR")]
+    selector: Option<String>,
+
+    /// Only rollouts that are stuck or failed, or idle with unready Pods
+    #[arg(long)]
+    stuck: bool,
+
+    /// Only rollouts that wait for an approval or are paused; with --stuck, both
+    #[arg(long)]
+    waiting: bool,
 
     /// Watch for changes
     #[arg(short, long)]
@@ -32,10 +40,35 @@ pub(crate) struct ListArgs {
 
     /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
-    output: Format,
+    output: ListFormat,
 
     #[command(flatten)]
     connection: Connection,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum ListFormat {
+    /// A table.
+    Text,
+    /// A table with more columns.
+    Wide,
+    /// TYPE/NAME, one per line.
+    Name,
+    /// A JSON array; one rollout per line with --watch.
+    Json,
+    /// A YAML document.
+    Yaml,
+}
+
+impl ListArgs {
+    fn selects(&self, rollout: &ListedRollout) -> bool {
+        match rollout.activity {
+            _ if !self.stuck && !self.waiting => true,
+            RolloutActivity::Stuck | RolloutActivity::Unready => self.stuck,
+            RolloutActivity::Approval | RolloutActivity::Paused => self.waiting,
+            RolloutActivity::Moving | RolloutActivity::Idle => false,
+        }
+    }
 }
 
 /// Time between two polls when following.
@@ -48,138 +81,64 @@ pub(crate) async fn run(flags: &ListArgs, out: &mut Out) -> CommandResult {
 
 async fn show(session: &Session, flags: &ListArgs, out: &mut Out, clock: &Clock) -> CommandResult {
     let namespace = (!flags.all_namespaces).then_some(session.namespace.as_str());
-    let mut rows = verbs::list::list(session, namespace).await?;
-    if !flags.watch {
-        if rows.is_empty() && !flags.all_namespaces {
-            require_namespace(session).await?;
-        }
-        out.document(flags.output, &rows, |paint| table(&rows, flags, paint, clock.now()))?;
-        return Ok(Exit::Done);
+    let read = || list_matching(session, namespace, flags.selector.as_deref().unwrap_or_default());
+    let mut all = read().await?;
+    if all.is_empty() && !flags.all_namespaces && !flags.watch {
+        require_namespace(session).await?;
     }
-    let mut screen = Screen::default();
-    let mut shown: Option<Vec<RolloutSummary>> = None;
+    let is_table = matches!(flags.output, ListFormat::Text | ListFormat::Wide);
+    let mut screen = (flags.watch && is_table && out.is_terminal()).then(Screen::default);
+    // Without a screen to redraw, a watch prints only the rows that changed.
+    let mut printed = Vec::new();
     loop {
-        let text = matches!(flags.output, Format::Text | Format::Wide);
-        if text && out.is_terminal() {
-            let text = table(&rows, flags, out.paint(), clock.now());
-            screen.draw(out, &text)?;
-        } else if shown.as_ref() != Some(&rows) {
-            let before = shown.take().unwrap_or_default();
-            let changed: Vec<RolloutSummary> =
-                rows.iter().filter(|row| !before.contains(row)).cloned().collect();
-            write_changes(&changed, flags, out, clock.now())?;
-            shown = Some(rows);
+        let rows = all.iter().filter(|it| flags.selects(it) && !printed.contains(*it));
+        let rows: Vec<ListedRollout> = rows.cloned().collect();
+        if !is_table {
+            print_data(&rows, flags, out)?;
+        } else if screen.is_some() || !flags.watch || !rows.is_empty() {
+            let (paint, now, wide) = (out.paint(), clock.now(), flags.output == ListFormat::Wide);
+            let layout = ListLayout { namespaces: flags.all_namespaces, wide, room: out.room() };
+            let table = table(&rows, layout, paint, now);
+            let totals = warnings(&all, paint, now) + &summary(&all, rows.len());
+            match &mut screen {
+                // The screen cuts a long list off, so the totals go on top.
+                Some(screen) => screen.draw(out, &(totals + &table))?,
+                None => out.text(&(table + &totals))?,
+            }
+        }
+        if !flags.watch {
+            return Ok(Exit::Done);
+        }
+        if screen.is_none() {
+            printed.clone_from(&all);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-        rows = match verbs::list::list(session, namespace).await {
-            Ok(rows) => rows,
-            Err(VerbError::Unreachable(_)) => shown.clone().unwrap_or_default(),
-            Err(failure) => return Err(failure.into()),
-        };
-    }
-}
-
-fn write_changes(
-    rows: &[RolloutSummary],
-    flags: &ListArgs,
-    out: &mut Out,
-    now: Timestamp,
-) -> std::io::Result<()> {
-    for row in rows {
-        out.change(flags.output, row)?;
-    }
-    if matches!(flags.output, Format::Text | Format::Wide) && !rows.is_empty() {
-        out.text(&table(rows, flags, out.paint(), now))?;
-    }
-    Ok(())
-}
-
-fn table(rows: &[RolloutSummary], flags: &ListArgs, paint: Paint, now: Timestamp) -> String {
-    if rows.is_empty() {
-        return "no rollouts\n".to_owned();
-    }
-    let wide = flags.output == Format::Wide;
-    let mut heading =
-        vec!["NAME", "PHASE", "PROGRESS", "UPDATED", "READY", "VERSION", "AGE", "REASON"];
-    if flags.all_namespaces {
-        heading.insert(0, "NAMESPACE");
-    }
-    if wide {
-        heading.extend(["WORKLOAD", "IDENTITY", "LEAKED", "GENERATION"]);
-    }
-    let footer = warnings(rows, paint, now);
-    let rows: Vec<Row> = rows.iter().map(Row::of).collect();
-    // Where there are several kinds, names alone do not say what is meant.
-    let mixed = rows.iter().any(|row| row.kind != rows[0].kind);
-    let rows: Vec<Vec<Cell>> = rows.iter().map(|row| cells(row, flags, mixed, now)).collect();
-    columns(paint, &heading, &rows) + &footer
-}
-
-/// One line for each reason, so that a missing webhook is not repeated for 200 rollouts.
-fn warnings(rows: &[RolloutSummary], paint: Paint, now: Timestamp) -> String {
-    let mut by_reason: BTreeMap<&str, (&Warning, Vec<String>)> = BTreeMap::new();
-    for row in rows {
-        for warning in row.warnings() {
-            let (_, titles) = by_reason.entry(&warning.reason).or_insert((warning, Vec::new()));
-            titles.push(Row::of(row).title());
+        match read().await {
+            Err(VerbError::Unreachable(_)) => {}
+            listed => all = listed?,
         }
     }
-    let mut text = String::new();
-    for (first, titles) in by_reason.values() {
-        let others = match &titles[1..] {
-            [] => String::new(),
-            few if few.len() <= 5 => format!(" (also {})", few.join(", ")),
-            many => format!(" (also {} other rollouts)", many.len()),
-        };
-        let line = match first.silent_since {
-            Some(_) => first.text(now),
-            None => format!("{}: {}{others}", titles[0], first.text(now)),
-        };
-        text.push_str(&format!("{}: {line}\n", paint.text(Tone::Bad, "warning")));
-    }
-    text
 }
 
-fn cells(row: &Row, flags: &ListArgs, mixed: bool, now: Timestamp) -> Vec<Cell> {
-    let (mark, tone) = row.mark;
-    let reason = row.blocked.as_ref().unwrap_or(&row.reason);
-    let tone_reason = if row.blocked.is_some() { Tone::Bad } else { Tone::Plain };
-    let short: String = reason.chars().take(60).collect();
-    let cut = if short.len() < reason.len() && flags.output != Format::Wide {
-        short + "…"
+fn print_data(rows: &[ListedRollout], flags: &ListArgs, out: &mut Out) -> std::io::Result<()> {
+    let format = if flags.output == ListFormat::Json { Format::Json } else { Format::Yaml };
+    if flags.output == ListFormat::Name {
+        let mut rows = rows.iter().map(|it| Row::of(&it.summary));
+        rows.try_for_each(|row| out.line(&format!("{}/{}", row.kind, row.name)))
+    } else if flags.watch {
+        rows.iter().try_for_each(|row| out.change(format, row))
     } else {
-        reason.to_owned()
-    };
-    let name = if mixed { format!("{}/{}", row.kind, row.name) } else { row.name.clone() };
-    let mut cells: Vec<Cell> = vec![
-        name.into(),
-        toned(tone, format!("{mark} {}", row.phase)),
-        row.progress.as_str().into(),
-        row.updated.as_str().into(),
-        row.ready.as_str().into(),
-        row.version.as_str().into(),
-        row.created.map(|created| age(created, now)).unwrap_or_default().into(),
-        toned(tone_reason, cut),
-    ];
-    if flags.all_namespaces {
-        cells.insert(0, row.namespace.as_str().into());
+        out.document(format, &rows, |_| String::new())
     }
-    if flags.output == Format::Wide {
-        cells.extend([
-            row.workload.as_str().into(),
-            row.id.as_str().into(),
-            row.leaked.as_str().into(),
-            format!("{}/{}", row.observed_generation, row.generation).into(),
-        ]);
-    }
-    cells
 }
 
 #[cfg(test)]
 mod tests {
 
     use cluster::Front;
+    use fakeapi::web::{deployment_done, healthy, rollout_at};
     use fakeapi::{FakeApi, noon};
+    use serde_json::{Value, json};
     use verbs::resource;
 
     use super::*;
@@ -236,5 +195,91 @@ mod tests {
             show(session, &flags(&[]), out, &noon()).await
         })
         .await;
+    }
+
+    const CAUSE: &str = "no progress for 600 s: 0 of 1 Pods of the step are ready; Pod web-x cannot \
+                         pull the image registry.example.com/web:broken";
+
+    /// A rollout of each activity, named so that the order by name is the wrong one.
+    fn fleet() -> Session {
+        let named = |name: &str, mut object: Value| {
+            object["metadata"]["name"] = json!(name);
+            object
+        };
+        let updating = json!({"currentStepState": "StepUpgrade"});
+        let stuck = json!({"conditions": [{"type": "Stuck", "status": "True", "message": CAUSE,
+            "reason": "ProgressDeadlineExceeded", "lastTransitionTime": "2026-11-29T11:45:00Z"}]});
+        let (mut paused, mut unready, mut down) =
+            (healthy("True"), healthy("True"), deployment_done());
+        paused["spec"]["strategy"]["paused"] = json!(true);
+        unready["spec"]["workloadRef"]["name"] = json!("down");
+        down["status"]["readyReplicas"] = json!(0);
+        let rollouts = [
+            named("a", healthy("True")),
+            named("b", rollout_at(&json!({}), &updating)),
+            named("c", paused),
+            named("d", fakeapi::web::rollout()),
+            named("e", unready),
+            named("f", rollout_at(&stuck, &updating)),
+        ];
+        let workloads = json!({"items": [deployment_done(), named("down", down)]});
+        FakeApi::in_steps()
+            .with(
+                &resource::collection(Front::Rollout, Some("default")),
+                &json!({"items": rollouts}),
+            )
+            .with("/apis/apps/v1/namespaces/default/deployments", &workloads)
+            .session()
+    }
+
+    async fn listed(session: &Session, arguments: &[&str]) -> String {
+        let buffer = OutputBuffer::default();
+        show(session, &flags(arguments), &mut Out::to(buffer.clone()), &noon()).await.unwrap();
+        buffer.text()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn trouble_comes_first_with_its_whole_cause() {
+        insta::assert_snapshot!(listed(&fleet(), &[]).await);
+        let rollouts = list_matching(&fleet(), Some("default"), "").await.unwrap();
+        let layout = ListLayout { namespaces: false, wide: false, room: 80 };
+        let narrow = table(&rollouts, layout, Out::nowhere().paint(), noon().now());
+        assert!(narrow.lines().all(|line| line.chars().count() <= 80), "{narrow}");
+        assert!(narrow.replace("\n    ", " ").contains(CAUSE), "{narrow}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn filters_select_by_activity() {
+        assert_eq!(listed(&fleet(), &["--stuck", "-oname"]).await, "rollout/e\nrollout/f\n");
+        assert_eq!(listed(&fleet(), &["--waiting", "-oname"]).await, "rollout/c\nrollout/d\n");
+        assert!(listed(&fleet(), &["--stuck", "--waiting"]).await.contains("6 rollouts (4 shown)"));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_statefulset_rollout_has_the_same_activities() {
+        for (phase, updated, ready, expect) in [
+            ("RolloutFailed", 2, 3, "stuck"),
+            ("RolloutPaused", 3, 4, "stuck"),
+            ("RolloutDone", 4, 3, "unready"),
+            ("RolloutDone", 2, 4, "approval"),
+            ("RolloutDone", 4, 4, "idle"),
+        ] {
+            let mut rollout = fakeapi::rollout();
+            rollout["status"]["phase"] = json!(phase);
+            rollout["status"]["updatedReplicas"] = json!(updated);
+            rollout["status"]["readyReplicas"] = json!(ready);
+            let path = resource::collection(Front::StatefulsetRollout, Some("default"));
+            let session = FakeApi::default().with(&path, &json!({"items": [rollout]})).session();
+            let list: Value = serde_json::from_str(&listed(&session, &["-ojson"]).await).unwrap();
+            assert_eq!(list[0]["activity"], expect, "{phase}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_selector_is_applied_by_the_server() {
+        let session = fakeapi::embedded::embedded().await;
+        fakeapi::embedded::rollout(&session, "Deployment", &json!({}), &json!({})).await;
+        assert_eq!(listed(&session, &["-l", "team notin (a)", "-oname"]).await, "rollout/web\n");
+        assert_eq!(listed(&session, &["-l", "team=a"]).await, "no rollouts\n");
     }
 }

@@ -2,9 +2,11 @@
 //! and a line in [`CommandLine::run`].
 
 mod abort;
+mod adopt;
 mod approve;
 mod change;
 mod cluster;
+mod completion;
 mod crds;
 mod demo;
 mod describe;
@@ -21,6 +23,7 @@ mod resume;
 mod retry;
 mod status;
 mod undo;
+mod version;
 
 use clap::{Parser, Subcommand};
 
@@ -29,7 +32,7 @@ use crate::out::Out;
 
 /// How a rollout is named, as `sluice --help` shows it.
 const NAMES: &str = "\
-A rollout is named by NAME, or by TYPE/NAME if that is ambiguous:
+A rollout is named by NAME, or by TYPE/NAME or TYPE NAME if that is ambiguous:
   statefulsetrollout/NAME (ssr)            by percent
   rollout/NAME (ro)                        by steps
   deployment/NAME, statefulset/NAME, daemonset/NAME (deploy, sts, ds)
@@ -51,9 +54,11 @@ enum Command {
     List(list::ListArgs),
     Status(status::StatusArgs),
     Describe(describe::DescribeArgs),
+    #[command(visible_alias = "promote")]
     Approve(approve::ApproveArgs),
     Pause(pause::PauseArgs),
     Resume(resume::ResumeArgs),
+    #[command(visible_alias = "rollback")]
     Undo(undo::UndoArgs),
     Abort(abort::AbortArgs),
     Restart(restart::RestartArgs),
@@ -61,12 +66,15 @@ enum Command {
     History(history::HistoryArgs),
     Plan(plan::PlanArgs),
     Lint(lint::LintArgs),
+    Adopt(adopt::AdoptArgs),
     Crds(crds::CrdsArgs),
     Install(install::InstallArgs),
     // It has many times the flags of the others.
     Operator(Box<operator::OperatorArgs>),
     Cluster(cluster::ClusterArgs),
     Demo(demo::DemoArgs),
+    Completion(completion::CompletionArgs),
+    Version(version::VersionArgs),
 }
 
 impl CommandLine {
@@ -87,11 +95,14 @@ impl CommandLine {
             Command::History(flags) => history::run(&flags, out).await,
             Command::Plan(flags) => plan::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
+            Command::Adopt(flags) => adopt::run(&flags, out).await,
             Command::Crds(flags) => crds::run(&flags, out),
             Command::Install(flags) => install::run(&flags, out).await,
             Command::Operator(flags) => operator::run(*flags).await,
             Command::Cluster(flags) => cluster::run(&flags, out).await,
             Command::Demo(flags) => demo::run(&flags, out).await,
+            Command::Completion(flags) => completion::run(&flags, out),
+            Command::Version(flags) => version::run(&flags, out),
         }
     }
 }
@@ -129,6 +140,9 @@ mod tests {
         for command in
             CommandLine::command().get_subcommands().filter(|one| one.get_name() != "operator")
         {
+            if command.get_name() == "completion" {
+                continue;
+            }
             let output = command.get_arguments().find(|flag| flag.get_id() == "output").unwrap();
             let values = output.get_possible_values();
             assert!(
@@ -163,7 +177,11 @@ mod tests {
         check("--help", Some(0));
         check("--version", Some(0));
         check("", Some(2));
-        check("promote tester", Some(2));
+        check("promote tester --percent 50%", None);
+        check("approve tester --percent 101", Some(2));
+        check("approve tester --percent 5 --step 1", Some(2));
+        check("rollback tester", None);
+        check("launder tester", Some(2));
         check("get", Some(2));
         check("get Bad_Name", Some(2));
         check("get pod/web", Some(2));

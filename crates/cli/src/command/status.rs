@@ -32,7 +32,7 @@ pub(crate) struct StatusArgs {
 
     /// State to wait for: done, paused (includes waiting for an approval), percent=N (N percent of the
     /// Pods updated and available), or step=N (that step's Pods updated and ready); if repeated, the
-    /// first one reached
+    /// first one reached. A release that has finished counts as paused, and as every step
     #[arg(long = "for", value_name = "STATE", default_value = "done")]
     goals: Vec<Goal>,
 

@@ -1,5 +1,7 @@
 //! A rollout as a tree: a header, then StatefulSet → revisions → Pods.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp;
 use verbs::view::Blocked;
 use verbs::view::age::age;
@@ -9,6 +11,12 @@ use verbs::warning::Warning;
 
 use super::paint::{Paint, Tone, phase};
 use super::table::{Cell, columns, pairs, toned};
+
+/// The tree of a larger workload is folded, so that the header stays on the screen.
+const ALL_PODS_UP_TO: usize = 12;
+
+/// The Pods that a folded tree shows of each revision.
+const SAMPLE: usize = 3;
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
 pub(crate) fn tree(
@@ -59,14 +67,18 @@ pub(super) fn branches(
         root.progress.into(),
     ]];
     rows.extend(trunk.map(|(kind, name)| branch(kind, name, revisions)));
+    let all = wide || revisions.iter().map(|it| it.pods.len()).sum::<usize>() <= ALL_PODS_UP_TO;
     let last = revisions.len().saturating_sub(1);
     for (index, revision) in revisions.iter().enumerate() {
         let (elbow, bar) = if index == last { ("└─", "  ") } else { ("├─", "│ ") };
         rows.push(revision_row(revision, elbow, now, wide));
-        let last_pod = revision.pods.len().saturating_sub(1);
-        for (index, pod) in revision.pods.iter().rev().enumerate() {
-            let elbow = if index == last_pod { "└─" } else { "├─" };
+        let (shown, folded) = select(&revision.pods, all);
+        for (index, pod) in shown.iter().enumerate() {
+            let elbow = if index + 1 == revision.pods.len() { "└─" } else { "├─" };
             rows.push(pod_row(pod, &format!("{bar} {elbow}"), now));
+        }
+        if !folded.is_empty() {
+            rows.push(folded_row(&folded, bar));
         }
     }
     columns(paint, &["NAME", "STATUS", "READY", "NODE", "AGE", "INFO"], &rows)
@@ -93,7 +105,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Pods", counts(all).into()),
         ("Versions", versions(&view.revisions).into()),
         ("Identity", all.rollout_identity.as_str().into()),
-        ("Leak guard", view.version_leak.as_str().into()),
+        ("Leak guard", view.leak_guard.as_str().into()),
     ];
     for budget in &view.budgets {
         lines.push(("Budget", describe_budget(budget).into()));
@@ -168,6 +180,35 @@ fn revision_row(revision: &RevisionView, elbow: &str, now: Timestamp, wide: bool
     ]
 }
 
+/// The Pods to show and those to fold. Pods in trouble are shown first.
+fn select(pods: &[PodView], all: bool) -> (Vec<&PodView>, Vec<&PodView>) {
+    let mut shown: Vec<&PodView> = pods.iter().rev().collect();
+    if all || pods.len() <= SAMPLE + 1 {
+        return (shown, Vec::new());
+    }
+    shown.sort_by_key(|pod| (mark(pod).1 != Tone::Bad, pod.ready, !pod.leaked));
+    let folded = shown.split_off(SAMPLE);
+    (shown, folded)
+}
+
+fn folded_row(pods: &[&PodView], bar: &str) -> Vec<Cell> {
+    let mut states = BTreeMap::<&str, usize>::new();
+    for pod in pods {
+        *states.entry(&pod.state).or_default() += 1;
+    }
+    let states: Vec<String> =
+        states.iter().map(|(state, count)| format!("{count} {state}")).collect();
+    let ready = pods.iter().filter(|pod| pod.ready).count();
+    vec![
+        toned(Tone::Faint, format!("   {bar} └─ … {} more (-o wide)", pods.len())),
+        "".into(),
+        format!("{ready}/{}", pods.len()).into(),
+        "".into(),
+        "".into(),
+        states.join(", ").into(),
+    ]
+}
+
 fn pod_row(pod: &PodView, lead: &str, now: Timestamp) -> Vec<Cell> {
     let (mark, tone) = mark(pod);
     let info = info(pod);
@@ -195,5 +236,29 @@ pub(crate) fn mark(pod: &PodView) -> (&'static str, Tone) {
         "Ready" => ("✔", Tone::Good),
         "Starting" | "Pending" | "Terminating" => ("◌", Tone::Busy),
         _ => ("✖", Tone::Bad),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use verbs::facts::PercentFacts;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn four_hundred_pods_fit_a_screen_with_the_broken_one_in_view() {
+        let session = fakeapi::FakeApi::rolling_out().session();
+        let mut view =
+            PercentView::of(&PercentFacts::around(&session, fakeapi::rollout()).await.unwrap());
+        for revision in &mut view.revisions {
+            revision.pods.resize(200, revision.pods.last().unwrap().clone());
+        }
+        let text = |wide| tree(&view, Paint::default(), 120, session.now(), wide);
+        let folded = text(false);
+        assert!(folded.lines().count() <= 32, "{folded}");
+        for expect in ["ImagePullBackOff", "□ tester-1", "197 more", "197 Ready"] {
+            assert!(folded.contains(expect), "{expect} in {folded}");
+        }
+        assert_eq!(text(true).matches('□').count(), 400);
     }
 }

@@ -8,8 +8,10 @@ use super::Edit;
 use crate::facts::decoded;
 use crate::facts::steps::{canary, plan};
 use crate::find::FoundRollout;
+use crate::observe::Observation;
 use crate::state::RolloutState;
-use crate::{RefusalReason, VerbError, patch};
+use crate::wait::{Goal, WaitState};
+use crate::{RefusalReason, Session, VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     match found.front {
@@ -17,7 +19,7 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
         Front::BatchRelease => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
-            "has no steps to approve: raise spec.percent, or, if it \
+            "has no steps to approve: raise spec.percent with --percent NUMBER, or, if it \
              is paused, use `sluice resume`",
         ),
     }
@@ -139,4 +141,16 @@ fn batches(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         "spec": {"releasePlan": {"batchPartition": partition}},
     });
     Ok(Edit::by(patch::merge(found, body), words))
+}
+
+pub(super) async fn unless_idle(
+    session: &Session,
+    found: &FoundRollout,
+) -> Result<Edit, VerbError> {
+    let verdict = Observation::at(session, found, &[Goal::Done]).await?.verdict;
+    // A StatefulsetRollout is also done at a partial percentage.
+    if found.front != Front::StatefulsetRollout && matches!(verdict, WaitState::Reached(_)) {
+        return Ok(Edit::none("has nothing to approve: every Pod is up to date"));
+    }
+    decide(found, None)
 }

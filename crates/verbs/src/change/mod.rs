@@ -4,8 +4,10 @@
 //! two people who approve at the same moment approve one step.
 
 mod abort;
+pub mod adopt;
 mod approve;
 mod pause;
+mod percent;
 mod restart;
 mod resume;
 mod retry;
@@ -14,6 +16,7 @@ pub mod undo;
 
 use std::time::Duration;
 
+use engine::quantity::Percent;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -31,6 +34,10 @@ const ATTEMPTS: u32 = 5;
 pub enum RolloutVerb {
     /// Approves the waiting step, or jumps to `step` (from 1).
     Approve { step: Option<u32> },
+    /// Approves the waiting step, and succeeds without a write if there is nothing to release.
+    ApproveUnlessIdle,
+    /// Sets the percentage of a StatefulsetRollout.
+    SetPercent(Percent),
     /// Stops updating Pods.
     Pause,
     /// Ends a pause.
@@ -113,6 +120,8 @@ async fn attempt(
         RolloutVerb::Abort => ("abort", abort::decide(session, &found, operator_down).await?),
         RolloutVerb::Restart => ("restart", restart::decide(session, &found, session.now()).await?),
         RolloutVerb::Retry { seed } => ("retry", retry::decide(&found, seed)?),
+        RolloutVerb::ApproveUnlessIdle => ("approve", approve::unless_idle(session, &found).await?),
+        RolloutVerb::SetPercent(to) => ("approve", percent::decide(&found, to)?),
     };
     let mut written = found.raw;
     for request in &change.writes {

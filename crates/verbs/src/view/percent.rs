@@ -2,6 +2,7 @@
 
 use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus, StatusCondition};
 use cluster::Front;
+use engine::front::statefulset_rollout::plan::guard;
 use jiff::Timestamp;
 use serde::Serialize;
 
@@ -54,6 +55,9 @@ pub struct PercentView {
     #[serde(flatten)]
     pub summary: PercentSummary,
     pub version_leak: String,
+    /// That policy with its effect.
+    #[serde(skip)]
+    pub leak_guard: String,
     /// Name of the StatefulSet; absent while there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statefulset: Option<String>,
@@ -125,6 +129,7 @@ impl PercentView {
         Self {
             summary: PercentSummary::of(&facts.rollout),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
+            leak_guard: guard(facts.rollout.spec.version_leak.unwrap_or_default().into()),
             statefulset: workload.map(|set| set.name.clone()),
             budgets: workload.map(budgets).unwrap_or_default(),
             revisions: workload

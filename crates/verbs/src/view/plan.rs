@@ -3,6 +3,7 @@
 use api::batches::{StepPause, StepPlan};
 use cluster::Kind;
 use engine::front::rollout::StepState;
+use engine::quantity::step_size;
 use serde::Serialize;
 
 use super::age::span;
@@ -50,21 +51,26 @@ impl From<u32> for WorkloadSize {
     }
 }
 
-/// Updated Pods at the end of each step; never fewer than at the step before.
-pub fn targets(plan: &StepPlan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -> Vec<u32> {
-    let WorkloadSize { replicas, initial } = size.into();
-    let initial = initial.and_then(|pods| u32::try_from(pods).ok());
-    let mut most = 0;
-    let sizes = plan.steps.iter().map(|step| {
+/// The Pods that each step asks for.
+pub(crate) fn sizes(
+    plan: &StepPlan,
+    kind: Option<Kind>,
+    size: WorkloadSize,
+) -> impl Iterator<Item = u32> {
+    let initial = size.initial.and_then(|pods| u32::try_from(pods).ok());
+    plan.steps.iter().map(move |step| {
         let share = |pods| match kind {
             Some(Kind::Deployment) => step.replicas.of_deployment(pods),
             _ => step.replicas.of(pods),
         };
-        // As in the operator, a partial step keeps one stable Pod after a scale-down.
-        let partial = initial.is_some_and(|pods| share(pods) < pods);
-        share(replicas).min(replicas.saturating_sub(partial.into()))
-    });
-    sizes
+        step_size(share, size.replicas, initial)
+    })
+}
+
+/// Updated Pods at the end of each step; never fewer than at the step before.
+pub fn targets(plan: &StepPlan, kind: Option<Kind>, size: impl Into<WorkloadSize>) -> Vec<u32> {
+    let mut most = 0;
+    sizes(plan, kind, size.into())
         .map(|size| {
             most = most.max(size);
             most

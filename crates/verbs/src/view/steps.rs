@@ -147,7 +147,7 @@ impl StepsSummary {
         if self.state.is_in_progress() && self.step > 0 && self.state != RolloutState::Held {
             format!("step {}/{}", self.step, self.steps)
         } else {
-            format!("{} steps", self.steps)
+            format!("{} step{}", self.steps, if self.steps == 1 { "" } else { "s" })
         }
     }
 

@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use api::bedrock::{RolloutPhase, StatefulsetRollout};
 use engine::quantity::Percent;
+use engine::reason::Reason;
 
 use crate::view::percent::{PercentSummary, condition, counts};
 
@@ -14,7 +15,7 @@ use crate::view::percent::{PercentSummary, condition, counts};
 pub enum Goal {
     /// The rollout has finished.
     Done,
-    /// The rollout is paused, or waits for an approval.
+    /// The rollout is paused or waits for an approval, or has finished and so never will.
     Paused,
     /// This part of its Pods runs the update revision and is available.
     Percent(Percent),
@@ -29,12 +30,7 @@ impl FromStr for Goal {
         match text.split_once('=') {
             None if text == "done" => Ok(Self::Done),
             None if text == "paused" => Ok(Self::Paused),
-            Some(("percent", number)) => {
-                let number = number.strip_suffix('%').unwrap_or(number);
-                let number: i64 =
-                    number.parse().map_err(|_| format!("{number:?} is not a whole number"))?;
-                Percent::new(number).map(Self::Percent).map_err(|error| error.to_string())
-            }
+            Some(("percent", number)) => percent(number).map(Self::Percent),
             Some(("step", number)) => match number.parse() {
                 Ok(step) if step > 0 => Ok(Self::Step(step)),
                 _ => Err(format!("{number:?} is not a step number; the first is 1")),
@@ -42,6 +38,13 @@ impl FromStr for Goal {
             _ => Err("done, paused, percent=N or step=N".to_owned()),
         }
     }
+}
+
+/// Parses `25` or `25%`.
+pub fn percent(text: &str) -> Result<Percent, String> {
+    let number = text.strip_suffix('%').unwrap_or(text);
+    let number = number.parse().map_err(|_| format!("{number:?} is not a whole number"))?;
+    Percent::new(number).map_err(|error| error.to_string())
 }
 
 /// How a wait stands, with a message.
@@ -61,16 +64,9 @@ pub enum WaitState {
     Waiting(String),
 }
 
-/// Blocks that don't pass by themselves: somebody has to change an object.
-const LASTING: [&str; 7] = [
-    "BudgetNeverAllows",
-    "AmbiguousBudget",
-    "OwnedByAnother",
-    "CannotHold",
-    "HoldLost",
-    "LeakFound",
-    "WorkloadPaused",
-];
+fn needs_person(reason: &str) -> bool {
+    Reason::of(reason).is_some_and(Reason::needs_person)
+}
 
 /// Checks the goals. A status of an older generation or of another rolloutIdentity says nothing.
 pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
@@ -97,7 +93,7 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             lasting: true,
         },
         // A pause that nobody asked for: only a person ends it.
-        Some(RolloutPhase::RolloutPaused) if LASTING.contains(&code) => {
+        Some(RolloutPhase::RolloutPaused) if needs_person(code) => {
             WaitState::Blocked { message: reason, lasting: true }
         }
         Some(RolloutPhase::RolloutPaused) => {
@@ -105,7 +101,7 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
         }
         _ => match all.blocked {
             Some(blocked) => WaitState::Blocked {
-                lasting: LASTING.contains(&blocked.reason.as_str()),
+                lasting: needs_person(&blocked.reason),
                 message: format!("{}: {}", blocked.reason, blocked.message),
             },
             None => WaitState::Waiting(reason),
@@ -117,7 +113,9 @@ fn reached(rollout: &StatefulsetRollout, goal: Goal) -> bool {
     let Some(status) = &rollout.status else { return false };
     match goal {
         Goal::Done => status.phase == Some(RolloutPhase::RolloutDone),
-        Goal::Paused => status.phase == Some(RolloutPhase::RolloutPaused),
+        Goal::Paused => {
+            matches!(status.phase, Some(RolloutPhase::RolloutPaused | RolloutPhase::RolloutDone))
+        }
         // It has none; that is told before.
         Goal::Step(_) => false,
         Goal::Percent(percent) => {
@@ -198,7 +196,7 @@ mod tests {
         let leak = json!({"conditions": [
             {"type": "Progressing", "status": "False", "reason": "LeakFound"}]});
         check(&["done"], &status("RolloutPaused", &leak), "Blocked");
-        check(&["paused"], &status("RolloutDone", &json!({})), "Blocked");
+        check(&["paused"], &status("RolloutDone", &json!({})), "Reached");
     }
 
     #[test]

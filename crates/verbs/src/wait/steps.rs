@@ -4,10 +4,12 @@ use api::batches::Rollout;
 use engine::reason::Reason;
 use serde_json::Value;
 
-use super::{Goal, LASTING, WaitState};
-use crate::facts::steps::canary;
+use super::{Goal, WaitState, needs_person};
+use crate::facts::kind;
+use crate::facts::steps::{canary, plan};
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
+use crate::view::plan::sizes;
 use crate::view::steps::StepsSummary;
 
 /// Checks the goals. A status of an older generation, or of a workload whose template has changed since, says
@@ -46,16 +48,12 @@ pub fn check_goals(
         return WaitState::Reached(where_it_is);
     }
     match &all.state {
-        RolloutState::Healthy if is_done(workload, all) => WaitState::Blocked {
-            message: "nothing is being released, and every Pod is up to date".to_owned(),
-            lasting: true,
-        },
         RolloutState::Healthy => {
             WaitState::Waiting(format!("not every Pod is updated and ready: {}", all.counts()))
         }
         _ => match &all.blocked {
             Some(blocked) => WaitState::Blocked {
-                lasting: LASTING.contains(&blocked.reason.as_str()),
+                lasting: needs_person(&blocked.reason),
                 message: format!("{}: {}", blocked.reason, blocked.message),
             },
             None => WaitState::Waiting(format!("it waits for {}{remedy}", all.waits_for)),
@@ -68,14 +66,19 @@ fn reached(rollout: &Rollout, workload: Option<&Value>, all: &StepsSummary, goal
     let blocked = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
     let unhealthy = matches!(blocked, Some(Reason::PodsRestarting | Reason::PodsNotReady));
     match goal {
-        Goal::Done => done,
+        // A pipeline that runs again finds nothing to release, and must pass.
+        _ if done => true,
+        Goal::Done => false,
         // A step whose Pods have died since is not reached. A pause that a user asked for still is.
         _ if unhealthy => goal == Goal::Paused && matches!(all.state, RolloutState::Paused(_)),
-        Goal::Paused => matches!(all.state, RolloutState::Approval(_) | RolloutState::Paused(_)),
+        Goal::Paused => match all.state {
+            RolloutState::Approval(step) => has_share(rollout, all, step),
+            _ => matches!(all.state, RolloutState::Paused(_)),
+        },
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);
             let wanted = percent.of(all.replicas);
-            done || (all.state.is_in_progress() && all.replicas > 0 && ready >= wanted)
+            all.state.is_in_progress() && all.replicas > 0 && ready >= wanted
         }
         Goal::Step(step) => {
             let step = i64::from(step);
@@ -85,9 +88,25 @@ fn reached(rollout: &Rollout, workload: Option<&Value>, all: &StepsSummary, goal
                     || (it.current_step_index == step
                         && ready.contains(&it.current_step_state.as_str()))
             });
-            done || (all.state.is_in_progress() && is_there) || all.state == RolloutState::Ending
+            (all.state.is_in_progress() && is_there && has_share(rollout, all, step))
+                || all.state == RolloutState::Ending
         }
     }
+}
+
+/// Whether a step that was reached has its share of the current replicas. A step stays `StepPaused` while it
+/// catches up with a scale-up.
+fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64) -> bool {
+    let Ok(plan) = plan(rollout) else { return false };
+    let sizes = sizes(&plan, kind::of(&rollout.spec.workload_ref), all.replicas.into());
+    // The operator works towards the current step only, even if an earlier one has become larger.
+    let sizes = (1..).zip(sizes).filter(|(number, _)| [step, all.step].contains(number));
+    let wanted = i64::from(sizes.map(|(_, pods)| pods).fold(all.target_replicas, u32::min));
+    // The operator decides how many unready Pods a step tolerates. Its verdict is copied to the Rollout with
+    // the counts, so a pipeline needs no permission to read the BatchRelease.
+    let tolerated =
+        canary(rollout).is_some_and(|it| it.message.starts_with("BatchRelease is at state Ready"));
+    all.updated_replicas >= wanted && (tolerated || all.updated_ready_replicas >= wanted)
 }
 
 /// Every Pod runs the template and is ready, by the word of the workload's own controller. A roll back is
@@ -108,6 +127,18 @@ fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
     status("observedGeneration") >= generation && all_updated && ready
 }
 
+/// Like [`has_share`], for a batch of a standalone BatchRelease.
+fn has_batch_share(all: &BatchSummary, batch: i64) -> bool {
+    let step = |number: i64| all.plan.iter().find(|it| i64::from(it.step) == number);
+    let ready = all.batch_state == "Ready";
+    // A batch that is no larger than an earlier one adds no Pods to wait for.
+    if ready && step(all.batch).is_some_and(|it| it.adds == Some(0)) {
+        return true;
+    }
+    let pods = if ready { all.updated_replicas } else { all.updated_ready_replicas };
+    pods >= step(batch).and_then(|it| it.pods).map_or(0, i64::from)
+}
+
 /// Checks the goals of a standalone BatchRelease.
 pub fn check_release_goals(all: &BatchSummary, goals: &[Goal]) -> WaitState {
     if !all.current {
@@ -119,21 +150,19 @@ pub fn check_release_goals(all: &BatchSummary, goals: &[Goal]) -> WaitState {
     let done = all.phase == "Completed";
     let reached = |goal: &Goal| match goal {
         Goal::Done => done,
-        Goal::Paused => all.waits(),
+        Goal::Paused => done || (all.waits() && has_batch_share(all, all.batch)),
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);
             done || (all.replicas > 0 && ready >= percent.of(all.replicas))
         }
         Goal::Step(step) => {
             let step = i64::from(*step);
-            done || all.batch > step || (all.batch == step && all.batch_state == "Ready")
+            let passed = all.batch > step || (all.batch == step && all.batch_state == "Ready");
+            done || (passed && has_batch_share(all, step))
         }
     };
     if goals.iter().any(reached) {
         return WaitState::Reached(format!("{}: batch {}; {}", all.phase, all.batch, all.counts()));
-    }
-    if done {
-        return WaitState::Blocked { message: "it is completed".to_owned(), lasting: true };
     }
     WaitState::Waiting(if all.waits() {
         format!(

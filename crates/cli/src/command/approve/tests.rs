@@ -158,3 +158,34 @@ async fn a_batch_release_of_ones_own_goes_on_by_its_partition() {
     check(last, &[], Ok(json!(null))).await;
     check(standalone_release(), &["--step=3"], Err("has 2 batches; give 1 to 2")).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_percentage_is_written_unless_it_would_spread_a_failure() {
+    for (phase, percent, says, written) in [
+        ("RolloutDone", "75", "goes from 50% to 75%", Some(75)),
+        ("RolloutDone", "50", "is at 50% already", None),
+        ("RolloutDone", "25", "not reverted", Some(25)),
+        ("RolloutFailed", "75", "has failed at 50%", None),
+    ] {
+        let mut rollout = fakeapi::rollout();
+        rollout["status"]["phase"] = json!(phase);
+        let path =
+            "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
+        let api = FakeApi::default().with(path, &rollout);
+        let (Ok(text) | Err(text)) = approved(&api, &["tester", "--percent", percent]).await;
+        assert!(text.contains(says), "{text}");
+        assert_eq!(api.patches().first().and_then(|it| it[1]["value"].as_i64()), written);
+    }
+    check(&fakeapi::web::rollout(), &["web", "--percent=50"], "is released in steps", None).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn allow_idle_passes_only_if_nothing_is_being_released() {
+    let arguments = ["web", "--allow-idle"];
+    let idle = FakeApi::in_steps_with(&healthy("True"), &fakeapi::web::deployment_done());
+    assert!(approved(&idle, &arguments).await.unwrap().contains("nothing to approve"));
+    // The webhook holds a change that the operator has not seen yet.
+    check(&healthy("True"), &arguments, "has no step that waits", None).await;
+    let ready = Some(json!({"currentStepState": "StepReady"}));
+    check(&fakeapi::web::rollout(), &arguments, "is approved", ready).await;
+}

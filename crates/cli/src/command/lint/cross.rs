@@ -3,7 +3,6 @@
 use api::Finding;
 use api::batches::{Rollout, StepPause, StepPlan, WorkloadRef, to_stored};
 use cluster::Kind;
-use cluster::cached::CachedBudget;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use verbs::facts::kind;
@@ -11,18 +10,23 @@ use verbs::facts::steps::plan;
 use verbs::facts::workload::replicas;
 use verbs::view::plan::targets;
 
+use super::kind::workload_kind;
+use super::{budgets, fields};
+use crate::show::counted;
+
 const STEPS: &str = "spec.strategy.canary.steps";
 
 /// Everything there is to say of a Rollout, in either version, by the workload that is in the files.
 pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
-    let Ok(stored) = to_stored(rollout) else { return Vec::new() };
+    let Ok(mut stored) = to_stored(rollout) else { return Vec::new() };
+    stored["status"] = Value::Null;
     let Some(workload) = workload_of(&stored, objects) else { return Vec::new() };
     let Ok(seen) = serde_json::from_value::<Rollout>(stored) else { return Vec::new() };
     let (Some(kind), Ok(plan)) = (kind::of(&seen.spec.workload_ref), plan(&seen)) else {
         return Vec::new();
     };
-    if kind::is_on_nodes(kind) {
-        // It has as many Pods as there are Nodes for it.
+    if kind::is_on_nodes(kind) || api::bedrock::denies(&fields::workload(kind, workload)) {
+        // The number of Pods is unknown.
         return Vec::new();
     }
     let mut findings = steps(&plan, kind.into(), replicas(kind, workload));
@@ -48,26 +52,30 @@ pub(in crate::command) fn workload_of<'a>(
     let reference: WorkloadRef = serde_json::from_value(reference).ok()?;
     let kind = kind::of(&reference)?;
     objects.iter().find(|object| {
-        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        Kind::of_version(&text(&object["apiVersion"]), &text(&object["kind"])) == Some(kind)
+        workload_kind(object) == Some(kind)
             && object["metadata"]["name"] == reference.name.as_str()
             && namespace(object) == namespace(rollout)
     })
 }
 
-/// The disruption budgets among the objects that select its Pods.
-pub(in crate::command) fn budgets_of(workload: &Value, objects: &[Value]) -> Vec<CachedBudget> {
-    let labels = &workload["spec"]["template"]["metadata"]["labels"];
-    let near = objects.iter().filter(|object| {
-        object["kind"] == "PodDisruptionBudget" && namespace(object) == namespace(workload)
-    });
-    // What is wrong with one is said by who applies it.
-    let read =
-        near.filter_map(|object| serde_json::from_value::<CachedBudget>(object.clone()).ok());
-    read.filter(|budget| budget.selects(labels)).collect()
+/// Checks a workload that a rollout manages, and its budgets.
+pub(super) fn workload(kind: Kind, object: &Value, objects: &[Value]) -> Vec<Finding> {
+    let mut findings = fields::workload(kind, object);
+    findings.extend(blocked(kind, object, "spec.selector", objects));
+    findings
 }
 
-fn namespace(object: &Value) -> &str {
+/// Warns if the budgets among the objects block this workload or StatefulsetRollout.
+pub(super) fn blocked(
+    kind: Kind,
+    object: &Value,
+    path: &str,
+    objects: &[Value],
+) -> Option<Finding> {
+    budgets::block(kind, &budgets::in_files(object, objects)).map(|why| Finding::warning(path, why))
+}
+
+pub(super) fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or("default")
 }
 
@@ -83,7 +91,7 @@ pub(in crate::command) fn steps(
     }
     let targets = targets(plan, kind, replicas);
     let mut findings = Vec::new();
-    let pods = |count: u32| format!("{count} Pod{}", if count == 1 { "" } else { "s" });
+    let pods = |count: u32| counted(count as usize, "Pod");
     for (index, step) in plan.steps.iter().enumerate() {
         let path = format!("{STEPS}[{index}].replicas");
         let before = index.checked_sub(1).map(|before| targets[before]);

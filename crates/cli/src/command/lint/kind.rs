@@ -2,7 +2,7 @@
 
 use api::batches::Version;
 use api::batches::names::GROUP;
-use cluster::Front;
+use cluster::{Front, Kind};
 use serde_json::Value;
 
 /// How `lint` treats an object.
@@ -66,4 +66,9 @@ pub(in crate::command) fn front(object: &Value) -> Option<Front> {
         ManifestKind::Batches => Some(Front::BatchRelease),
         _ => None,
     }
+}
+
+/// The kind of a workload that Sluice can release.
+pub(super) fn workload_kind(object: &Value) -> Option<Kind> {
+    Kind::of_version(object["apiVersion"].as_str()?, object["kind"].as_str()?)
 }

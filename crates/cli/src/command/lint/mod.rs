@@ -1,31 +1,38 @@
 //! `sluice lint`: checks manifests offline and reports findings with line and column.
 
+pub(super) mod budgets;
 pub(super) mod cross;
+mod fields;
 pub(super) mod kind;
 
-use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use api::batches::WorkloadClaim;
 use api::bedrock::{Capabilities, denies, validate};
 use api::{ParseError, batches};
+use cluster::Kind;
 use serde::Serialize;
 use serde_json::Value;
 
-use self::kind::{ManifestKind, kind};
+use self::kind::{ManifestKind, kind, workload_kind};
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::locate;
 use crate::out::{Out, PlainFormat};
+use crate::show::counted;
 use crate::show::paint::{Paint, Tone};
 
 /// Check manifests offline: StatefulsetRollouts, Rollouts and BatchReleases
 ///
-/// A Rollout is also checked against its workload, if that is in one of the files.
+/// Their workloads and PodDisruptionBudgets are checked too, if they are in the files.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LintArgs {
-    /// Manifests in YAML or JSON; - is standard input
+    /// Manifests in YAML or JSON, or folders of them; - is standard input
     #[arg(short, long = "filename", value_name = "FILE", required = true, num_args = 1..)]
     filename: Vec<PathBuf>,
+
+    /// Also read the subfolders of -f
+    #[arg(short = 'R', long)]
+    recursive: bool,
 
     /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
@@ -61,19 +68,14 @@ struct LintReport {
 
 /// Runs the command.
 pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
-    let mut files = Vec::new();
-    for path in &flags.filename {
-        let name =
-            if path.as_os_str() == "-" { "<stdin>".to_owned() } else { path.display().to_string() };
-        files.push((name, read(path)?));
-    }
+    let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
     let report = lint_all(&files);
     let errors = report.remarks.iter().any(|remark| remark.severity == "error");
     if report.rollouts == 0 && !errors {
-        let others = report.others;
+        let others = counted(report.others, "object");
         return Err(Failure::Failed(format!(
-            "nothing to check: no StatefulsetRollout, Rollout or BatchRelease among the {others} objects \
-             of the files"
+            "nothing to check in {others}: no StatefulsetRollout, and no Rollout or BatchRelease of \
+             rollouts.kruise.io"
         )));
     }
     out.document(flags.output.into(), &report, |paint| words(&report, paint))?;
@@ -89,9 +91,12 @@ fn lint_all(files: &[(String, String)]) -> LintReport {
         .filter(|one| one["kind"] == "Rollout")
         .filter_map(WorkloadClaim::of)
         .collect();
+    let stored = objects.iter().filter_map(|it| batches::to_stored(it).ok());
+    let managed = stored.filter_map(|it| cross::workload_of(&it, &objects)).collect();
+    let manifests = Manifests { objects: &objects, claims: &claims, managed };
     let mut report = LintReport::default();
     for (name, text) in files {
-        lint(name, text, &Manifests { objects: &objects, claims: &claims }, &mut report);
+        lint(name, text, &manifests, &mut report);
     }
     report
 }
@@ -100,24 +105,8 @@ fn lint_all(files: &[(String, String)]) -> LintReport {
 struct Manifests<'a> {
     objects: &'a [Value],
     claims: &'a [WorkloadClaim],
-}
-
-/// A file whole, or standard input for `-`.
-pub(super) fn read(path: &Path) -> Result<String, Failure> {
-    let mut text = String::new();
-    let read = if path.as_os_str() == "-" {
-        std::io::stdin().read_to_string(&mut text).map(|_| text)
-    } else {
-        std::fs::read_to_string(path)
-    };
-    read.map_err(|error| {
-        let words = format!("cannot read {}: {error}", path.display());
-        if error.kind() == std::io::ErrorKind::NotFound {
-            Failure::NotFound(words)
-        } else {
-            Failure::Failed(words)
-        }
-    })
+    /// The workloads that a Rollout or BatchRelease names.
+    managed: Vec<&'a Value>,
 }
 
 fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintReport) {
@@ -139,15 +128,26 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
         }
         Err(error) => return report.remarks.push(remark((1, 1), error.to_string())),
     };
-    let places = locate::objects(text);
+    let parts = api::parse::parts(text);
+    let places: Vec<_> = parts
+        .iter()
+        .flat_map(|part| locate::objects(part.text).into_iter().map(move |it| (part, it)))
+        .collect();
     for (index, object) in objects.iter().enumerate() {
-        let place = |path: &str| places.get(index).map_or((1, 1), |located| located.find(path));
+        let place =
+            |path: &str| places.get(index).map_or((1, 1), |(part, it)| part.in_file(it.find(path)));
         let findings = match kind(object) {
-            ManifestKind::Percent => validate(object, &Capabilities::default()),
-            ManifestKind::Batches => of_batches(object, manifests),
+            ManifestKind::Percent => {
+                report.rollouts += 1;
+                of_percent(object, manifests.objects)
+            }
+            ManifestKind::Batches => {
+                report.rollouts += 1;
+                of_batches(object, manifests)
+            }
             ManifestKind::Other => {
                 report.others += 1;
-                continue;
+                of_other(object, manifests)
             }
             ManifestKind::Wrong(field, message) => {
                 let object = title(object);
@@ -159,7 +159,6 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
                 continue;
             }
         };
-        report.rollouts += 1;
         for finding in findings {
             let severe = denies(std::slice::from_ref(&finding));
             report.remarks.push(LocatedFinding {
@@ -172,6 +171,46 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
     }
 }
 
+fn of_percent(object: &Value, objects: &[Value]) -> Vec<api::Finding> {
+    let mut findings = validate(object, &Capabilities::default());
+    let mut more = fields::rollout(object);
+    // The CRD describes a few Pod fields too.
+    more.retain(|it| !findings.contains(it));
+    findings.extend(more);
+    findings.extend(cross::blocked(
+        Kind::StatefulSet,
+        object,
+        "spec.statefulset.spec.selector",
+        objects,
+    ));
+    findings
+}
+
+fn of_other(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
+    match workload_kind(object) {
+        Some(kind) if manifests.managed.contains(&object) => {
+            cross::workload(kind, object, manifests.objects)
+        }
+        None if object["kind"] == "PodDisruptionBudget" => fields::budget(object),
+        _ => Vec::new(),
+    }
+}
+
+/// Fails with the first errors of the files, if they have any.
+pub(super) fn require_valid(files: &[(String, String)]) -> Result<(), Failure> {
+    let mut report = lint_all(files);
+    report.remarks.retain(|it| it.severity == "error");
+    if report.remarks.is_empty() {
+        return Ok(());
+    }
+    let text = words(&report, Paint::default());
+    let first: Vec<&str> = text.lines().take(report.remarks.len().min(5)).collect();
+    Err(Failure::Failed(format!(
+        "invalid manifest; see `sluice lint` for all findings\n{}",
+        first.join("\n")
+    )))
+}
+
 /// A Rollout or BatchRelease, beside the others of the files.
 fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
     let context = batches::ValidationContext {
@@ -179,6 +218,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
         ..batches::ValidationContext::default()
     };
     let mut findings = batches::validate(object, &context);
+    findings.extend(fields::rollout(object));
     if !denies(&findings) && object["kind"] == "Rollout" {
         findings.extend(cross::check(object, manifests.objects));
     }
@@ -200,9 +240,6 @@ fn words(report: &LintReport, paint: Paint) -> String {
         let severity = paint.text(tone, severity);
         text.push_str(&format!("{file}:{line}:{column}: {severity}: {field}{message}\n"));
     }
-    let counted = |number: usize, word: &str| {
-        format!("{number} {word}{}", if number == 1 { "" } else { "s" })
-    };
     let of = |severity| {
         counted(report.remarks.iter().filter(|one| one.severity == severity).count(), severity)
     };
@@ -322,6 +359,38 @@ spec: {replicas: 5}
         );
         let alone = ROLLOUT.split("---").next().unwrap();
         assert!(!report(alone).contains("updates none"), "{}", report(alone));
+    }
+
+    #[test]
+    fn a_workload_with_a_wrong_type_is_not_taken_for_its_default() {
+        let text = ROLLOUT.replace("replicas: 5}", "replicas: '5'}");
+        check(&text, &["a.yaml:19:8: error: spec.replicas: must be", "1 error, 0 warnings"]);
+    }
+
+    #[test]
+    fn a_saved_status_does_not_matter() {
+        let saved = ROLLOUT.replace("---", "status: {canaryStatus: {canaryReplicas: many}}\n---");
+        assert_eq!(report(&saved), report(ROLLOUT));
+    }
+
+    #[test]
+    fn findings_are_located_in_json_streams_and_typed_lists() {
+        let objects = api::parse(ROLLOUT).unwrap();
+        let list = r#"{"apiVersion": "apps/v1", "kind": "DeploymentList", "items": [{},
+            {"metadata": {"name": "web", "namespace": "shop"}, "spec": {"replica": 5}}]}"#;
+        check(&format!("{}\n{list}", objects[0]), &["a.yaml:3:73: error: spec.replica:"]);
+    }
+
+    #[test]
+    fn a_statefulset_rollout_is_checked_with_its_pod_spec_and_budget() {
+        let rollout = include_str!("../../../../../examples/bedrock-tester.yaml")
+            .replace("- image:", "- env: [{name: PORT, value: 8080}]\n            image:");
+        let budget =
+            include_str!("../../../../../examples/bedrock-tester-pdb.yaml").replace("50%", "0");
+        check(
+            &format!("{rollout}---\n{budget}"),
+            &["env[0].value: must be a string", "never allows a disruption"],
+        );
     }
 
     #[test]

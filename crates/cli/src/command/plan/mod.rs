@@ -6,22 +6,24 @@ mod pace;
 mod percent;
 mod steps;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use cluster::Front;
 use serde_json::Value;
-use verbs::RefusalReason;
 use verbs::facts::steps::StepsFacts;
 use verbs::find::find;
 use verbs::name::RolloutName;
+use verbs::{RefusalReason, Session};
 
+use super::lint::kind::front;
+use super::lint::{budgets, cross, require_valid};
 use crate::connection::Connection;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat};
+use crate::out::{Out, PlainFormat, print_error};
 
 /// Show what a rollout would do from here, and do nothing
 ///
-/// A Rollout needs no cluster if its workload is in the same file, or with --replicas.
+/// A Rollout needs no cluster if its workload is in the files, or with --replicas.
 #[derive(clap::Args, Debug)]
 #[command(group(clap::ArgGroup::new("what").required(true).args(["name", "filename"])))]
 pub(crate) struct PlanArgs {
@@ -29,9 +31,13 @@ pub(crate) struct PlanArgs {
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: Option<RolloutName>,
 
-    /// A manifest as it would be applied; - is standard input
-    #[arg(short, long, value_name = "FILE")]
-    filename: Option<PathBuf>,
+    /// Manifests as they would be applied, or folders of them; - is standard input
+    #[arg(short, long, value_name = "FILE", num_args = 1..)]
+    filename: Vec<PathBuf>,
+
+    /// Also read the subfolders of -f
+    #[arg(short = 'R', long)]
+    recursive: bool,
 
     /// Plan a Rollout's steps for this many Pods instead of the workload's replicas
     #[arg(long, value_name = "NUMBER")]
@@ -47,10 +53,9 @@ pub(crate) struct PlanArgs {
 
 /// Runs the command.
 pub(crate) async fn run(flags: &PlanArgs, out: &mut Out) -> CommandResult {
-    match (&flags.name, &flags.filename) {
-        (Some(name), _) => of_name(flags, name, out).await,
-        (None, Some(path)) => of_file(flags, path, out).await,
-        (None, None) => Err(Failure::Usage("give a NAME or -f FILE".to_owned())),
+    match &flags.name {
+        Some(name) => of_name(flags, name, out).await,
+        None => of_files(flags, out).await,
     }
 }
 
@@ -62,7 +67,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
             no_replicas(flags)?;
             // Everything is read once here for the sake of clear failures.
             let facts = verbs::facts::PercentFacts::around(&session, found.raw).await?;
-            print_percent(flags, &percent::planned(&session, &facts.raw).await?, out)
+            print_percent(flags, &percent::planned(&session, &facts.raw, &[]).await?, out)
         }
         Front::Rollout => {
             let facts = StepsFacts::around(&session, found.raw.clone()).await?;
@@ -84,72 +89,107 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
     }
 }
 
-async fn of_file(flags: &PlanArgs, path: &Path, out: &mut Out) -> CommandResult {
-    let file = path.display();
-    let objects = api::parse(&super::lint::read(path)?)
-        .map_err(|error| Failure::Failed(format!("{file}: {error}")))?;
-    let front = |object: &Value| super::lint::kind::front(object);
+/// Plans each rollout of the files. The exit code is that of the first one that fails or is blocked.
+async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
+    let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
+    require_valid(&files)?;
+    let mut objects: Vec<Value> =
+        files.iter().flat_map(|(_, text)| api::parse(text)).flatten().collect();
+    if let Some(namespace) = &flags.connection.namespace {
+        default_namespace(&mut objects, namespace);
+    }
     let is_planned =
-        |one: &&Value| matches!(front(one), Some(Front::StatefulsetRollout | Front::Rollout));
+        |it: &&Value| matches!(front(it), Some(Front::StatefulsetRollout | Front::Rollout));
     let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
-    let [rollout] = rollouts.as_slice() else {
-        let name = |one: &&Value| one["metadata"]["name"].as_str().unwrap_or("?").to_owned();
-        let names: Vec<String> = rollouts.iter().map(name).collect();
-        return Err(Failure::Failed(format!(
-            "{file}: plan needs exactly one StatefulsetRollout or Rollout; the file has {}",
-            if names.is_empty() { "none".to_owned() } else { names.join(", ") }
-        )));
-    };
-    let rollout: &Value = rollout;
+    if rollouts.is_empty() {
+        let why = "nothing to plan: the files have no StatefulsetRollout, and no Rollout of rollouts.kruise.io";
+        return Err(Failure::Failed(why.to_owned()));
+    }
+    let mut exits = Vec::new();
+    for rollout in rollouts {
+        if !exits.is_empty() {
+            out.line(if flags.output == PlainFormat::Yaml { "---" } else { "" })?;
+        }
+        exits.push(match of_manifest(flags, rollout, &objects, out).await {
+            Ok(exit) => exit,
+            Err(failure @ Failure::Output(_)) => return Err(failure),
+            Err(failure) => {
+                print_error(&format!("error: {failure}"));
+                failure.exit()
+            }
+        });
+    }
+    Ok(exits.into_iter().find(|exit| *exit != Exit::Done).unwrap_or(Exit::Done))
+}
+
+fn default_namespace(objects: &mut [Value], namespace: &str) {
+    for metadata in objects.iter_mut().filter_map(|it| it.get_mut("metadata")?.as_object_mut()) {
+        metadata.entry("namespace").or_insert_with(|| namespace.into());
+    }
+}
+
+async fn of_manifest(
+    flags: &PlanArgs,
+    rollout: &Value,
+    objects: &[Value],
+    out: &mut Out,
+) -> CommandResult {
+    let name = rollout["metadata"]["name"].as_str().unwrap_or_default();
+    let mut manifest = rollout.clone();
+    // The API server ignores a status that was saved with the manifest.
+    manifest["status"] = Value::Null;
     if front(rollout) == Some(Front::StatefulsetRollout) {
         no_replicas(flags)?;
-        percent::check(&file.to_string(), rollout)?;
-        let mut session = flags.connection.open().await?;
-        own_namespace(flags, rollout, &file.to_string(), &mut session.namespace)?;
-        let object = percent::as_stored(&session, rollout.clone()).await?;
-        return print_percent(flags, &percent::planned(&session, &object).await?, out);
+        let session = in_namespace(flags, rollout, flags.connection.open().await?)?;
+        let stored = percent::as_stored(&session, manifest).await?;
+        let planned =
+            percent::planned(&session, &stored, &budgets::in_files(rollout, objects)).await?;
+        return print_percent(flags, &planned, out);
     }
-    let stored = steps::check(&file.to_string(), rollout)?;
-    let inside = super::lint::cross::workload_of(&stored, &objects).cloned();
-    let workload = match inside {
-        Some(workload) => Some(workload),
+    let mut stored = api::batches::to_stored(&manifest)
+        .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
+    let mut objects = objects.to_vec();
+    let workload = match cross::workload_of(&stored, &objects) {
+        Some(workload) => Some(workload.clone()),
         None if flags.replicas.is_some() => None,
         None => {
-            let mut session = flags.connection.open().await.map_err(|failure| {
+            let session = flags.connection.open().await.map_err(|failure| {
                 Failure::Failed(format!(
-                    "{file}: the workload is not in the file, and no cluster has it: give --replicas \
-                     NUMBER ({failure})"
+                    "rollout {name}: its workload is not in the files, and no cluster has it: give \
+                     --replicas NUMBER ({failure})"
                 ))
             })?;
-            own_namespace(flags, rollout, &file.to_string(), &mut session.namespace)?;
+            let session = in_namespace(flags, rollout, session)?;
+            default_namespace(&mut objects, &session.namespace);
+            stored["metadata"]["namespace"] = session.namespace.as_str().into();
             steps::in_cluster(&session, &stored).await?
         }
     };
+    let budgets = workload.as_ref().map(|it| budgets::in_files(it, &objects)).unwrap_or_default();
     let source = steps::ReplicaSource {
         workload: workload.as_ref(),
         replicas: flags.replicas,
         release: None,
     };
-    let budgets = workload.as_ref().map(|it| super::lint::cross::budgets_of(it, &objects));
-    let budgets = budgets.unwrap_or_default();
     print_steps(flags, &steps::planned(&stored, &source, None, &budgets)?, out)
 }
 
-/// The namespace of a manifest; a flag must not say another.
-fn own_namespace(
+/// The session in the namespace of a manifest. `-n` must not name another.
+fn in_namespace(
     flags: &PlanArgs,
     manifest: &Value,
-    file: &str,
-    namespace: &mut String,
-) -> Result<(), Failure> {
-    let Some(own) = manifest["metadata"]["namespace"].as_str() else { return Ok(()) };
-    if flags.connection.namespace.as_deref().is_some_and(|asked| asked != own) {
-        return Err(Failure::Usage(format!(
-            "{file}: the rollout is in namespace {own}, and -n names another"
-        )));
+    mut session: Session,
+) -> Result<Session, Failure> {
+    if let Some(own) = manifest["metadata"]["namespace"].as_str() {
+        if flags.connection.namespace.as_deref().is_some_and(|asked| asked != own) {
+            let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
+            return Err(Failure::Usage(format!(
+                "rollout {name} is in namespace {own}, and -n names another"
+            )));
+        }
+        own.clone_into(&mut session.namespace);
     }
-    own.clone_into(namespace);
-    Ok(())
+    Ok(session)
 }
 
 fn no_replicas(flags: &PlanArgs) -> Result<(), Failure> {
@@ -170,5 +210,5 @@ fn print_percent(flags: &PlanArgs, planned: &percent::PercentPlan, out: &mut Out
 fn print_steps(flags: &PlanArgs, planned: &steps::StepsPlan, out: &mut Out) -> CommandResult {
     let room = out.room();
     out.document(flags.output.into(), planned, |paint| steps::render(planned, paint, room))?;
-    Ok(Exit::Done)
+    Ok(if planned.blocked.is_some() { Exit::Blocked } else { Exit::Done })
 }

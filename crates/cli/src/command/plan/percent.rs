@@ -3,18 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::bedrock::{Capabilities, Desired, denies, drift, immutable_changes, validate};
-use cluster::{Caches, Clock, Front, Key};
+use api::bedrock::{Desired, drift, immutable_changes};
+use cluster::cached::CachedBudget;
+use cluster::{Caches, Clock, Front, Key, Kind};
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan};
 use engine::reason::Reason;
-use engine::world::Settings;
+use engine::world::{Budget, Settings};
 use futures::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};
 use verbs::facts::require_namespace;
 use verbs::{Session, resource};
 
+use crate::command::lint::budgets::block;
 use crate::exit::Failure;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
@@ -75,19 +77,6 @@ impl PercentPlan {
     }
 }
 
-/// Fails if anything is wrong with the manifest of a file.
-pub(super) fn check(file: &str, rollout: &Value) -> Result<(), Failure> {
-    let findings = validate(rollout, &Capabilities::default());
-    if denies(&findings) {
-        let first: Vec<String> = findings.iter().take(5).map(ToString::to_string).collect();
-        return Err(Failure::Failed(format!(
-            "{file}: invalid manifest; see `sluice lint -f {file}`\n{}",
-            first.join("\n")
-        )));
-    }
-    Ok(())
-}
-
 /// The manifest as it would be stored: with the identity and status of the rollout that is there.
 pub(super) async fn as_stored(session: &Session, mut manifest: Value) -> Result<Value, Failure> {
     require_namespace(session).await?;
@@ -110,18 +99,59 @@ pub(super) async fn as_stored(session: &Session, mut manifest: Value) -> Result<
     Ok(manifest)
 }
 
-pub(super) async fn planned(session: &Session, object: &Value) -> Result<PercentPlan, Failure> {
+/// Plans a rollout as if these budgets were applied with it.
+pub(super) async fn planned(
+    session: &Session,
+    object: &Value,
+    budgets: &[CachedBudget],
+) -> Result<PercentPlan, Failure> {
     let caches = filled(session).await?;
     let settings = Settings::default();
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
     let title = format!("statefulsetrollout {}/{}", session.namespace, text("name"));
     let unclear = |why: &str| Failure::Failed(format!("{title}: {why}"));
-    let candidate = cluster::observe::statefulset_rollout::candidate(&caches, object, &settings)
-        .map_err(|why| unclear(&why))?;
+    let mut candidate =
+        cluster::observe::statefulset_rollout::candidate(&caches, object, &settings)
+            .map_err(|why| unclear(&why))?;
     let desired = candidate.desired.as_ref().map_err(|why| unclear(why))?;
     let live = candidate.live.as_ref();
     let key = Key::new(session.namespace.as_str(), text("name"));
-    Ok(of(&key, &candidate.world, desired, live))
+    for it in budgets {
+        assume(&mut candidate.world, &it.budget);
+    }
+    let mut plan = of(&key, &candidate.world, desired, live);
+    // Such a budget is worth knowing of even if it only blocks the next change.
+    let reason =
+        if budgets.len() > 1 { Reason::AmbiguousBudget } else { Reason::BudgetNeverAllows };
+    plan.hold = plan.hold.or_else(|| {
+        let message = block(Kind::StatefulSet, budgets)?;
+        Some(Blocker { reason: reason.name().to_owned(), message, blocks: false })
+    });
+    Ok(plan)
+}
+
+/// Adds a new or changed budget, with the status that its controller would compute.
+fn assume(world: &mut World, budget: &Budget) {
+    let live = world.budgets.iter().find(|it| it.name == budget.name);
+    if live.is_some_and(|it| it.limit == budget.limit) {
+        return;
+    }
+    let replicas = world.workload.as_ref().map_or(0, |it| it.replicas);
+    let ready = world.pods.iter().filter(|pod| pod.ready_since.is_some()).count();
+    let expected = live.map_or(0, |it| it.expected).max(budget.expected).max(replicas);
+    let current_healthy =
+        expected - replicas.saturating_sub(u32::try_from(ready).unwrap_or(u32::MAX));
+    let desired_healthy = budget.limit.needed(expected);
+    let allowed = current_healthy.saturating_sub(desired_healthy);
+    world.budgets.retain(|it| it.name != budget.name);
+    world.budgets.push(Budget {
+        observed: true,
+        expected,
+        current_healthy,
+        desired_healthy,
+        allowed,
+        ..budget.clone()
+    });
 }
 
 /// The caches of one namespace, listed once: the same world that the operator sees.
@@ -319,5 +349,21 @@ mod tests {
             ..PercentPlan::default()
         };
         insta::assert_snapshot!(render(&plan, Paint { on: false }, usize::MAX));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_budget_in_the_files_sets_the_pace() {
+        let session = fakeapi::embedded::embedded().await;
+        fakeapi::embedded::workload(&session, "StatefulSet").await;
+        let text = fakeapi::rollout().to_string().replace("tester", "web");
+        let mut rollout: Value = serde_json::from_str(&text).unwrap();
+        rollout["status"] = Value::Null;
+        for (limit, hold) in [(0, Some("BudgetNeverAllows")), (1, None)] {
+            let budget = json!({"metadata": {"name": "web"}, "spec": {"maxUnavailable": limit}});
+            let budgets = [serde_json::from_value(budget).unwrap()];
+            let plan = planned(&session, &rollout, &budgets).await.unwrap();
+            assert_eq!((plan.now, plan.is_blocked()), (limit, hold.is_some()), "{plan:?}");
+            assert_eq!(plan.hold.as_ref().map(|it| it.reason.as_str()), hold);
+        }
     }
 }

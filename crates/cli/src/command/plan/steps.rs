@@ -3,8 +3,7 @@
 
 use std::ops::Range;
 
-use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, to_stored, validate};
-use api::{Finding, Severity};
+use api::batches::{Rollout, StepPlan, WorkloadRef};
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use serde::Serialize;
@@ -17,8 +16,9 @@ use verbs::state::RolloutState;
 use verbs::view::plan::{StepView, WorkloadSize, steps};
 
 use super::pace::{bounds, order, tolerates};
-use crate::command::lint::cross;
+use crate::command::lint::{budgets, cross};
 use crate::exit::Failure;
+use crate::show::counted;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
@@ -53,6 +53,9 @@ pub(super) struct StepsPlan {
     /// Where it stands now, in the cluster.
     #[serde(skip_serializing_if = "String::is_empty")]
     now: String,
+    /// Why no release can finish.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) blocked: Option<String>,
     /// What may surprise.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notes: Vec<String>,
@@ -65,24 +68,6 @@ struct PlannedStep {
     view: StepView,
     /// By name or in words; empty where that is not known.
     which: String,
-}
-
-/// The Rollout of a file as it would be stored, if nothing is wrong with it.
-pub(super) fn check(file: &str, rollout: &Value) -> Result<Value, Failure> {
-    let findings = validate(rollout, &ValidationContext::default());
-    let errors: Vec<String> = findings
-        .iter()
-        .filter(|finding| finding.severity == Severity::Error)
-        .take(5)
-        .map(Finding::to_string)
-        .collect();
-    if !errors.is_empty() {
-        return Err(Failure::Failed(format!(
-            "{file}: invalid manifest; see `sluice lint -f {file}`\n{}",
-            errors.join("\n")
-        )));
-    }
-    to_stored(rollout).map_err(|error| Failure::Failed(format!("{file}: {error}")))
 }
 
 /// The workload of a Rollout that is not stored.
@@ -141,7 +126,14 @@ pub(super) fn planned(
     let workload = source.workload.unwrap_or(&nothing);
     let views = steps(&asked, kind, Some(WorkloadSize::during(replicas, source.release)), state);
     let notes = cross::steps(&asked, kind, replicas).into_iter().map(|note| note.message);
+    // With --replicas, the budgets cover that many Pods instead.
+    let mut resized = budgets.to_vec();
+    for it in resized.iter_mut().filter(|_| source.replicas.is_some()) {
+        let others = it.budget.expected.saturating_sub(known.unwrap_or(0));
+        it.budget.expected = others.saturating_add(replicas);
+    }
     Ok(StepsPlan {
+        blocked: kind.and_then(|kind| budgets::block(kind, &resized)),
         workload: kind::argument(reference),
         steps: which(views, kind, workload, reference, replicas),
         order: order(kind),
@@ -203,11 +195,15 @@ fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
 pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
     let lines: Vec<(&str, Cell)> = vec![
         ("Rollout", format!("{}/{}", plan.namespace, plan.name).into()),
-        ("Workload", format!("{}, {} Pods", plan.workload, plan.replicas).into()),
+        (
+            "Workload",
+            format!("{}, {}", plan.workload, counted(plan.replicas as usize, "Pod")).into(),
+        ),
         ("Order", plan.order.into()),
         ("Bounds", plan.bounds.as_str().into()),
         ("Tolerates", plan.tolerates.as_str().into()),
         ("Ends", plan.end.as_str().into()),
+        ("Blocked", toned(Tone::Bad, plan.blocked.clone().unwrap_or_default())),
         ("Now", plan.now.as_str().into()),
     ];
     let mut text = pairs(paint, room, &lines);

@@ -38,7 +38,7 @@ async fn each_end_has_its_code() {
     check(&["--timeout=3s"], at("StepUpgrade"), 4).await;
     check(&["--timeout=3s"], at("StepPaused"), 4).await;
     check(&["--for=paused"], at("StepPaused"), 0).await;
-    check(&["--for=paused"], done("True"), 3).await;
+    check(&["--for=paused"], done("True"), 0).await;
     check(&["--for=step=2"], at("StepPaused"), 0).await;
     check(&["--for=step=2", "--timeout=3s"], at("StepUpgrade"), 4).await;
     check(&["--for=step=1"], at("StepUpgrade"), 0).await;
@@ -161,5 +161,33 @@ async fn a_finished_release_is_not_done_between_two_crashes() {
         let out = &mut Out::to(OutputBuffer::default());
         let exit = wait(&api.session(), &flags(&["rollout/web"]), out).await.unwrap();
         assert_eq!(exit.code(), code, "{crashed}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_is_reached_with_its_share_of_the_scaled_workload() {
+    // Step 2 is 50%, and the Deployment grew from 5 to 20.
+    for (updated, ready, batch, code) in
+        [(3, 3, "Ready", 4), (10, 4, "Verifying", 4), (10, 9, "Ready", 0), (10, 10, "Verifying", 0)]
+    {
+        let canary = json!({"canaryReplicas": updated, "canaryReadyReplicas": ready,
+            "message": format!("BatchRelease is at state {batch}, rollout-id web-v2, step 2")});
+        let mut polls = [(rollout_at(&json!({}), &canary), deployment("v2"))];
+        polls[0].1["spec"]["replicas"] = json!(20);
+        for goal in ["--for=step=2", "--for=paused"] {
+            assert_eq!(waited(&[goal, "--timeout=1s"], &polls).await.0, code, "{goal} {canary}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_standalone_batch_is_reached_with_its_share() {
+    for (size, exit) in [("20%", Exit::Done), ("60%", Exit::TimedOut)] {
+        let mut release = fakeapi::web::standalone_release();
+        release["spec"]["releasePlan"]["batches"][0]["canaryReplicas"] = json!(size);
+        let path = PATH.replace("rollouts/web", "batchreleases/own");
+        let session = FakeApi::in_steps().with(&path, &release).session();
+        let flags = flags(&["br/own", "--for=step=1", "--timeout=1s"]);
+        assert_eq!(wait(&session, &flags, &mut Out::nowhere()).await.unwrap(), exit);
     }
 }

@@ -1,0 +1,138 @@
+//! Reads the files of `-f` as kubectl does: files, folders and standard input, in UTF-8 or UTF-16.
+
+use std::collections::BTreeSet;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use crate::exit::Failure;
+
+/// The files that count in a folder.
+const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
+
+/// The name and text of each file. A file that is named twice is read once.
+pub(crate) fn read_all(
+    paths: &[PathBuf],
+    recursive: bool,
+) -> Result<Vec<(String, String)>, Failure> {
+    let mut files = Vec::new();
+    for path in paths {
+        let found = if path.is_dir() { folder(path, recursive)? } else { vec![path.clone()] };
+        if found.is_empty() {
+            let hint = if recursive { "" } else { "; -R also reads its subfolders" };
+            return Err(Failure::NotFound(format!(
+                "{} has no .yaml, .yml or .json file{hint}",
+                path.display()
+            )));
+        }
+        files.extend(found);
+    }
+    let mut seen = BTreeSet::new();
+    files.retain(|path| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone())));
+    files.iter().map(|path| Ok((name(path), read(path)?))).collect()
+}
+
+fn folder(path: &Path, recursive: bool) -> Result<Vec<PathBuf>, Failure> {
+    let entries = std::fs::read_dir(path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+    let mut files = Vec::new();
+    for entry in entries.map_err(|error| unreadable(path, &error))? {
+        let path = entry.path();
+        if path.is_dir() {
+            // A link could form a cycle.
+            if recursive && !path.is_symlink() {
+                files.extend(folder(&path, true)?);
+            }
+        } else if path.extension().is_some_and(|end| EXTENSIONS.iter().any(|it| end == *it)) {
+            files.push(path);
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// The text of a file, or of standard input for `-`.
+pub(crate) fn read(path: &Path) -> Result<String, Failure> {
+    let bytes = if path.as_os_str() == "-" {
+        let mut bytes = Vec::new();
+        io::stdin().read_to_end(&mut bytes).map(|_| bytes)
+    } else {
+        std::fs::read(path)
+    };
+    decode(&bytes.map_err(|error| unreadable(path, &error))?).map_err(|why| {
+        Failure::Failed(format!("cannot read {}: {why}; save it as UTF-8", name(path)))
+    })
+}
+
+fn decode(bytes: &[u8]) -> Result<String, String> {
+    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
+        let (pairs, rest) = bytes.as_chunks();
+        let text =
+            char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<String, _>>();
+        text.ok().filter(|_| rest.is_empty()).ok_or_else(|| "its UTF-16 is damaged".to_owned())
+    };
+    let text = match bytes {
+        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
+        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
+        [0xEF, 0xBB, 0xBF, rest @ ..] | rest => {
+            str::from_utf8(rest).map(str::to_owned).map_err(|error| {
+                let line = rest[..error.valid_up_to()].split(|byte| *byte == b'\n').count();
+                format!("line {line} is not valid UTF-8")
+            })?
+        }
+    };
+    // YAML ends at a NUL, so the rest of the file would go unchecked.
+    if text.trim_end_matches(['\0', '\n']).contains('\0') {
+        return Err("it has NUL bytes, like UTF-16 without a byte order mark".to_owned());
+    }
+    Ok(text)
+}
+
+fn name(path: &Path) -> String {
+    if path.as_os_str() == "-" { "<stdin>".to_owned() } else { path.display().to_string() }
+}
+
+fn unreadable(path: &Path, error: &io::Error) -> Failure {
+    let name = name(path);
+    let hint = if name.contains("://") { "; download a URL first, or pipe it to -f -" } else { "" };
+    let message = format!("cannot read {name}: {error}{hint}");
+    if error.kind() == io::ErrorKind::NotFound {
+        Failure::NotFound(message)
+    } else {
+        Failure::Failed(message)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_byte_order_mark_selects_the_encoding() {
+        let (text, marked) = ("a: é🌊\r\n", "\u{feff}a: é🌊\r\n");
+        let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        for bytes in [text.as_bytes(), marked.as_bytes(), &little, &big] {
+            assert_eq!(decode(bytes).unwrap(), text);
+        }
+        assert!(decode(&little[..5]).unwrap_err().contains("damaged"));
+        assert!(decode(&little[2..8]).unwrap_err().contains("byte order mark"));
+        assert_eq!(decode(b"a: 1\nb: \xe9\n").unwrap_err(), "line 2 is not valid UTF-8");
+    }
+
+    #[test]
+    fn a_folder_yields_each_manifest_once() {
+        let root = tempfile::tempdir().unwrap();
+        let path = |name: &str| root.path().join(name);
+        std::fs::create_dir_all(path("sub/empty")).unwrap();
+        std::os::unix::fs::symlink(root.path(), path("sub/cycle")).unwrap();
+        for name in ["b.yml", "a.json", "README.md", "sub/c.yaml"] {
+            std::fs::write(path(name), name).unwrap();
+        }
+        let texts = |recursive| -> Vec<String> {
+            let files = read_all(&[path(""), path("b.yml")], recursive).unwrap();
+            files.into_iter().map(|(_, text)| text).collect()
+        };
+        assert_eq!(texts(false), ["a.json", "b.yml"]);
+        assert_eq!(texts(true), ["a.json", "b.yml", "sub/c.yaml"]);
+        assert!(read_all(&[path("sub/empty")], false).is_err());
+    }
+}
