@@ -4,7 +4,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: bedrock-tester-sts-dev
-  namespace: default
 spec:
   maxUnavailable: 50%
   selector:

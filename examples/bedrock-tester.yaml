@@ -10,7 +10,6 @@ metadata:
     app: bedrock-tester-sts-dev
     app.kubernetes.io/version: v1.custom-1709074522
   name: bedrock-tester-sts-dev
-  namespace: default
 spec:
   bapi:
     bapiUrl: http://bedrock-api.internal.url
@@ -33,7 +32,6 @@ spec:
       labels:
         app: bedrock-tester-sts-dev
       name: bedrock-tester-sts-dev
-      namespace: default
     spec:
       replicas: 4
       selector:

@@ -3,7 +3,6 @@ apiVersion: apps.kruise.io/v1alpha1
 kind: DaemonSet
 metadata:
   name: probe
-  namespace: default
   labels:
     app: probe
 spec:
@@ -28,7 +27,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: probe
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps.kruise.io/v1alpha1

@@ -3,7 +3,6 @@ apiVersion: apps.kruise.io/v1beta1
 kind: StatefulSet
 metadata:
   name: store
-  namespace: default
   labels:
     app: store
 spec:
@@ -31,7 +30,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: store
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps.kruise.io/v1beta1

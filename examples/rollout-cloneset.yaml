@@ -3,7 +3,6 @@ apiVersion: apps.kruise.io/v1alpha1
 kind: CloneSet
 metadata:
   name: shop
-  namespace: default
   labels:
     app: shop
 spec:
@@ -27,7 +26,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: shop
-  namespace: default
 spec:
   maxUnavailable: 30%
   selector:
@@ -38,7 +36,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: shop
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps.kruise.io/v1alpha1

@@ -3,7 +3,6 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: agent
-  namespace: default
   labels:
     app: agent
 spec:
@@ -23,7 +22,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: agent
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps/v1

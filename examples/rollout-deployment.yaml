@@ -3,7 +3,6 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: web
-  namespace: default
   labels:
     app: web
 spec:
@@ -24,7 +23,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: web
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps/v1

@@ -3,7 +3,6 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: db
-  namespace: default
   labels:
     app: db
 spec:
@@ -27,7 +26,6 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: db
-  namespace: default
 spec:
   maxUnavailable: 30%
   selector:
@@ -38,7 +36,6 @@ apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
   name: db
-  namespace: default
 spec:
   workloadRef:
     apiVersion: apps/v1
