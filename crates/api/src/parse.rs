@@ -102,6 +102,7 @@ fn malformed(error: &serde_saphyr::Error, part: FilePart<'_>) -> ParseError {
     };
     let (line, column) = (place.line() as usize, place.column() as usize);
     let source = part.text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+    let mut nearby = part.text.lines().take(line).skip(line.saturating_sub(2));
     // The library's advice is meant for programmers, not for the manifest's author.
     let message = match message.split_once(", set DuplicateKeyPolicy") {
         Some((said, _)) => format!("{said}; keep one of the two"),
@@ -110,6 +111,9 @@ fn malformed(error: &serde_saphyr::Error, part: FilePart<'_>) -> ParseError {
         }
         None if source.contains("{{") => {
             format!("{message}; if this is a Helm template, render it first with `helm template`")
+        }
+        None if nearby.any(|line| line.contains('\u{a0}')) => {
+            format!("{message}; replace the no-break space (U+00A0) in this line or the one above")
         }
         None => message,
     };
@@ -180,6 +184,12 @@ mod tests {
     fn an_unrendered_template_is_recognized() {
         let error = parse("name: {{ .Release.Name }}\n").unwrap_err().to_string();
         assert!(error.contains("helm template"), "{error}");
+    }
+
+    #[test]
+    fn a_no_break_space_is_named() {
+        let error = parse("a:\u{a0}1\nb: 2\n").unwrap_err().to_string();
+        assert!(error.contains("U+00A0"), "{error}");
     }
 
     proptest::proptest! {

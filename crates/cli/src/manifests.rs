@@ -79,8 +79,7 @@ fn decode(bytes: &[u8]) -> Result<String, String> {
             })?
         }
     };
-    // YAML ends at a NUL, so the rest of the file would go unchecked.
-    if text.trim_end_matches(['\0', '\n']).contains('\0') {
+    if text.contains('\0') {
         return Err("it has NUL bytes, like UTF-16 without a byte order mark".to_owned());
     }
     Ok(text)

@@ -10,11 +10,23 @@ use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
 use crate::view::steps::StepsSummary;
 
+/// Reasons of a Pod that will not start by waiting. Before the deadline, a status only has them in its
+/// message, and reading the Pods of every rollout would make a list slow.
+const CANNOT_START: [&str; 7] = [
+    "ErrImage",
+    "ImagePullBackOff",
+    "InvalidImageName",
+    "CreateContainer",
+    "CrashLoopBackOff",
+    "Unschedulable",
+    "cannot be created",
+];
+
 /// What a rollout is doing, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum RolloutActivity {
-    /// Failed, blocked, past its deadline, or left by its operator.
+    /// Failed, blocked, past its deadline, unable to start a Pod, or left by its operator.
     Stuck,
     /// Nothing is being released, but Pods are down.
     Unready,
@@ -51,8 +63,16 @@ impl RolloutActivity {
             }
         };
         let silent_since = summary.warnings().iter().find_map(|it| it.silent_since);
+        let message = match summary {
+            RolloutSummary::Percent(it) => &it.reason,
+            RolloutSummary::Steps(it) => &it.waits_for,
+            RolloutSummary::Batch(it) => &it.message,
+        };
         match activity {
             Self::Moving if silent_since.is_some() => (Self::Stuck, silent_since),
+            Self::Moving if CANNOT_START.iter().any(|it| message.contains(it)) => {
+                (Self::Stuck, since)
+            }
             Self::Stuck => (activity, blocked.and_then(changed).or(since)),
             Self::Approval => (activity, since),
             _ => (activity, None),

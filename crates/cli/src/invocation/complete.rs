@@ -60,7 +60,9 @@ fn candidates(root: &Command, words: &[OsString], typed: &str) -> Candidates {
     while let Some((at, inner)) = subcommand(command, rest) {
         (command, rest) = (inner, &rest[at + 1..]);
     }
-    if let Some(flag) = rest.last().and_then(|word| open_flag(command, &word.to_string_lossy())) {
+    // Before the subcommand is typed, a flag may be that of any.
+    let mut owners = std::iter::once(command).chain(command.get_subcommands());
+    if let Some(flag) = owners.find_map(|it| open_flag(it, rest.last()?.to_str()?)) {
         return values(flag);
     }
     if typed.starts_with('-') {
@@ -93,9 +95,12 @@ fn values(arg: &Arg) -> Candidates {
 
 /// The cluster that the unfinished line names.
 fn connection(root: &Command, words: &[OsString]) -> Option<Connection> {
-    let (at, command) = subcommand(root, words)?;
-    command.get_arguments().find(|arg| arg.get_id() == "context")?;
     let mut words = words.to_vec();
+    if subcommand(root, &words).is_none() {
+        words.insert(0, "list".into());
+    }
+    let (at, command) = subcommand(root, &words)?;
+    command.get_arguments().find(|arg| arg.get_id() == "context")?;
     words[..=at].rotate_right(1);
     let matches = command.clone().ignore_errors(true).try_get_matches_from(words).ok()?;
     Connection::from_arg_matches(&matches).ok()
@@ -138,6 +143,7 @@ mod tests {
             ("-n shop list --st", "--stuck\n:4\n"),
             ("list -o n", "name\n:4\n"),
             ("list --output=w", "wide\n:4\n"),
+            ("-o y", "yaml\n:4\n"),
             ("demo b", "batches\n:4\n"),
             ("lint -f ", ":0\n"),
             ("get --kubeconfig /nowhere w", ":4\n"),

@@ -51,6 +51,11 @@ pub fn check_goals(
         RolloutState::Healthy => {
             WaitState::Waiting(format!("not every Pod is updated and ready: {}", all.counts()))
         }
+        RolloutState::Approval(step)
+            if all.blocked.is_none() && !has_share(rollout, all, *step) =>
+        {
+            WaitState::Waiting(format!("step {step} does not have its Pods yet: {}", all.counts()))
+        }
         _ => match &all.blocked {
             Some(blocked) => WaitState::Blocked {
                 lasting: needs_person(&blocked.reason),

@@ -43,6 +43,22 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
     findings
 }
 
+/// Warns if a Rollout's workload is missing while one of its kind has no rollout: probably a wrong name.
+pub(super) fn misnamed(rollout: &Value, objects: &[Value], managed: &[&Value]) -> Option<Finding> {
+    let stored = to_stored(rollout).ok().filter(|it| workload_of(it, objects).is_none())?;
+    let reference = &stored["spec"]["workloadRef"];
+    let kind = workload_kind(reference)?;
+    let other =
+        objects.iter().find(|it| workload_kind(it) == Some(kind) && !managed.contains(it))?;
+    let path =
+        if rollout["spec"]["objectRef"].is_null() { "spec.workloadRef" } else { "spec.objectRef" };
+    let (kind, name, other) = (kind.word(), &reference["name"], super::title(other));
+    Some(Finding::warning(
+        path,
+        format!("{kind} {name} is not in the files, but {other:?} is; check name and namespace"),
+    ))
+}
+
 /// The workload of a stored Rollout among the objects.
 pub(in crate::command) fn workload_of<'a>(
     rollout: &Value,

@@ -221,6 +221,11 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
     findings.extend(fields::rollout(object));
     if !denies(&findings) && object["kind"] == "Rollout" {
         findings.extend(cross::check(object, manifests.objects));
+        findings.extend(cross::misnamed(object, manifests.objects, &manifests.managed));
+    }
+    // The webhook keeps the wording of OpenKruise, which has no remedy.
+    for finding in findings.iter_mut().filter(|it| it.message.starts_with("replicas must be")) {
+        finding.message.push_str("; write it like 5 or 20%, without quotes or spaces");
     }
     findings
 }
@@ -365,6 +370,16 @@ spec: {replicas: 5}
     fn a_workload_with_a_wrong_type_is_not_taken_for_its_default() {
         let text = ROLLOUT.replace("replicas: 5}", "replicas: '5'}");
         check(&text, &["a.yaml:19:8: error: spec.replicas: must be", "1 error, 0 warnings"]);
+    }
+
+    #[test]
+    fn a_misnamed_workload_and_a_quoted_step_have_remedies() {
+        let misnamed = ROLLOUT.replace("Deployment, name: web", "Deployment, name: wbe");
+        check(
+            &misnamed,
+            &["a.yaml:5:3: warning", r#""wbe" is not in the files, but "shop/web" is"#],
+        );
+        check(&ROLLOUT.replace("replicas: 1\n", "replicas: '1'\n"), &["without quotes"]);
     }
 
     #[test]

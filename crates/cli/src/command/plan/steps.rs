@@ -126,6 +126,12 @@ pub(super) fn planned(
     let workload = source.workload.unwrap_or(&nothing);
     let views = steps(&asked, kind, Some(WorkloadSize::during(replicas, source.release)), state);
     let notes = cross::steps(&asked, kind, replicas).into_iter().map(|note| note.message);
+    let unread = source.workload.is_none().then(|| {
+        format!(
+            "planned without {}, so its pace and budgets are unknown",
+            kind::argument(reference)
+        )
+    });
     // With --replicas, the budgets cover that many Pods instead.
     let mut resized = budgets.to_vec();
     for it in resized.iter_mut().filter(|_| source.replicas.is_some()) {
@@ -141,7 +147,7 @@ pub(super) fn planned(
         tolerates: tolerates(&asked, kind, workload),
         end: end(&asked, replicas, kind),
         now: state.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
-        notes: notes.collect(),
+        notes: notes.chain(unread).collect(),
         namespace,
         name,
         replicas,
