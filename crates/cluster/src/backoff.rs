@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The first delay, before jitter.
 const FIRST: Duration = Duration::from_secs(1);
-/// The maximum delay.
+/// The default maximum delay.
 const LONGEST: Duration = Duration::from_secs(30);
 
 /// Doubles from 1 s to 30 s; each pause is shortened by up to a fifth.
@@ -12,17 +12,24 @@ const LONGEST: Duration = Duration::from_secs(30);
 pub struct Backoff {
     rng: fastrand::Rng,
     failures: u32,
+    longest: Duration,
 }
 
 impl Backoff {
     /// `seed` seeds the jitter.
     pub fn new(seed: u64) -> Self {
-        Self { rng: fastrand::Rng::with_seed(seed), failures: 0 }
+        Self { rng: fastrand::Rng::with_seed(seed), failures: 0, longest: LONGEST }
+    }
+
+    /// Sets another maximum delay.
+    #[must_use]
+    pub fn up_to(self, longest: Duration) -> Self {
+        Self { longest, ..self }
     }
 
     /// How long to wait after one more failure.
     pub fn pause(&mut self) -> Duration {
-        let grown = FIRST.saturating_mul(2u32.saturating_pow(self.failures)).min(LONGEST);
+        let grown = FIRST.saturating_mul(2u32.saturating_pow(self.failures)).min(self.longest);
         self.failures = self.failures.saturating_add(1);
         grown.mul_f64(1.0 - 0.2 * self.rng.f64())
     }

@@ -47,6 +47,9 @@ pub async fn statefulset_rollout(
     };
     let mut status = bedrock::status(status, &observed.rollout);
     status.notices = notices.to_vec();
+    if observed.world.settings.callback_configured {
+        bedrock::queue_callback(&mut status, &observed.rollout);
+    }
     put::<StatefulsetRollout>(api_client, caches, target, status).await
 }
 

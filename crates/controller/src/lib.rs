@@ -2,7 +2,7 @@
 //!
 //! Start at [`Controller`]. It takes subjects from the [`queue`] and reconciles each one: observe, decide,
 //! write the status, act. [`state`] holds the state between two reconciles, which a crash may lose. Events go
-//! out through `notices` and `outbox`; other background tasks follow the loop through an [`Inbox`].
+//! out through `notices` and `outbox`; the tasks of [`Integrations`] follow the loop through an [`Inbox`].
 //! [`admission`] answers the API server from the same caches and engine.
 //!
 //! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
@@ -15,12 +15,17 @@ mod context;
 mod inbox;
 mod outbox;
 mod notices;
+mod discovery;
+mod callback;
+mod integrations;
 mod reconcile;
 mod run;
 pub mod admission;
 
+pub use callback::{AllowedHost, Callbacks};
 pub use context::{Context, ControllerSettings, Triggers};
 pub use gates::Gates;
 pub use inbox::Inbox;
+pub use integrations::Integrations;
 pub use metrics::Metrics;
 pub use run::{Controller, LeaseLost};

@@ -84,8 +84,10 @@ pub(crate) fn unseen(inputs: &Inputs<'_>) -> Option<Hold> {
         Discovery::Unreachable { message, since } => Some(
             Cause::DiscoveryUnreachable { error: message.clone() }
                 .about(inputs.facts.object())
-                .since(*since),
+                .since(*since)
+                .remedy(Remedy::RestoreDiscovery),
         ),
+        Discovery::Unread => Some(Cause::DiscoveryUnread.about(inputs.facts.object())),
         Discovery::Read { services, .. } => {
             let gone = |name: &&String| {
                 !services.contains(name) && inputs.recorded.services_seen.contains(name)

@@ -56,6 +56,8 @@ names!(
         EvictionRefused,
         /// The API server is overloaded.
         ApiServerBusy,
+        /// Service discovery has not answered the first query yet.
+        WaitingForDiscovery,
         /// Service discovery cannot be reached.
         DiscoveryUnreachable,
         /// A service that was seen in this rollout is gone from service discovery.

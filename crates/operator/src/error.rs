@@ -42,6 +42,9 @@ pub enum Error {
     /// `--webhook-url` is set, but the webhook is off.
     #[error("--webhook-url is given, but the webhook is off: give --webhook-bind-address too")]
     UrlWithoutWebhook,
+    /// A flag or environment variable of an integration is invalid.
+    #[error("{name}: {problem}")]
+    Setting { name: &'static str, problem: String },
     /// A certificate cannot be created or loaded.
     #[error("certificate of the webhook: {0}")]
     Certificate(String),

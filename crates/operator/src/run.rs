@@ -12,7 +12,7 @@ use crate::{Error, https, identity, probes, stopping};
 use axum::Router;
 use cluster::Clock;
 use controller::admission::Webhook;
-use controller::{Context, Controller, ControllerSettings, Metrics, Triggers};
+use controller::{Context, Controller, ControllerSettings, Integrations, Metrics, Triggers};
 use futures::FutureExt;
 use prometheus_client::registry::Registry;
 use std::future::Future;
@@ -43,9 +43,10 @@ pub async fn run(flags: Flags, shutdown: impl Future<Output = ()>) -> Result<(),
 }
 
 async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
+    let integrations = flags.integrations()?;
     let config = client::configuration(flags.kubeconfig.as_deref()).await?;
     let connection = client::connect(config)?;
-    let parts = Parts::new(flags, connection, Clock::system());
+    let parts = Parts { integrations, ..Parts::new(flags, connection, Clock::system()) };
 
     let mut servers = Servers::default();
     let metrics = listen(METRICS, flags.metrics_bind_address).await?;
@@ -91,6 +92,7 @@ struct Parts {
     metrics: Metrics,
     registry: Arc<Registry>,
     triggers: Triggers,
+    integrations: Integrations,
 }
 
 impl Parts {
@@ -112,7 +114,14 @@ impl Parts {
             metrics,
             registry: Arc::new(registry),
             triggers,
+            integrations: Integrations::default(),
         }
+    }
+
+    fn settings(&self, flags: &Flags) -> ControllerSettings {
+        let mut settings = settings(flags);
+        self.integrations.enable(&mut settings);
+        settings
     }
 
     /// Waits for the cluster, then serves it until `stop`.
@@ -155,7 +164,7 @@ impl Parts {
         let me = identity::identity(self.clock.now());
         let election = Election::join(flags, client, &self.clock, &me, &self.namespace);
         let settings =
-            ControllerSettings { seed: identity::seed(&me), identity: me, ..settings(flags) };
+            ControllerSettings { seed: identity::seed(&me), identity: me, ..self.settings(flags) };
         let context = Context {
             client: client.clone(),
             clock: self.clock.clone(),
@@ -164,7 +173,9 @@ impl Parts {
             metrics: self.metrics.clone(),
             triggers: self.triggers.clone(),
         };
-        let ended = Controller::new(context).run(stop.cancelled()).await;
+        let mut controller = Controller::new(context);
+        self.integrations.clone().spawn(&mut controller);
+        let ended = controller.run(stop.cancelled()).await;
         let ended = ended.map_err(|controller::LeaseLost| election.lost());
         election.leave().await?;
         ended
@@ -175,7 +186,7 @@ impl Parts {
         Webhook {
             triggers: self.triggers.clone(),
             clock: self.clock.clone(),
-            settings: settings(flags).engine,
+            settings: self.settings(flags).engine,
             rules: flags.rules(),
             gates: flags.gates(),
             metrics: self.metrics.clone(),

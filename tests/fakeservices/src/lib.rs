@@ -1,1 +1,11 @@
 //! Fakes of Consul, Slack and the release API.
+//!
+//! [`Services::router`] serves them all, on a loopback port or in virtual time through `outbound::Client::over`.
+
+mod consul;
+mod releases;
+mod services;
+
+pub use consul::FakeConsul;
+pub use releases::{FakeReleases, ReceivedCallback};
+pub use services::{Outage, Service, Services};

@@ -40,6 +40,8 @@ pub struct Env {
     pub look: Duration,
     /// By how much limits are stretched: 1 in virtual time, more where the machine is shared.
     pub patience: u32,
+    /// The fake services. Other scenarios may share them, so use names that contain the namespace.
+    pub services: fakeservices::Services,
 }
 
 /// A request that the server refused.

@@ -160,6 +160,14 @@ macro_rules! with_scenarios {
                 a_channel_without_a_token_is_told_nothing_and_this_is_said,
                 a_rollout_that_names_nothing_is_told_nothing,
             }
+            consul {
+                a_pod_counts_once_it_passes_in_every_service_that_exists,
+                a_missing_permission_holds_the_rollout,
+            }
+            callback {
+                each_result_is_called_back,
+                a_failing_receiver_is_retried_and_delays_nothing,
+            }
             status {
                 the_status_has_the_published_names,
                 each_pod_has_a_row,
@@ -418,6 +426,15 @@ impl Scenario {
                 | "changes"
                 | "kruise"
         )
+    }
+
+    /// Whether the operator must be connected to the fake services, or must not be. `None` if either works.
+    pub fn needs_services(&self) -> Option<bool> {
+        match self.theme {
+            "consul" | "callback" => Some(true),
+            "discovery" if self.name.contains("_without_") => Some(false),
+            _ => None,
+        }
     }
 
     /// Whether the cluster must call the admission webhook for the claim to hold.

@@ -43,7 +43,12 @@ async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
     let mut settings = controller::ControllerSettings::default();
     settings.rollout.webhook = admission;
     let (router, refused) = rights::of_the_account(&harness).await;
-    let operator = harness.operator(router, "operator", settings);
+    let services = fakeservices::Services::default();
+    let integrations = match scenario.needs_services() {
+        Some(false) => controller::Integrations::default(),
+        _ => simulation::services::integrations(&services),
+    };
+    let operator = harness.operator_integrated(router, "operator", settings, integrations);
     if admission {
         harness.admit_by(operator.admission.clone()).await;
     }
@@ -57,6 +62,7 @@ async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
         namespace: NAMESPACE.to_owned(),
         look: Duration::from_millis(500),
         patience: 1,
+        services,
     };
     let begun = tokio::time::Instant::now();
     let outcome = (scenario.run)(env).await;

@@ -8,6 +8,9 @@
 //! are stretched (3). `SLUICE_SCENARIOS_NAMESPACES` names namespaces that are there and empty, with
 //! commas between them: then each scenario takes the next of these, and there is one for each.
 //!
+//! `SLUICE_SCENARIOS_SERVICES=127.0.0.1:PORT` serves the fake services there. The operator then needs the flags
+//! in `xtask/src/real/services.rs`.
+//!
 //! Where no manager of Kruise runs, its definitions are installed, and its controllers run in here for as
 //! long as the scenarios do.
 //!
@@ -18,8 +21,10 @@
 
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::LazyLock;
 use std::time::Duration;
 
+use fakeservices::Services;
 use futures::StreamExt;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
@@ -48,6 +53,15 @@ fn main() -> ExitCode {
     );
     if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
+
+/// The fakes that all scenarios share.
+static SERVICES: LazyLock<Services> = LazyLock::new(|| {
+    let mut services = Services::default();
+    if let Some(address) = setting("SERVICES") {
+        services.url = format!("http://{address}");
+    }
+    services
+});
 
 /// How many scenarios may be late; three are two in a hundred.
 const SECOND_TRIES: usize = 3;
@@ -98,6 +112,11 @@ fn only() -> Vec<String> {
 
 /// Runs them, and prints a line for each.
 async fn run(kubeconfig: &Path) -> Counts {
+    let services = setting("SERVICES");
+    if let Some(address) = &services {
+        let listener = tokio::net::TcpListener::bind(address).await.expect("a port for the fakes");
+        tokio::spawn(axum::serve(listener, SERVICES.router()).into_future());
+    }
     let config = Kubeconfig::read_from(kubeconfig).expect("a kubeconfig");
     let config = Config::from_custom_kubeconfig(config, &KubeConfigOptions::default()).await;
     let mut config = config.expect("a kubeconfig with a current context");
@@ -115,6 +134,7 @@ async fn run(kubeconfig: &Path) -> Counts {
     let only = only();
     let chosen: Vec<Scenario> = longest_first(all())
         .into_iter()
+        .filter(|scenario| scenario.needs_services().is_none_or(|it| it == services.is_some()))
         .filter(|scenario| {
             let name = format!("{}::{}", scenario.theme, scenario.name);
             let named = only.is_empty() || only.iter().any(|part| name.contains(part.as_str()));
@@ -233,6 +253,7 @@ async fn in_a_namespace(
         namespace: namespace.clone(),
         look: Duration::from_millis(500),
         patience,
+        services: SERVICES.clone(),
     };
     let new = matches!(place, Place::New(_));
     let outcome = async {

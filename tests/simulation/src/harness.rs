@@ -7,7 +7,9 @@ use std::time::Duration;
 use axum::Router;
 use cluster::{Clock, Durations, Elector};
 use controller::admission::{Webhook, hooks};
-use controller::{Context, Controller, ControllerSettings, LeaseLost, Metrics, Triggers};
+use controller::{
+    Context, Controller, ControllerSettings, Integrations, LeaseLost, Metrics, Triggers,
+};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -94,6 +96,18 @@ impl Harness {
         settings: ControllerSettings,
     ) -> Operator {
         self.operator_with(router, identity, settings, |_| {})
+    }
+
+    /// The same, connected to systems outside the cluster.
+    pub fn operator_integrated(
+        &self,
+        router: Router,
+        identity: &str,
+        mut settings: ControllerSettings,
+        integrations: Integrations,
+    ) -> Operator {
+        integrations.enable(&mut settings);
+        self.operator_with(router, identity, settings, |controller| integrations.spawn(controller))
     }
 
     /// The same, with background tasks that `prepare` adds.

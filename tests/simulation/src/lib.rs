@@ -6,6 +6,7 @@
 //! writes (`judge`), and the run that combines them (`play`).
 
 pub mod harness;
+pub mod services;
 pub mod witness;
 pub mod pods;
 pub mod stage;

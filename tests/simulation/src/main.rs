@@ -22,6 +22,9 @@ struct Flags {
     /// In batches: of a workload of Kruise, instead of one of Kubernetes.
     #[arg(long)]
     kruise: bool,
+    /// Connect the StatefulsetRollout to the fake services. Seeds then include outages of each.
+    #[arg(long, conflicts_with = "batches")]
+    services: bool,
     /// Print every request of the operator.
     #[arg(long)]
     log: bool,
@@ -37,7 +40,7 @@ fn main() -> std::process::ExitCode {
     let flags = Flags::parse();
     match flags.pods {
         Some(pods) if flags.batches => return measure_batches(&flags.kind, pods),
-        Some(pods) => return measure(pods),
+        Some(pods) => return measure(pods, flags.services),
         None => {}
     }
     let kinds = if flags.kruise { &KRUISE } else { &NATIVE };
@@ -46,6 +49,11 @@ fn main() -> std::process::ExitCode {
         let trouble = Trouble::Rate(seed, flags.rate);
         let report = match flags.batches {
             true => in_virtual_time(batches::play(seed, kinds, trouble)),
+            false if flags.services => in_virtual_time(bedrock::play_script(
+                seed,
+                &bedrock::outages::script(seed),
+                trouble,
+            )),
             false => in_virtual_time(bedrock::play(seed, trouble)),
         };
         if flags.log && flags.batches {
@@ -80,9 +88,10 @@ fn measure_batches(kind: &str, pods: u32) -> std::process::ExitCode {
 }
 
 #[expect(clippy::disallowed_methods, reason = "wall time is what is measured")]
-fn measure(pods: u32) -> std::process::ExitCode {
+fn measure(pods: u32, services: bool) -> std::process::ExitCode {
     let began = std::time::Instant::now();
-    let cost = in_virtual_time(simulation::bedrock::bench::roll(pods, pods.div_ceil(10), 20));
+    let cost =
+        in_virtual_time(simulation::bedrock::bench::roll(pods, pods.div_ceil(10), 20, services));
     let wall = began.elapsed();
     let ratio = cost.took.as_secs_f64() / cost.least.as_secs_f64();
     println!("{pods} Pods, {} at a time, 20 s each to start up", pods.div_ceil(10));

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use controller::ControllerSettings;
 use controller::admission::Webhook;
+use fakeservices::Services;
 use simcluster::fault::{FaultPlan, Faults, Rates, When};
 use simcluster::json::Value;
 
 use crate::harness::{Harness, Operator, send};
+use crate::services::integrations;
 use crate::witness::{Judge, Witness};
 
 /// How faults come.
@@ -65,6 +67,8 @@ pub struct Stage {
     pub standby_faults: Faults,
     /// Promises broken so far, other than those that the witness saw.
     pub broken: Vec<String>,
+    /// The systems outside the cluster.
+    pub services: Services,
     client: kube::Client,
     operator: Option<Operator>,
     standby: Option<Operator>,
@@ -93,6 +97,7 @@ impl Stage {
             faults,
             standby_faults,
             broken: Vec::new(),
+            services: Services::default(),
             client,
             operator: None,
             standby: None,
@@ -129,7 +134,8 @@ impl Stage {
         let router = faults.wrap(self.witness.before(self.harness.router()));
         let settings =
             ControllerSettings { seed: self.harness.seed, ..ControllerSettings::default() };
-        self.harness.operator(router, &format!("{who}-{}", self.lives), settings)
+        let identity = format!("{who}-{}", self.lives);
+        self.harness.operator_integrated(router, &identity, settings, integrations(&self.services))
     }
 
     /// Lets time pass; an operator that crashes or loses its lease begins its next life.
@@ -208,7 +214,11 @@ impl Stage {
     /// Ten minutes in which nothing may be asked of the cluster but watches and the lease.
     pub async fn stillness(&mut self) {
         let requests = self.witness.seen().log.len();
+        self.services.take_requests();
         self.pass(Duration::from_secs(600)).await;
+        for (service, requests) in self.services.take_requests() {
+            self.broken.push(format!("stillness: {requests} requests to {service:?}"));
+        }
         let seen = self.witness.seen();
         let noise: Vec<String> = seen
             .log

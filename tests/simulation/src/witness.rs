@@ -1,7 +1,7 @@
 //! The witness: sits between an operator and the cluster, writes down every request, and holds each
 //! write against the promises by what the store says before and after it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::Router;
@@ -43,6 +43,8 @@ pub struct Seen {
     pub broken: Vec<String>,
     /// Evictions that were accepted, by UID.
     pub evicted: BTreeMap<String, u32>,
+    /// The results that statuses have shown, each of which needs a callback.
+    pub results: BTreeSet<String>,
     /// When a Pod was last lost for a reason that is not ours.
     chaos: Option<Timestamp>,
 }

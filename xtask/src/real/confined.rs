@@ -6,8 +6,11 @@ use super::{Given, suite};
 use anyhow::Context;
 
 /// One for each thing that an operator does: making and adopting a set, evicting, deleting by UID,
-/// lowering a partition, reading budgets, telling Events, taking a rollout that is created again.
-const SCENARIOS: [&str; 8] = [
+/// lowering a partition, reading budgets, telling Events, taking a rollout that is created again. Those of
+/// `discovery` run here because these operators have no fake services.
+const SCENARIOS: [&str; 10] = [
+    "discovery::services_without_a_consul_gate_nothing_and_this_is_said",
+    "discovery::a_channel_without_a_token_is_told_nothing_and_this_is_said",
     "published::the_published_example_is_rolled_out",
     "published::what_is_no_longer_asked_for_goes",
     "budget::the_budget_is_used_and_never_overrun",

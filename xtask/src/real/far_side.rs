@@ -139,13 +139,15 @@ impl Drop for Plane {
 pub(super) struct Operator {
     process: Child,
     pub(super) log: PathBuf,
+    /// Where an operator of all namespaces expects the fake services.
+    pub(super) services: SocketAddr,
 }
 
 impl Operator {
     /// Starts it and returns when it is ready.
     pub(super) fn start(given: &Given, plane: &Plane, serves: &Serves) -> anyhow::Result<Self> {
         let log = given.directory.join(format!("{}.log", serves.user));
-        let [webhook, metrics, health] = free_ports()?;
+        let [webhook, metrics, health, services] = free_ports()?;
         let mut command = Command::new(&given.sluice);
         for (name, _) in std::env::vars_os() {
             // A developer's own settings are not what is tested.
@@ -166,13 +168,14 @@ impl Operator {
                 .args(["--webhook-bind-address", &webhook.to_string()])
                 .args(["--webhook-url", &format!("https://{webhook}")]),
         };
+        super::services::connect(&mut command, serves.only.is_none().then_some(services));
         let process = command
             .stdin(Stdio::null())
             .stdout(File::create(&log)?)
             .stderr(File::options().append(true).open(&log)?)
             .spawn()
             .with_context(|| given.sluice.display().to_string())?;
-        let mut operator = Self { process, log };
+        let mut operator = Self { process, log, services };
         let name =
             format!("the operator of {}", serves.only.as_deref().unwrap_or("all namespaces"));
         wait(&name, &mut operator.process, &operator.log, || is_ready(health))?;
@@ -196,11 +199,11 @@ impl Drop for Operator {
 }
 
 /// Ports of loopback that nobody listens on; held together, so that they differ.
-fn free_ports() -> anyhow::Result<[SocketAddr; 3]> {
+fn free_ports() -> anyhow::Result<[SocketAddr; 4]> {
     let bind = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("a free port");
-    let held = [bind()?, bind()?, bind()?];
-    let [first, second, third] = held.each_ref().map(TcpListener::local_addr);
-    Ok([first?, second?, third?])
+    let held = [bind()?, bind()?, bind()?, bind()?];
+    let [first, second, third, fourth] = held.each_ref().map(TcpListener::local_addr);
+    Ok([first?, second?, third?, fourth?])
 }
 
 /// Whether `/readyz` answers 200.

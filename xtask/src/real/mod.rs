@@ -7,6 +7,7 @@ pub(crate) mod built;
 mod confined;
 mod far_side;
 mod rights;
+mod services;
 
 use crate::guard;
 use crate::run::{Ending, Run};
@@ -65,7 +66,10 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
     let whole = Serves::everything();
     plane.install(&given.sluice, &whole)?;
     let mut operator = Operator::start(&given, &plane, &whole)?;
-    let outcome = suite(&given, &plane, &[("SLUICE_SCENARIOS_ADMISSION", "true")]);
+    let services = operator.services.to_string();
+    let settings =
+        [("SLUICE_SCENARIOS_ADMISSION", "true"), ("SLUICE_SCENARIOS_SERVICES", &services)];
+    let outcome = suite(&given, &plane, &settings);
     outcome
         .and_then(|()| operator.still_runs())
         .with_context(|| format!("the operator's last words:\n{}", tail(&operator.log)))?;

@@ -150,6 +150,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         reconcile_after: status.reconcile_after,
         last_updated: status.last_updated,
         last_callback_stage_id: status.last_callback_stage.clone(),
+        callbacks: before.map(|before| before.callbacks.clone()).unwrap_or_default(),
         build_metadata: BuildMetadata {
             branch: status.build.branch.clone(),
             commit: status.build.commit.clone(),

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use kube::CustomResourceExt;
 use serde_json::Value;
 
+mod callback;
 pub mod convert;
 pub mod desired;
 pub mod matches;
@@ -17,6 +18,7 @@ pub mod status;
 pub mod validate;
 pub mod version;
 
+pub use callback::{Callback, CallbackReport, CallbackState, queue_callback};
 pub use convert::{engine_rollout, engine_status, status};
 pub use desired::{Desired, DesiredError, OWNER_ANNOTATION, desired, update_strategy};
 pub use matches::{drift, matches};

@@ -57,6 +57,10 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub last_callback_stage_id: String,
 
+    /// The callbacks that are still to be sent, and the newest one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub callbacks: Vec<super::Callback>,
+
     /// Branch, commit, origin and version of the build being rolled out.
     #[serde(skip_serializing_if = "BuildMetadata::is_empty")]
     pub build_metadata: BuildMetadata,
@@ -85,7 +89,7 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_generation: i64,
 
-    /// Progressing, Available, Blocked, Leaked, NotGated.
+    /// Progressing, Available, Blocked, Leaked, NotGated, NotCalledBack.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<StatusCondition>,
@@ -218,7 +222,7 @@ pub struct PodEntry {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::without_defaults)]
 pub struct StatusCondition {
-    /// Progressing, Available, Blocked, Leaked or NotGated.
+    /// The type of the condition.
     #[serde(rename = "type")]
     pub type_: String,
     /// True, False or Unknown.

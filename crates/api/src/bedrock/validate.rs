@@ -385,7 +385,7 @@ fn outside(rollout: &Value, capabilities: Capabilities, out: &mut Vec<Finding>) 
             Some(host) if host.starts_with("169.254.") || host.starts_with("[fe80") => {
                 out.push(Finding::warning(
                     "spec.bapi.bapiUrl",
-                    "is a link-local address, which is never called",
+                    "is a link-local address, which is not called unless --bapi-allow lists it",
                 ));
             }
             Some(_) => {}

@@ -256,7 +256,7 @@ fn conditions(conditions: &Value, paint: Paint, now: Timestamp) -> String {
         let bad = matches!(
             (one["type"].as_str(), one["status"].as_str()),
             (Some("Progressing" | "Available"), Some("False"))
-                | (Some("Blocked" | "Leaked" | "NotGated"), Some("True"))
+                | (Some("Blocked" | "Leaked" | "NotGated" | "NotCalledBack"), Some("True"))
         );
         let since = one["lastTransitionTime"].as_str().and_then(|at| at.parse().ok());
         vec![

@@ -32,6 +32,10 @@ pub(crate) async fn operator(
         // Any free port; changes of workloads are held by what answers there.
         "--webhook-bind-address=127.0.0.1:0",
         "--webhook-url=https://127.0.0.1:0",
+        "--consul-http-addr=0",
+        "--bapi-allow=127.0.0.1",
+        "--bedrock-secret-file=",
+        "--bedrock-token-file=",
         "--operator-namespace=default",
         "--feature-gates=AdvancedDeployment=true",
         "--shutdown-timeout=5s",

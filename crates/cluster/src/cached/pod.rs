@@ -27,6 +27,10 @@ pub struct CachedPod {
     /// The `controller-revision-hash` label of a Deployment's Pod. OpenKruise sets it, but it is
     /// not that Pod's revision.
     pub aliases: String,
+    /// Its address in the other IP family, in a dual-stack cluster.
+    pub second_ip: Option<Box<str>>,
+    /// The address of its node.
+    pub host_ip: Option<Box<str>>,
 }
 
 impl CachedPod {
@@ -47,6 +51,7 @@ impl CachedPod {
             Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
         (&self.owner, &self.marks, self.cost, &self.aliases)
             == (&other.owner, &other.marks, other.cost, &other.aliases)
+            && (&self.second_ip, &self.host_ip) == (&other.second_ip, &other.host_ip)
             && same_version == other.pod
     }
 }
@@ -129,6 +134,10 @@ struct RawStatus {
     phase: String,
     #[serde(rename = "podIP")]
     pod_ip: Option<String>,
+    #[serde(rename = "podIPs", deserialize_with = "null_is_empty")]
+    pod_ips: Vec<RawIp>,
+    #[serde(rename = "hostIP")]
+    host_ip: Option<Box<str>>,
     reason: String,
     message: String,
     #[serde(deserialize_with = "null_is_empty")]
@@ -137,6 +146,11 @@ struct RawStatus {
     init_container_statuses: Vec<RawContainerStatus>,
     #[serde(deserialize_with = "null_is_empty")]
     container_statuses: Vec<RawContainerStatus>,
+}
+
+#[derive(Deserialize)]
+struct RawIp {
+    ip: Option<Box<str>>,
 }
 
 #[derive(Default, Deserialize)]
@@ -230,6 +244,8 @@ impl From<Raw> for CachedPod {
             marks,
             cost: metadata.annotations.cost.parse().ok(),
             aliases,
+            second_ip: status.pod_ips.into_iter().nth(1).and_then(|it| it.ip),
+            host_ip: status.host_ip,
         }
     }
 }

@@ -70,7 +70,7 @@ pub fn observe(
     }
     let uid = Uid(seen.meta.uid.clone());
     let with_receipts =
-        rollout.status.as_ref().and_then(|it| stores.readings.with_receipts(&uid, it));
+        rollout.status.as_ref().and_then(|it| stores.readings.with_callbacks(&uid, it));
     let new_receipts = with_receipts.is_some();
     if new_receipts {
         Arc::make_mut(&mut rollout).status = with_receipts;
@@ -200,7 +200,7 @@ impl Related<'_> {
             } else if settings.discovery_max_age.is_none() {
                 Discovery::NotConfigured
             } else {
-                stores.readings.discovery(seen, &pods)
+                stores.discovery(seen, set.map_or(&[], |set| &set.pods))
             },
             outcome,
             settings: *settings,

@@ -259,7 +259,7 @@ fn slot<'a>(
     let Facts { workload, outcome, .. } = inputs.facts;
     let Place { number: ordinal, name, pod } = place;
     let available = pod.is_some_and(|pod| is_available(pod, workload, now));
-    let discovered = pod.and_then(|pod| discovered(inputs.facts.discovery, pod));
+    let discovered = pod.and_then(|pod| discovered(&inputs.facts, pod, row));
     let good = available && discovered != Some(false);
     let state = state(context, pod, row, available, good);
     let announced = pod.is_some_and(|pod| {
@@ -354,9 +354,15 @@ pub fn is_available(pod: &Pod, workload: &Workload, now: Timestamp) -> bool {
         && pod.ready_since.is_some_and(|since| now.duration_since(since) >= workload.min_ready)
 }
 
-fn discovered(discovery: &Discovery, pod: &Pod) -> Option<bool> {
-    match discovery {
-        Discovery::NotAsked | Discovery::NotConfigured | Discovery::Unreachable { .. } => None,
+/// Without a reading, a Pod keeps its recorded health, and an outage lets no new Pod count as updated.
+fn discovered(facts: &Facts<'_>, pod: &Pod, row: Option<&PodRow>) -> Option<bool> {
+    let recorded = row.filter(|row| row.uid == pod.uid).and_then(|row| row.discovery_ready);
+    match facts.discovery {
+        Discovery::NotAsked | Discovery::NotConfigured => None,
+        Discovery::Unread => recorded,
+        Discovery::Unreachable { .. } => {
+            recorded.or((pod.revision == facts.workload.update_revision).then_some(false))
+        }
         Discovery::Read { services, .. } if services.is_empty() => None,
         Discovery::Read { passing, .. } => Some(passing.contains(&pod.name)),
     }

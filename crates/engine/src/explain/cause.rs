@@ -76,8 +76,9 @@ causes! {
         object.name;
 
     // Service discovery
+    DiscoveryUnread => Reason::WaitingForDiscovery, "waiting for service discovery to answer";
     DiscoveryUnreachable { error: String } => Reason::DiscoveryUnreachable,
-        "no more Pods are updated while service discovery cannot be reached: {error}";
+        "no more Pods are updated while service discovery cannot be read: {error}";
     ServiceVanished { service: String } => Reason::ServiceVanished,
         "service {service} has disappeared from service discovery, so no more Pods are updated";
 }

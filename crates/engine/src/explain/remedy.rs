@@ -21,6 +21,7 @@ pub enum Remedy {
     DeleteHigherPods,
     StopPreventingLeaks,
     AcceptLeak,
+    RestoreDiscovery,
     RestoreService,
     CorrectStatefulSet,
     Recreate,
@@ -83,6 +84,9 @@ impl Remedy {
             }
             Self::AcceptLeak => {
                 "to continue, set a new rolloutIdentity or change versionLeak".into()
+            }
+            Self::RestoreDiscovery => {
+                "fix that, or remove spec.serviceDiscovery to continue without it".into()
             }
             Self::RestoreService => {
                 "bring it back, or remove it from serviceDiscovery.serviceNames".into()

@@ -69,6 +69,8 @@ pub enum Discovery {
     /// The rollout names services, but the operator has no service discovery. This is reported and blocks
     /// nothing.
     NotConfigured,
+    /// There is no reading, because the rollout is idle or its first query is still running.
+    Unread,
     /// A reading.
     Read {
         /// When it was taken.
@@ -88,6 +90,11 @@ pub enum Discovery {
 }
 
 impl Discovery {
+    /// Whether the rollout depends on services whose current health is unknown.
+    pub(crate) fn is_unknown(&self) -> bool {
+        matches!(self, Self::Unread | Self::Unreachable { .. })
+    }
+
     /// The replacement for a reading older than `max_age`: a source that hangs must not keep the gate open.
     pub(crate) fn expired(&self, max_age: SignedDuration, now: Timestamp) -> Option<Self> {
         let Self::Read { at, .. } = *self else { return None };

@@ -74,3 +74,13 @@ fn discovery_that_is_not_configured_gates_nothing_and_a_condition_says_so() {
     let condition = conditions.iter().find(|c| c.kind == ConditionKind::NotGated).unwrap();
     names(&condition.message, &["services web", "#releases"]);
 }
+
+#[test]
+fn the_wait_for_the_first_reading_blocks_nothing_and_keeps_the_recorded_health() {
+    let read = world().budget(1).updated(3).passing(&[0, 1, 2]);
+    let before = read.decide().status;
+    let restarted = read.again().with(|world| world.discovery = Discovery::Unread);
+    let after = check(&restarted, "InProgress WaitingForDiscovery: -").status;
+    assert!(after.conditions.iter().any(|it| it.kind == ConditionKind::Blocked && !it.holds));
+    assert_eq!((after.pods, after.discovery_ready), (before.pods, Some(3)));
+}

@@ -46,7 +46,7 @@ fn truth(world: &World, decision: &Decision, now: Timestamp) {
             && is_available(pod, set, now)
             && match &world.discovery {
                 Discovery::Read { passing, .. } => passing.contains(&pod.name),
-                Discovery::Unreachable { .. } => false,
+                Discovery::Unread | Discovery::Unreachable { .. } => false,
                 Discovery::NotAsked | Discovery::NotConfigured => true,
             }
     });

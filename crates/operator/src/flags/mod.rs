@@ -1,6 +1,8 @@
 //! The flags of `sluice operator`. Each can also be set by a `SLUICE_*` environment variable.
 
 mod address;
+mod callback;
+mod consul;
 mod gates;
 pub mod go;
 mod kruise;
@@ -133,6 +135,12 @@ pub struct Flags {
     #[command(flatten)]
     pub(crate) ignored: kruise::Ignored,
 
+    #[command(flatten)]
+    consul: consul::ConsulFlags,
+
+    #[command(flatten)]
+    callback: callback::CallbackFlags,
+
     /// Time limit for a shutdown, which finishes current work and releases the Lease
     #[arg(
         long,
@@ -192,6 +200,14 @@ impl Flags {
         }
     }
 
+    /// The clients for the systems outside the cluster.
+    pub(crate) fn integrations(&self) -> Result<controller::Integrations, crate::Error> {
+        Ok(controller::Integrations {
+            consul: self.consul.consul(|name| std::env::var(name).ok())?,
+            callbacks: Some(self.callback.callbacks()?),
+        })
+    }
+
     /// A warning for each given flag or gate that has no effect.
     pub(crate) fn remarks(&self) -> Vec<String> {
         let (_, mut remarks) = gates::gates(&self.feature_gates);
@@ -233,7 +249,7 @@ mod tests {
         flags: Flags,
     }
 
-    fn parsed(arguments: &[&str]) -> Flags {
+    pub(super) fn parsed(arguments: &[&str]) -> Flags {
         Line::try_parse_from([&["operator"], arguments].concat()).unwrap().flags
     }
 

@@ -15,6 +15,8 @@ pub(crate) mod prevent;
 pub(crate) mod identity;
 pub(crate) mod claim;
 pub(crate) mod discovery;
+pub(crate) mod consul;
+pub(crate) mod callback;
 pub(crate) mod status;
 pub(crate) mod bad_input;
 pub(crate) mod admission;

@@ -63,8 +63,13 @@ pub(crate) async fn play(
 ) -> Ending {
     let namespace = format!("{trouble:?}-{seed}-{round}").to_lowercase();
     let client = plane.client().await;
-    let env =
-        Env { client, namespace: namespace.clone(), look: Duration::from_millis(200), patience: 1 };
+    let env = Env {
+        client,
+        namespace: namespace.clone(),
+        look: Duration::from_millis(200),
+        patience: 1,
+        services: Default::default(),
+    };
     let body = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}});
     let made = env.send("POST", "/api/v1/namespaces", "application/json", &body).await;
     made.expect("a namespace");

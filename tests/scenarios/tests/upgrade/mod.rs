@@ -35,7 +35,16 @@ async fn cluster(seed: u64) -> (Harness, Env) {
     })
     .await;
     let (client, look) = (harness.client(), Duration::from_millis(250));
-    (harness, Env { client, namespace: "default".to_owned(), look, patience: 1 })
+    (
+        harness,
+        Env {
+            client,
+            namespace: "default".to_owned(),
+            look,
+            patience: 1,
+            services: Default::default(),
+        },
+    )
 }
 
 /// UIDs of the Pods that run this image and are not terminating.

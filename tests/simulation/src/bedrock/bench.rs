@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use controller::ControllerSettings;
+use fakeservices::Services;
 use jiff::SignedDuration;
 use simcluster::json::{Value, json};
 
 use super::facts::Facts;
 use super::script::{self, Start};
 use crate::harness::{Harness, send, wait_for};
+use crate::services::{connect, integrations, spawn_registrar};
 use crate::witness::Witness;
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
@@ -29,8 +31,9 @@ pub struct Cost {
     pub after: BTreeMap<String, u64>,
 }
 
-/// Rolls `pods` Pods that take `start_up` seconds each, `at_once` at a time.
-pub async fn roll(pods: u32, at_once: u32, start_up: i64) -> Cost {
+/// Rolls `pods` Pods that take `start_up` seconds each, `at_once` at a time. If `connected`, the rollout uses
+/// the fake services.
+pub async fn roll(pods: u32, at_once: u32, start_up: i64, connected: bool) -> Cost {
     let start_up = SignedDuration::from_secs(start_up);
     let harness = Harness::with(1, |options| {
         options.start_up = start_up;
@@ -41,7 +44,14 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64) -> Cost {
     let witness = Witness::new(server, harness.clock.clone(), None);
     let settings = ControllerSettings::default();
     let interval = settings.engine.interval;
-    let operator = harness.operator(witness.before(harness.router()), "bench", settings);
+    let (router, services) = (witness.before(harness.router()), Services::default());
+    let operator = harness.operator_integrated(router, "bench", settings, integrations(&services));
+    let take_requests = || {
+        let mut requests = std::mem::take(&mut *witness.seen()).kinds;
+        let outside = services.take_requests().into_iter();
+        requests.extend(outside.map(|(service, count)| (format!("to {service:?}"), count)));
+        requests
+    };
     let client = harness.client();
     let start = Start {
         replicas: pods,
@@ -55,23 +65,28 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64) -> Cost {
     let post = async |path: &str, body: Value| {
         send(&client, "POST", path, &body).await.expect("the cluster takes it");
     };
-    post(ROLLOUTS, script::rollout(&start, "app:v1")).await;
+    let mut rollout = script::rollout(&start, "app:v1");
+    if connected {
+        connect(&mut rollout, &services);
+        spawn_registrar(&harness, &services);
+    }
+    post(ROLLOUTS, rollout).await;
     post(BUDGETS, script::budget(&json!(at_once))).await;
     let done = || async { Facts::rollout(harness.cluster.server()).is_done() };
     wait_for(Duration::from_secs(3600), done).await.expect("the first version comes up");
-    *witness.seen() = Default::default();
+    take_requests();
     let began = tokio::time::Instant::now();
     let patch = script::image("app:v2");
     send(&client, "PATCH", &format!("{ROLLOUTS}/web"), &patch).await.expect("it takes the image");
     wait_for(Duration::from_secs(86_400), done).await.expect("the second version comes up");
     let took = began.elapsed();
-    let seen = std::mem::take(&mut *witness.seen());
+    let requests = take_requests();
     tokio::time::sleep(Duration::from_secs(600)).await;
-    let after = std::mem::take(&mut witness.seen().kinds);
+    let after = take_requests();
     operator.stop().await.expect("the lease is still held");
     let waves = pods.div_ceil(at_once);
     let least =
         Duration::try_from((start_up + interval) * i32::try_from(waves).unwrap_or(i32::MAX));
     let least = least.expect("not negative");
-    Cost { took, least, requests: seen.kinds, after }
+    Cost { took, least, requests, after }
 }

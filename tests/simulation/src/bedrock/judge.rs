@@ -1,6 +1,7 @@
 //! The promises about a `StatefulsetRollout`, for each write of the operator.
 
 use super::facts::Facts;
+use super::outages;
 use crate::pods::{NAME, evicted, victim};
 use crate::witness::{Verdict, Witness};
 
@@ -41,7 +42,10 @@ fn verdict(witness: &Witness, deed: &Deed, before: &Facts, after: &Facts) -> Vec
                 }
             }
         }
-        Deed::WriteStatus => broken.extend(truth(witness, before, after)),
+        Deed::WriteStatus => {
+            broken.extend(truth(witness, before, after));
+            witness.seen().results.extend(outages::result(&after.rollout["status"]));
+        }
     }
     broken
 }

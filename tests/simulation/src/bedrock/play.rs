@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
+use fakeservices::Service;
+use jiff::Timestamp;
 use simcluster::json::json;
 
 use super::facts::Facts;
 use super::judge::judge;
+use super::outages;
 use super::script::{self, Script, Step};
 use crate::pods::is_ready;
+use crate::services;
 use crate::stage::{Report, Stage, Trouble};
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
@@ -20,6 +24,7 @@ const PODS: &str = "/api/v1/namespaces/default/pods";
 
 struct Play {
     stage: Stage,
+    consul_down_since: Option<Timestamp>,
 }
 
 /// Plays the script of `seed` under `trouble`, from an empty cluster to its end.
@@ -30,19 +35,28 @@ pub async fn play(seed: u64, trouble: Trouble) -> Report {
 /// Plays a given script.
 pub async fn play_script(seed: u64, script: &Script, trouble: Trouble) -> Report {
     let began = tokio::time::Instant::now();
-    let mut play = Play { stage: Stage::set(seed, false, &trouble, judge).await };
+    let mut play =
+        Play { stage: Stage::set(seed, false, &trouble, judge).await, consul_down_since: None };
     play.stage.begin();
     if script.start.standby {
         play.stage.stand_by();
     }
     play.act(script).await;
     let end = play.finish(script).await;
+    if script.uses_services() {
+        outages::check_callbacks(&mut play.stage);
+    }
     play.stage.report(began, end)
 }
 
 impl Play {
     async fn act(&mut self, script: &Script) {
-        self.stage.user("POST", ROLLOUTS, script::rollout(&script.start, "app:v1")).await;
+        let mut rollout = script::rollout(&script.start, "app:v1");
+        if script.uses_services() {
+            services::connect(&mut rollout, &self.stage.services);
+            services::spawn_registrar(&self.stage.harness, &self.stage.services);
+        }
+        self.stage.user("POST", ROLLOUTS, rollout).await;
         if let Some(limit) = &script.start.budget {
             self.stage.user("POST", BUDGETS, script::budget(limit)).await;
         }
@@ -109,6 +123,16 @@ impl Play {
                     .await;
             }
             Step::Wait(span) => self.stage.pass(seconds(span)).await,
+            Step::Outage(service, outage) => {
+                self.stage.services.set_outage(*service, *outage);
+                if *service == Service::Consul {
+                    let now = self.stage.harness.clock.now();
+                    if let Some(since) = self.consul_down_since {
+                        outages::check_gate(&mut self.stage, since..now);
+                    }
+                    self.consul_down_since = outage.map(|_| now);
+                }
+            }
             Step::Kill => self.stage.again().await,
             Step::LoseLease(span) => {
                 self.stage.faults.refuse(|_, path| path.contains("/leases"));

@@ -1,5 +1,6 @@
 //! What a user does in one simulation, drawn from its seed.
 
+use fakeservices::{Outage, Service};
 use simcluster::json::{Value, json};
 
 /// How the rollout is made at first.
@@ -53,6 +54,8 @@ pub enum Step {
     Kill,
     /// The lease cannot be renewed for that many seconds.
     LoseLease(u32),
+    /// An outage of a system outside the cluster starts or ends.
+    Outage(Service, Option<Outage>),
 }
 
 /// A whole play.
@@ -69,6 +72,11 @@ pub struct Script {
 }
 
 impl Script {
+    /// Whether the rollout uses the systems outside the cluster.
+    pub fn uses_services(&self) -> bool {
+        self.steps.iter().any(|step| matches!(step, Step::Outage(..)))
+    }
+
     /// The play of a seed.
     pub fn of(seed: u64) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed);

@@ -1,7 +1,10 @@
 //! Work beside the loop: notices that survive a crash, and tasks that bring facts from outside.
 
+mod callback;
+mod consul;
 mod notices;
 mod outside;
+mod outages;
 
 use std::time::Duration;
 

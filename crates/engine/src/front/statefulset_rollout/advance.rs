@@ -52,7 +52,15 @@ pub(super) fn advance(
     }
     // The pace matters only while Pods are left to update.
     let pacing = budget::room(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
-    let held = match mover.advance(context) {
+    let next = mover.advance(context);
+    // Without a reading no Pod is replaced, ready or not. Raising the partition is still safe.
+    if world.discovery.is_unknown()
+        && !matches!(next, Move::Act(Action::SetStrategy { .. }))
+        && let Some(why) = budget::unseen(inputs)
+    {
+        return Assessment::new(Phase::InProgress, why.into());
+    }
+    let held = match next {
         Move::Act(action) => {
             return Assessment::act(world.explain(acting(context, &action, pacing)), action);
         }

@@ -33,7 +33,12 @@ pub(super) fn run_clock(
         status.paused_seconds = 0;
         status.stopped_since = None;
     }
-    let waits = account.awaited() > 0 && assessment.phase == Phase::InProgress;
+    // An outage of service discovery holds a rollout, and must not fail it.
+    let held = matches!(
+        assessment.why.reason(),
+        Reason::DiscoveryUnreachable | Reason::WaitingForDiscovery
+    );
+    let waits = account.awaited() > 0 && assessment.phase == Phase::InProgress && !held;
     match (waits, status.stopped_since) {
         (true, Some(since)) => {
             status.paused_seconds += now.duration_since(since).as_secs().max(0);

@@ -28,7 +28,7 @@ pub(super) fn describe_world(
             let listed = |name: &&String| services.contains(name) || seen.contains(name);
             rollout.services.iter().filter(listed).cloned().collect()
         }
-        Discovery::Unreachable { .. } => world.status.consul_services.clone(),
+        Discovery::Unread | Discovery::Unreachable { .. } => world.status.consul_services.clone(),
         Discovery::NotAsked | Discovery::NotConfigured => Vec::new(),
     };
     if let Some(applied) = &world.outcome.applied {
@@ -63,6 +63,7 @@ pub(super) fn describe_world(
     status.available_replicas = account.available();
     status.discovery_ready = match &world.discovery {
         Discovery::Read { services, .. } if !services.is_empty() => Some(account.discovered()),
+        Discovery::Unread => world.status.discovery_ready,
         _ => None,
     };
     if workload.observed_generation < workload.generation {

@@ -1,0 +1,111 @@
+//! The health of Consul services. Rollouts that name the same service share its reading.
+
+use std::collections::BTreeSet;
+
+use api::bedrock::{RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
+use consul::{PodIdentity, QueryError, ServiceHealth, ServiceKey};
+use engine::account::PodState;
+use engine::world::Discovery;
+use jiff::Timestamp;
+
+use super::Reading;
+use crate::cached::{CachedPod, Resource};
+use crate::caches::{Caches, Stores};
+use crate::key::Key;
+
+/// The health of a service, or why it is unknown.
+pub type ServiceReading = Reading<Result<ServiceHealth, QueryError>>;
+
+impl Caches {
+    /// The services that a rollout needs readings of. An idle rollout needs none.
+    pub fn wanted_services(&self, key: &Key) -> BTreeSet<ServiceKey> {
+        let stores = self.lock();
+        let seen = stores.statefulset_rollouts.get(key);
+        seen.map(|seen| stores.wanted_services(seen)).unwrap_or_default()
+    }
+
+    /// Stores a service's health. Report unchanged health too: readings expire.
+    pub fn report_service(&self, service: ServiceKey, mut reading: ServiceReading) {
+        let services = &mut self.lock().readings.services;
+        // An outage keeps its start, so that retries do not change the status.
+        if let Some(Reading { at, value: Err(_) }) = services.get(&service)
+            && reading.value.is_err()
+        {
+            reading.at = *at;
+        }
+        services.insert(service, reading);
+    }
+
+    /// Drops the reading of a service that is no longer watched.
+    pub fn forget_service(&self, service: &ServiceKey) {
+        self.lock().readings.services.remove(service);
+    }
+}
+
+impl Stores {
+    fn wanted_services(&self, seen: &Resource<StatefulsetRollout>) -> BTreeSet<ServiceKey> {
+        let active = seen.meta.deletion_timestamp.is_none()
+            && self.latest_status(seen).is_some_and(is_active);
+        let Some(rollout) = seen.object.as_ref().ok().filter(|_| active) else {
+            return BTreeSet::new();
+        };
+        let datacenter = rollout.spec.service_discovery.as_ref().and_then(|it| it.dc.clone());
+        let datacenter = datacenter.filter(|name| !name.is_empty());
+        let key = |name: &String| ServiceKey { datacenter: datacenter.clone(), name: name.clone() };
+        rollout.spec.service_names().iter().map(key).collect()
+    }
+
+    /// Combines the readings of a rollout's services. The result is as old as the oldest of them.
+    pub(crate) fn discovery(
+        &self,
+        rollout: &Resource<StatefulsetRollout>,
+        pods: &[&CachedPod],
+    ) -> Discovery {
+        let wanted = self.wanted_services(rollout);
+        if wanted.is_empty() {
+            return Discovery::Unread;
+        }
+        let (mut oldest, mut existing, mut passing) = (Timestamp::MAX, Vec::new(), pods.to_vec());
+        for service in wanted {
+            let Some(Reading { at, value }) = self.readings.services.get(&service) else {
+                return Discovery::Unread;
+            };
+            oldest = oldest.min(*at);
+            match value {
+                Ok(ServiceHealth::Registered(instances)) => {
+                    passing.retain(|pod| instances.pass(&identity(pod)));
+                    existing.push(service.name);
+                }
+                Ok(ServiceHealth::Missing) => {}
+                Err(error) => {
+                    let message = format!("service {}: {error}", service.name);
+                    return Discovery::Unreachable { since: *at, message };
+                }
+            }
+        }
+        let passing = passing.into_iter().map(|cached| cached.pod.name.clone()).collect();
+        Discovery::Read { at: oldest, services: existing, passing }
+    }
+}
+
+/// Whether the rollout is in progress, or paused with Pods still on their way.
+fn is_active(status: &StatefulsetRolloutStatus) -> bool {
+    let settled = [PodState::Old, PodState::OldUnready, PodState::Updated].map(PodState::name);
+    match status.phase {
+        Some(RolloutPhase::RolloutInProgress) => true,
+        Some(RolloutPhase::RolloutPaused) => {
+            status.pods.iter().any(|pod| !settled.contains(&pod.state.as_str()))
+        }
+        _ => false,
+    }
+}
+
+fn identity(cached: &CachedPod) -> PodIdentity<'_> {
+    PodIdentity {
+        uid: &cached.pod.uid.0,
+        namespace: &cached.key.namespace,
+        name: &cached.pod.name,
+        ips: [cached.pod.ip.as_deref(), cached.second_ip.as_deref()],
+        host_ip: cached.host_ip.as_deref(),
+    }
+}

@@ -1,0 +1,96 @@
+//! The client against a real agent.
+
+use consul::{HealthWatch, ServiceHealth};
+use serde_json::json;
+
+use crate::agent::{Agent, SERVER_NAME};
+use crate::{POD, watch};
+
+/// Registers a Pod in the catalog, where Consul itself runs no check.
+async fn register(agent: &Agent, node: &str, uid: &str, status: &str) {
+    let entry = json!({
+        "Node": node, "Address": "127.0.0.1",
+        "Service": {"ID": "web-0", "Service": "web", "Meta": {"pod-name": "web-0", "pod-uid": uid}},
+        "Check": {"Name": "ready", "ServiceID": "web-0", "Status": status},
+    });
+    agent.put("catalog/register", entry).await;
+}
+
+async fn expect(watch: &mut HealthWatch, expect: &str) {
+    let seen = match watch.next().await {
+        Ok(ServiceHealth::Registered(instances)) => format!("passes: {}", instances.pass(&POD)),
+        Ok(ServiceHealth::Missing) => "missing".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    assert!(seen.contains(expect), "expected {expect:?}, got {seen:?}");
+}
+
+#[tokio::test]
+async fn a_watch_follows_a_pod_to_another_node() {
+    let Some(mut agent) = Agent::start(false).await else { return };
+    let consul = agent.client(&[]);
+    expect(&mut watch(&consul, "dc1", "web"), "missing").await;
+    expect(&mut watch(&consul, "DC1", "web"), "datacenter \"DC1\" (it knows dc1)").await;
+
+    register(&agent, "one", "old", "passing").await;
+    register(&agent, "two", "new", "critical").await;
+    let mut web = watch(&consul, "dc1", "web");
+    expect(&mut web, "passes: false").await;
+    tokio::join!(expect(&mut web, "passes: true"), async {
+        // A query that did not block would have returned by now.
+        tokio::time::sleep(std::time::Duration::from_millis(1500)).await;
+        register(&agent, "two", "new", "passing").await;
+    });
+    for node in ["one", "two"] {
+        agent.put("catalog/deregister", json!({"Node": node})).await;
+    }
+    expect(&mut web, "missing").await;
+    agent.process.kill().await.unwrap();
+    expect(&mut watch(&consul, "dc1", "web"), "connect").await;
+}
+
+#[tokio::test]
+async fn a_missing_permission_never_looks_like_a_missing_service() {
+    let Some(agent) = Agent::start(true).await else { return };
+    register(&agent, "one", "new", "passing").await;
+    expect(&mut watch(&agent.client(&[]), "dc1", "web"), "lacks service:read").await;
+    std::fs::write(agent.path("token"), "revoked").unwrap();
+    let consul = agent.client(&[("CONSUL_HTTP_TOKEN_FILE", agent.path("token"))]);
+    expect(&mut watch(&consul, "dc1", "web"), "403 \"ACL not found\"").await;
+
+    let cases = [
+        ("service_prefix ''", "lacks node:read", "missing"),
+        ("service_prefix '', node 'agent'", "lacks node:read", "missing"),
+        ("service 'consul', node_prefix ''", "lacks service:read", "lacks service:read"),
+        ("service 'web', node_prefix ''", "passes: true", "lacks service:read"),
+        ("service 'web', service 'absent', node_prefix ''", "passes: true", "missing"),
+        ("service_prefix '', node_prefix ''", "passes: true", "missing"),
+    ];
+    for (number, (readable, web, absent)) in cases.into_iter().enumerate() {
+        let rules =
+            format!("{readable},").replace(',', " { policy = 'read' }\n").replace('\'', "\"");
+        let name = format!("policy-{number}");
+        agent.put("acl/policy", json!({"Name": name, "Rules": rules})).await;
+        let token = agent.put("acl/token", json!({"Policies": [{"Name": name}]})).await;
+        std::fs::write(agent.path("token"), token["SecretID"].as_str().unwrap()).unwrap();
+        expect(&mut watch(&consul, "dc1", "web"), web).await;
+        expect(&mut watch(&consul, "dc1", "absent"), absent).await;
+    }
+}
+
+#[tokio::test]
+async fn tls_needs_the_authority_the_server_name_and_a_client_certificate() {
+    let Some(agent) = Agent::start(false).await else { return };
+    let variables = [
+        ("CONSUL_HTTP_ADDR", format!("https://127.0.0.1:{}", agent.https_port)),
+        ("CONSUL_CACERT", agent.path("cert")),
+        ("CONSUL_TLS_SERVER_NAME", SERVER_NAME.to_owned()),
+        ("CONSUL_CLIENT_CERT", agent.path("cert")),
+        ("CONSUL_CLIENT_KEY", agent.path("key")),
+    ];
+    expect(&mut watch(&agent.client(&variables), "dc1", "web"), "missing").await;
+    for without in ["CACERT", "SERVER_NAME", "CLIENT"] {
+        let rest: Vec<_> = variables.iter().filter(|it| !it.0.contains(without)).cloned().collect();
+        assert!(watch(&agent.client(&rest), "dc1", "web").next().await.is_err(), "{without}");
+    }
+}

@@ -1,0 +1,33 @@
+//! The systems outside the cluster that a controller talks to, each through a background task.
+
+use consul::Consul;
+
+use crate::callback::{self, Callbacks};
+use crate::{Controller, ControllerSettings, discovery};
+
+/// The configured integrations. A rollout that asks for a missing one gets the condition `NotGated`.
+#[derive(Clone, Default)]
+pub struct Integrations {
+    /// Gates rollouts on service health.
+    pub consul: Option<Consul>,
+    /// Reports the result of each rollout.
+    pub callbacks: Option<Callbacks>,
+}
+
+impl Integrations {
+    /// Tells the engine which integrations exist. The controller and the webhook both need this.
+    pub fn enable(&self, settings: &mut ControllerSettings) {
+        settings.engine.discovery_max_age = self.consul.as_ref().map(|_| discovery::MAX_AGE);
+        settings.engine.callback_configured = self.callbacks.is_some();
+    }
+
+    /// Adds their tasks to `controller`.
+    pub fn spawn(self, controller: &mut Controller) {
+        if let Some(consul) = self.consul {
+            controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
+        }
+        if let Some(callbacks) = self.callbacks {
+            controller.spawn(|context, inbox| callback::run(callbacks, context, inbox));
+        }
+    }
+}
