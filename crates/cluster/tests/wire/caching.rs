@@ -392,3 +392,11 @@ async fn who_asks_to_be_let_in_comes_last() {
     assert_eq!(candidate(&older).as_deref(), Some("StatefulsetRollout/web"));
     assert_eq!(candidate(&rollout("web", 40)), None);
 }
+
+#[test]
+fn a_cached_pod_keeps_the_addresses_that_consul_may_know_it_by() {
+    let status = json!({"hostIP": "10.0.0.1", "podIPs": [{"ip": "10.1.0.7"}, {"ip": "fd12::7"}]});
+    let pod: cluster::cached::CachedPod =
+        serde_json::from_value(json!({"status": status})).unwrap();
+    assert_eq!((pod.host_ip, pod.second_ip), (Some("10.0.0.1".into()), Some("fd12::7".into())));
+}

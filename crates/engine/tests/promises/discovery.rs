@@ -84,3 +84,16 @@ fn the_wait_for_the_first_reading_blocks_nothing_and_keeps_the_recorded_health()
     assert!(after.conditions.iter().any(|it| it.kind == ConditionKind::Blocked && !it.holds));
     assert_eq!((after.pods, after.discovery_ready), (before.pods, Some(3)));
 }
+
+#[test]
+fn a_reading_that_is_too_old_stops_even_the_eviction_of_an_unready_pod() {
+    for (max_age, expect) in
+        [(1, "InProgress Evicting: evict 0"), (0, "InProgress DiscoveryUnreachable: -")]
+    {
+        let fixture = world().percent(25).passing(&[1, 2, 3]).with(|world| {
+            world.pods[0].ready_since = None;
+            world.settings.discovery_max_age = Some(jiff::SignedDuration::from_secs(max_age));
+        });
+        check(&fixture, expect);
+    }
+}
