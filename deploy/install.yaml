@@ -38,6 +38,7 @@ rules:
   verbs:
   - list
   - watch
+  - patch
 - apiGroups:
   - bedrock.operator.slack.com
   resources:
@@ -114,6 +115,7 @@ rules:
   resources:
   - replicasets
   verbs:
+  - get
   - list
   - watch
   - create
@@ -132,6 +134,7 @@ rules:
   resources:
   - controllerrevisions
   verbs:
+  - get
   - list
   - watch
 - apiGroups:
@@ -227,6 +230,13 @@ rules:
   verbs:
   - create
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resourceNames:

@@ -56,6 +56,21 @@ spec:
                   If true, changes of the workload are no longer held. During a release, the remaining Pods
                   are updated.
                 type: boolean
+              onFailure:
+                description: |-
+                  What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                  RollBack restores the stable revision.
+                enum:
+                - Hold
+                - RollBack
+                type: string
+              progressDeadlineSeconds:
+                description: |-
+                  Seconds without progress after which a release is stuck. Defaults to the workload's
+                  progressDeadlineSeconds, or to 600.
+                format: int32
+                minimum: 1
+                type: integer
               strategy:
                 description: The release strategy.
                 properties:
@@ -432,6 +447,21 @@ spec:
                     - name
                     type: object
                 type: object
+              onFailure:
+                description: |-
+                  What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                  RollBack restores the stable revision.
+                enum:
+                - Hold
+                - RollBack
+                type: string
+              progressDeadlineSeconds:
+                description: |-
+                  Seconds without progress after which a release is stuck. Defaults to the workload's
+                  progressDeadlineSeconds, or to 600.
+                format: int32
+                minimum: 1
+                type: integer
               rolloutID:
                 description: >-
                   Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the

@@ -89,6 +89,14 @@ spec:
                 - debug
                 - none
                 type: string
+              onFailure:
+                description: |-
+                  What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                  RollBack restores the stable revision.
+                enum:
+                - Hold
+                - RollBack
+                type: string
               pauseRequested:
                 default: false
                 description: True pauses an ongoing rollout.

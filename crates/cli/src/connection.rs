@@ -8,6 +8,7 @@ use cluster::{Clock, chain};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use verbs::Session;
+use verbs::commands::Commands;
 
 use crate::exit::Failure;
 
@@ -43,7 +44,13 @@ impl Connection {
         let client = Client::try_from(config).map_err(|error| {
             Failure::Failed(format!("cannot make a client for {address}: {}", chain(&error)))
         })?;
-        Ok(Session::new(client, &namespace, &address, Clock::system()))
+        let mut session = Session::new(client, &namespace, &address, Clock::system());
+        session.commands = Commands {
+            program: Some(crate::invocation::program()),
+            kubeconfig: self.kubeconfig.as_ref().map(|path| path.display().to_string()),
+            context: self.context.clone(),
+        };
+        Ok(session)
     }
 
     async fn config(&self) -> Result<Config, Failure> {

@@ -49,7 +49,7 @@ pub(crate) async fn check_warnings(command: impl AsyncFn(&Session, &mut Out) -> 
             ("NoWebhook: turn it on", 1),
             ("MoreThanTheBatch: 2 Pods", 1),
             ("the operator has been silent for 4m: ", silent),
-            ("`kubectl -n ops get pods`", silent),
+            ("  kubectl get pods -n ops\n", silent),
         ] {
             assert_eq!(text.matches(warning).count(), times, "{warning} in {text}");
         }

@@ -1,5 +1,7 @@
 //! The binary as others start it: exit codes, streams, and the demo from start to end.
 
+mod on_call;
+
 use std::process::{Command, Output, Stdio};
 
 fn sluice(arguments: &[&str]) -> Command {

@@ -7,14 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
-use engine::world::Uid;
+use engine::world::{Pod, Uid};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
 
+use crate::cached::event::pod_warning;
 use crate::cached::meta::Meta;
 use crate::cached::{
-    CachedBudget, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, Resource, Served,
+    CachedBudget, CachedEvent, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload,
+    Resource, Served,
 };
 use crate::key::Key;
 use crate::kind::Kind;
@@ -55,6 +57,8 @@ pub(crate) struct Stores {
     pub(crate) revisions: Table<CachedRevision>,
     pub(crate) pods: Table<CachedPod>,
     pub(crate) budgets: Table<CachedBudget>,
+    /// Indexed by the object that they are about.
+    pub(crate) events: Table<CachedEvent>,
     /// The subjects that refer to each workload.
     by_workload: BTreeMap<WorkloadKey, BTreeSet<Subject>>,
     /// Statuses that we wrote ourselves and that the watch has not yet shown, by front.
@@ -121,6 +125,16 @@ impl Caches {
             seed = seed.wrapping_add(1);
             self.feed::<K>(store_key, client, namespace, seed)
         })
+    }
+
+    /// The watch of warning Events. They only add detail to messages, so the caches are ready without it.
+    pub fn watch_events(
+        self: &Arc<Self>,
+        client: &Client,
+        namespace: Option<&str>,
+        seed: u64,
+    ) -> BoxFuture<'static, ()> {
+        self.feed::<CachedEvent>((), client, namespace, seed).1
     }
 
     fn feed<K: Cached>(
@@ -296,6 +310,11 @@ impl Stores {
     {
         let meta = <Resource<T> as Cached>::table(self, ()).get(key).map(|seen| seen.meta.clone());
         T::written(&mut self.written).forget(key, meta.as_ref());
+    }
+
+    /// A Pod for the engine, with its latest warning.
+    pub(crate) fn with_warning(&self, pod: &Pod) -> Pod {
+        Pod { warning: pod_warning(pod, self.events.owned_by(&pod.uid.0)), ..pod.clone() }
     }
 
     /// A workload, if it is there.

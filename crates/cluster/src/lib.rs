@@ -24,6 +24,7 @@ pub mod lease;
 pub mod observe;
 pub mod kruise_manager;
 pub mod readings;
+pub mod rollback;
 pub mod cached;
 pub mod subject;
 pub mod status;

@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::cached::meta::{Meta, Owner};
 use crate::cached::{
-    CachedBudget, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, Resource, Served,
+    CachedBudget, CachedEvent, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload,
+    Resource, Served,
 };
 use crate::caches::{Stores, Trigger};
 use crate::key::Key;
@@ -284,13 +285,7 @@ impl Cached for CachedPod {
 
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         for pod in [&change.old, &change.new].into_iter().flatten() {
-            let Some(owner) = &pod.owner else { continue };
-            let namespace = change.key.namespace.as_str();
-            let workload = owner.workload(namespace).or_else(|| {
-                let set = stores.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;
-                set.meta.owner.as_ref()?.workload(namespace)
-            });
-            if let Some(workload) = workload {
+            if let Some(workload) = stores.workload_of(pod) {
                 stores.wake_for_pods(&workload, woken);
             }
         }
@@ -332,7 +327,50 @@ impl Cached for CachedBudget {
     }
 }
 
+impl Row for CachedEvent {
+    fn key(&self) -> Key {
+        self.key.clone()
+    }
+
+    fn owner(&self) -> Option<&str> {
+        Some(&self.object.uid)
+    }
+
+    fn kept(&self) -> bool {
+        self.is_cause()
+    }
+
+    fn is_equivalent(&self, other: &Self) -> bool {
+        self == other
+    }
+}
+
+impl Cached for CachedEvent {
+    table!(events, CachedEvent::SOURCE);
+
+    fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
+        let Some(event) = &change.new else { return };
+        let namespace = change.key.namespace.as_str();
+        let workload = event.object.workload(namespace).or_else(|| {
+            let pod = stores.pods.get(&Key::new(namespace, event.object.name.as_str()));
+            stores.workload_of(pod.filter(|it| it.pod.ready_since.is_none())?)
+        });
+        if let Some(workload) = workload {
+            stores.wake_for_pods(&workload, woken);
+        }
+    }
+}
+
 impl Stores {
+    /// The workload that a Pod belongs to, directly or through a ReplicaSet.
+    fn workload_of(&self, pod: &CachedPod) -> Option<WorkloadKey> {
+        let (owner, namespace) = (pod.owner.as_ref()?, pod.key.namespace.as_str());
+        owner.workload(namespace).or_else(|| {
+            let set = self.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;
+            set.meta.owner.as_ref()?.workload(namespace)
+        })
+    }
+
     /// The labels of a workload's Pod template, as it stands.
     fn template_labels(&self, workload: &WorkloadKey) -> Option<&Value> {
         self.workload(workload).map(|seen| seen.spec.template_labels())

@@ -47,12 +47,14 @@ pub struct Source {
     pub definition: Option<&'static str>,
     /// Watch only objects of this name; `None` for all.
     pub name: Option<&'static str>,
+    /// A field selector, for a source without a `name`.
+    pub fields: Option<&'static str>,
 }
 
 impl Source {
     /// A kind that must exist in the cluster.
     pub const fn of(plural: &'static str, served: &'static [&'static str]) -> Self {
-        Self { title: plural, plural, served, definition: None, name: None }
+        Self { title: plural, plural, served, definition: None, name: None, fields: None }
     }
 
     /// Makes the kind optional, given the name of its CRD.
@@ -76,7 +78,7 @@ impl Source {
     }
 
     fn field_selector(&self) -> Option<String> {
-        self.name.map(|name| format!("metadata.name={name}"))
+        self.name.map(|name| format!("metadata.name={name}")).or(self.fields.map(str::to_owned))
     }
 }
 

@@ -25,6 +25,7 @@ pub const FIELD_MANAGER: &str = "sluice";
 pub(crate) enum Content {
     Json,
     MergePatch,
+    JsonPatch,
     Apply,
 }
 
@@ -32,6 +33,7 @@ impl Content {
     fn name(self) -> &'static str {
         match self {
             Self::Json => "application/json",
+            Self::JsonPatch => "application/json-patch+json",
             Self::MergePatch => "application/merge-patch+json",
             // JSON is YAML: the server takes it under this name in every release.
             Self::Apply => "application/apply-patch+yaml",

@@ -70,6 +70,7 @@ impl Controller {
             KruiseManager::new(clock.clone(), Box::new(move || waker.wake_batches()));
         triggers.set_kruise_manager(&kruise_manager);
         watches.push(kruise_manager.watch(client, namespace, seed));
+        watches.push(triggers.caches.watch_events(client, namespace, seed));
         Self {
             lease: Lease::of(&context),
             state: LoopState::new(Reconciler { context, api_client, outbox, kruise_manager }),

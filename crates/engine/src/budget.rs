@@ -69,6 +69,7 @@ fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
     let (awaited, replicas) = (account.awaited(), account.replicas());
     Cause::LowerPod { awaited, replicas, pod: PodProblem::of_slot(slot) }
         .about(pod)
+        .since(slot.pod.and_then(|pod| pod.unready_since))
         .remedy((!slot.ready()).then_some(Remedy::FixPod))
 }
 
@@ -136,7 +137,8 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Al
         if account.awaited() > 0 {
             waiting(account)
         } else {
-            exhausted(facts.traits.name, budget, account).about(object(facts, budget))
+            let since = account.slots.iter().filter_map(|slot| slot.pod?.unready_since).max();
+            exhausted(facts.traits.name, budget, account).about(object(facts, budget)).since(since)
         }
     });
     Allowance { pods, hold, pacing: None }
@@ -214,9 +216,11 @@ pub(crate) fn waiting(account: &Account<'_>) -> Hold {
     if let Some(lower) = account.locked_out_by() {
         return lower_pod(account, lower);
     }
-    let pod = account.worst().map(PodProblem::of_slot);
+    let pod = account.problem();
+    let since = pod.as_ref().and_then(|pod| pod.since());
     Cause::PodsPending { awaited: account.awaited(), replicas: account.replicas(), pod }
         .about(account.workload.clone())
+        .since(since)
 }
 
 /// The hold while the workload's controller has yet to replace open Pods. An ordinal-based controller counts
@@ -230,6 +234,7 @@ pub(crate) fn its_turn(inputs: &Inputs<'_>, account: &Account<'_>, opened: usize
     let unready = unready.filter(|_| inputs.facts.traits.first != First::Unready);
     Cause::ControllersTurn { opened, unavailable: unready.map(PodProblem::of_slot) }
         .about(inputs.facts.object())
+        .since(unready.and_then(|slot| slot.pod?.unready_since))
         .remedy(unready.map(|_| Remedy::FixPodOrRaiseMaxUnavailable))
 }
 
@@ -251,7 +256,10 @@ pub fn unready_may_go(inputs: &Inputs<'_>, pod: &Pod) -> Result<(), Hold> {
                 healthy: budget.current_healthy,
                 needed: budget.desired_healthy,
             };
-            Err(cause.about(object(&inputs.facts, budget)).remedy(inputs.limits.remedies.unready))
+            Err(cause
+                .about(object(&inputs.facts, budget))
+                .since(pod.unready_since)
+                .remedy(inputs.limits.remedies.unready))
         }
         several => Err(ambiguous(&inputs.facts, several)),
     }

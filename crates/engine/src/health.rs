@@ -106,7 +106,8 @@ impl<'a> HealthCheck<'a> {
         let down =
             |pod: &Pod| pod.ready_since.is_none() && (pod.trouble.is_some() || !starting(pod));
         let failing = self.too_many(down)?;
-        let worst = failing.iter().min_by_key(|pod| pod.trouble.is_none())?;
+        let worst =
+            failing.iter().min_by_key(|pod| (pod.trouble.is_none(), pod.warning.is_none()))?;
         let cause = Cause::PodsDown {
             failing: failing.len(),
             updated: self.pods.len(),
@@ -115,6 +116,7 @@ impl<'a> HealthCheck<'a> {
         Some(
             cause
                 .about(ObjectName::new("Pod", self.namespace, &worst.name))
+                .since(worst.unready_since)
                 .remedy(Remedy::DescribePod),
         )
     }

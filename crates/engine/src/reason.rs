@@ -34,6 +34,8 @@ names!(
         Completed,
         /// No progress for `progressDeadlineSeconds`.
         ProgressDeadlineExceeded,
+        /// `onFailure: RollBack` has restored the stable revision.
+        RolledBack,
         /// Somebody deleted the StatefulSet.
         StatefulSetDeleted,
         /// The API server refuses the StatefulSet.

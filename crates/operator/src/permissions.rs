@@ -32,9 +32,9 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "bedrock.operator.slack.com",
         resource: "statefulsetrollouts",
-        verbs: &["list", "watch"],
+        verbs: &["list", "watch", "patch"],
         name: None,
-        why: "read the spec, which the operator never writes",
+        why: "read the spec; with `onFailure: RollBack`, restore the stable template",
     },
     Rule {
         group: "bedrock.operator.slack.com",
@@ -112,9 +112,9 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "apps",
         resource: "replicasets",
-        verbs: &["list", "watch", "create", "patch"],
+        verbs: &["get", "list", "watch", "create", "patch"],
         name: None,
-        why: "track a Deployment's progress and scale it batch by batch",
+        why: "track a Deployment's progress and scale it batch by batch; read the stable template",
     },
     Rule {
         group: "apps",
@@ -126,10 +126,10 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "apps",
         resource: "controllerrevisions",
-        verbs: &["list", "watch"],
+        verbs: &["get", "list", "watch"],
         name: None,
         why: "find a DaemonSet's revisions, which its status omits; check that a stable revision \
-              still exists",
+              still exists, and read its template",
     },
     Rule {
         group: "apps",
@@ -217,6 +217,13 @@ pub const SERVED: &[Rule] = &[
         verbs: &["create", "patch"],
         name: None,
         why: "write Events and count their repeats",
+    },
+    Rule {
+        group: "",
+        resource: "events",
+        verbs: &["list", "watch"],
+        name: None,
+        why: "quote warnings: a failing probe or mount, a Pod that cannot be created",
     },
 ];
 

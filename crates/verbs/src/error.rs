@@ -9,7 +9,7 @@ pub enum VerbError {
     /// The API server rejected a change of a workload because the operator's webhook does not answer.
     #[error(
         "cannot change {object}: the operator does not answer, so the change cannot be held. Start the \
-         operator; only `sluice abort` works without it ({cause})"
+         operator; only `sluice abort` works without it. The API server says: {cause}"
     )]
     WebhookDown { object: String, cause: String },
     /// The API server rejected the request, or an object cannot be decoded.

@@ -5,6 +5,7 @@ use cluster::Front;
 use futures::join;
 use serde_json::Value;
 
+use crate::commands::Commands;
 use crate::facts::{decoded, kind, require_namespace, stored};
 use crate::name::{NamedKind, RolloutName};
 use crate::{RefusalReason, Session, VerbError, resource};
@@ -17,12 +18,20 @@ pub struct FoundRollout {
     pub name: String,
     /// The object as the API server returned it.
     pub raw: Value,
+    /// Builds the commands that messages suggest.
+    pub commands: Commands,
 }
 
 impl FoundRollout {
-    fn new(front: Front, namespace: &str, raw: Value) -> Self {
+    fn new(front: Front, session: &Session, raw: Value) -> Self {
         let name = raw["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-        Self { front, namespace: namespace.to_owned(), name, raw }
+        Self {
+            front,
+            namespace: session.namespace.clone(),
+            name,
+            raw,
+            commands: session.commands.clone(),
+        }
     }
 
     /// The name in messages: `rollout shop/web`.
@@ -33,6 +42,16 @@ impl FoundRollout {
     /// The name as a command argument: `rollout/web`.
     pub fn argument(&self) -> String {
         format!("{}/{}", resource::word(self.front), self.name)
+    }
+
+    /// The whole command that applies a verb to this rollout. Print it on a line of its own.
+    pub fn command(&self, verb: &str) -> String {
+        self.commands.sluice(&self.namespace, &[verb, &self.argument()])
+    }
+
+    /// A kubectl command in this rollout's namespace.
+    pub(crate) fn kubectl(&self, arguments: &[&str]) -> String {
+        self.commands.kubectl(&self.namespace, arguments)
     }
 
     /// Its path.
@@ -73,7 +92,7 @@ async fn get(session: &Session, front: Front, name: &str) -> Result<FoundRollout
     let namespace = session.namespace.as_str();
     let path = format!("{}/{name}", resource::collection(front, Some(namespace)));
     let raw = session.get(&path, &format!("{} {namespace}/{name}", resource::word(front))).await?;
-    Ok(FoundRollout::new(front, namespace, raw))
+    Ok(FoundRollout::new(front, session, raw))
 }
 
 async fn one(session: &Session, front: Front, name: &str) -> Result<FoundRollout, VerbError> {
@@ -86,8 +105,8 @@ async fn one(session: &Session, front: Front, name: &str) -> Result<FoundRollout
 /// Tells a missing namespace apart.
 async fn absent(session: &Session, words: &str) -> Result<FoundRollout, VerbError> {
     require_namespace(session).await?;
-    let namespace = &session.namespace;
-    Err(VerbError::NotFound(format!("{words}; `sluice list -n {namespace}` lists the rollouts")))
+    let list = session.commands.sluice(&session.namespace, &["list"]);
+    Err(VerbError::NotFound(format!("{words}. To list the rollouts:\n  {list}")))
 }
 
 /// Looks a bare name up in both resources.
@@ -145,7 +164,7 @@ async fn by_workload(
         let rollout: Rollout = decoded(&raw, "rollout")?;
         let reference = &rollout.spec.workload_ref;
         if kind::of(reference) == Some(kind) && reference.name == name {
-            rollouts.push(FoundRollout::new(Front::Rollout, namespace, raw));
+            rollouts.push(FoundRollout::new(Front::Rollout, session, raw));
         }
     }
     if kind == cluster::Kind::StatefulSet {
@@ -153,7 +172,7 @@ async fn by_workload(
             let rollout: api::bedrock::StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
             let own = rollout.metadata.name.as_deref().unwrap_or_default();
             if rollout.spec.statefulset.name().unwrap_or(own) == name {
-                rollouts.push(FoundRollout::new(Front::StatefulsetRollout, namespace, raw));
+                rollouts.push(FoundRollout::new(Front::StatefulsetRollout, session, raw));
             }
         }
     }

@@ -7,6 +7,7 @@
 //! | --- | --- |
 //! | resolve `web` or `deployment/web` | [`name`], [`find`] |
 //! | read rollouts | [`list`], [`view`], [`history`] |
+//! | find the cause and the way out | [`diagnosis`], [`commands`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
 //!
@@ -15,6 +16,8 @@
 
 pub mod activity;
 pub mod change;
+pub mod commands;
+pub mod diagnosis;
 mod error;
 pub mod facts;
 pub mod find;

@@ -110,6 +110,7 @@ fn direction(rollout: &Rollout, summary: &StepsSummary) -> Direction {
     let ended_back = crate::facts::steps::condition(rollout, "Succeeded")
         .is_some_and(|condition| condition.status == "False");
     match summary.state {
+        _ if summary.aborted => Direction::Back,
         RolloutState::Healthy if ended_back => Direction::Back,
         // A template that nobody has seen yet may be a roll back.
         _ if summary.current && summary.state.is_in_progress() => Direction::Forward,

@@ -12,6 +12,7 @@
 //! `kubectl kruise` refuses to undo a Deployment that a release has paused; Sluice does not.
 
 use api::batches::names::PAUSED;
+use cluster::rollback;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -58,7 +59,13 @@ pub fn merge(found: &FoundRollout, body: Value) -> PatchRequest {
 
 /// A JSON patch of a rollout, guarded by the resourceVersion that was read.
 pub fn replace(found: &FoundRollout, fields: &[(&str, Value)]) -> PatchRequest {
-    let body = guarded(found.version(), fields);
+    let body = rollback::guarded(found.version(), fields);
+    PatchRequest { format: PatchFormat::Json, path: found.path(), title: found.title(), body }
+}
+
+/// Restores a StatefulsetRollout's template for all Pods, and ends its pause.
+pub(crate) fn restore(found: &FoundRollout, template: &Value) -> PatchRequest {
+    let body = rollback::statefulset_rollout(found.version(), template);
     PatchRequest { format: PatchFormat::Json, path: found.path(), title: found.title(), body }
 }
 
@@ -110,7 +117,7 @@ pub fn template(workload: &WorkloadFacts, template: &Value) -> PatchRequest {
         format: PatchFormat::Json,
         path: kind::path_of(workload.kind, &workload.raw),
         title: workload.title(),
-        body: guarded(version, &[("/spec/template", template.clone())]),
+        body: rollback::workload(version, template),
     }
 }
 
@@ -142,11 +149,4 @@ pub fn restart(workload: &WorkloadFacts, now: Timestamp) -> PatchRequest {
 pub fn restarted(now: Timestamp) -> Value {
     let now = now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
     json!({"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": now}}})
-}
-
-fn guarded(version: &str, fields: &[(&str, Value)]) -> Value {
-    let guard = json!({"op": "replace", "path": "/metadata/resourceVersion", "value": version});
-    let fields =
-        fields.iter().map(|(path, value)| json!({"op": "add", "path": path, "value": value}));
-    Value::Array(std::iter::once(guard).chain(fields).collect())
 }

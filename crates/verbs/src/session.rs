@@ -9,6 +9,7 @@ use kube::Client;
 use serde_json::Value;
 
 use crate::VerbError;
+use crate::commands::Commands;
 
 /// How long one request may take.
 const TIME_OUT: Duration = Duration::from_secs(30);
@@ -19,6 +20,8 @@ pub struct Session {
     client: Client,
     /// The namespace of `-n`, else of the context.
     pub namespace: String,
+    /// Builds the commands that messages suggest.
+    pub commands: Commands,
     address: String,
     clock: Clock,
 }
@@ -30,6 +33,7 @@ impl Session {
             client,
             clock,
             namespace: namespace.to_owned(),
+            commands: Commands::default(),
             address: address.trim_end_matches('/').to_owned(),
         }
     }

@@ -1,6 +1,7 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
 use api::batches::{Rollout, StatusCondition, StepPause};
+use cluster::workload::hand_back::is_aborted;
 use engine::front::rollout::{Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
@@ -53,6 +54,10 @@ impl RolloutState {
         match Phase::of(&status.phase) {
             None => Self::Unseen,
             Some(Phase::Initial) => Self::NoWorkload,
+            // The status is stale after an abort without the operator.
+            Some(Phase::Healthy | Phase::Progressing) if workload.is_some_and(is_aborted) => {
+                Self::RollingBack
+            }
             Some(Phase::Healthy) if workload.is_some_and(is_marked) => Self::Held,
             Some(Phase::Healthy) => Self::Healthy,
             Some(Phase::Terminating | Phase::Disabling) => Self::Leaving,
@@ -107,20 +112,16 @@ impl RolloutState {
         }
     }
 
-    /// The user's next step, if any. `name` is the rollout as a command argument.
+    /// The user's next step as far as the state tells it; [`crate::diagnosis`] knows more. `name` is the
+    /// rollout as command arguments.
     pub fn remedy(&self, name: &str) -> Option<String> {
         match self {
-            Self::Approval(_) => {
-                Some(format!("sluice approve {name}   # to roll back: sluice abort {name}"))
-            }
-            Self::TimedPause(..) => Some(format!("to skip the pause: sluice approve {name}")),
-            Self::Paused(_) => {
-                Some(format!("sluice resume {name}   # to roll back: sluice abort {name}"))
-            }
+            Self::Approval(_) | Self::TimedPause(..) => Some(format!("sluice approve {name}")),
+            Self::Paused(_) => Some(format!("sluice resume {name}")),
             Self::Unseen | Self::Held => {
                 Some("is `sluice operator` running, and does it serve this namespace?".to_owned())
             }
-            Self::Updating(_) => Some(format!("to roll back: sluice abort {name}")),
+            Self::Updating(_) => Some(format!("sluice get {name}")),
             Self::NoWorkload => Some(
                 "create the workload, or fix spec.workloadRef (during a release, recreate the Rollout)"
                     .to_owned(),

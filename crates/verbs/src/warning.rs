@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::commands::Commands;
 use crate::view::age::age;
 use crate::{Session, VerbError};
 
@@ -25,11 +26,22 @@ pub struct Warning {
     /// When the operator last renewed its Lease. Not an age, so that the value stays equal between polls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub silent_since: Option<Timestamp>,
+    /// The command that shows more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
 }
 
 impl Warning {
-    /// The warning as a sentence.
+    /// The warning, with its command on a second line.
     pub fn text(&self, now: Timestamp) -> String {
+        match &self.command {
+            Some(command) => format!("{}. To check it:\n  {command}", self.sentence(now)),
+            None => self.sentence(now),
+        }
+    }
+
+    /// The warning without its command.
+    pub fn sentence(&self, now: Timestamp) -> String {
         match self.silent_since {
             Some(since) => {
                 format!("the operator has been silent for {}: {}", age(since, now), self.message)
@@ -44,13 +56,14 @@ pub(crate) fn from_conditions(conditions: &[StatusCondition]) -> Vec<Warning> {
     let warns = |it: &&StatusCondition| {
         matches!(
             (it.type_.as_str(), it.status.as_str()),
-            ("ChangesHeld", "False") | ("Surplus", "True")
+            ("ChangesHeld", "False") | ("Surplus" | "RolledBack", "True")
         )
     };
     let warning = |it: &StatusCondition| Warning {
         reason: it.reason.clone(),
         message: it.message.clone(),
         silent_since: None,
+        command: None,
     };
     conditions.iter().filter(warns).map(warning).collect()
 }
@@ -70,6 +83,7 @@ pub(crate) async fn operator_silence(session: &Session, namespace: &str) -> Opti
 /// The leader election Leases of the cluster's operators.
 pub(crate) struct OperatorLeases {
     leases: Vec<Value>,
+    commands: Commands,
     now: Timestamp,
 }
 
@@ -89,7 +103,7 @@ impl OperatorLeases {
             }
             listed => listed.unwrap_or_default(),
         };
-        Self { leases, now: session.now() }
+        Self { leases, commands: session.commands.clone(), now: session.now() }
     }
 
     /// A warning if the Lease of this namespace's operator has expired. Without a Lease nothing is known.
@@ -105,9 +119,8 @@ impl OperatorLeases {
         let limit = seconds.max(Durations::default().lease.as_secs());
         (self.now.duration_since(renewed).as_secs() > limit).then(|| Warning {
             reason: "OperatorSilent".to_owned(),
-            message: format!(
-                "no rollout advances until it is back; see `kubectl -n {home} get pods`"
-            ),
+            message: "no rollout advances until it is back".to_owned(),
+            command: Some(self.commands.kubectl(home, &["get", "pods"])),
             silent_since: Some(renewed),
         })
     }

@@ -36,6 +36,7 @@ const LONGEST: &[&str] = &[
     "a_budget_that_is_used_up_is_told_by_its_name",
     "a_roll_back_after_a_change_on_top_is_one",
     "a_roll_back_goes_at_once",
+    "a_stuck_release_rolls_back_by_itself",
     "a_workload_made_anew_keeps_step_and_status",
     "a_pause_that_is_set_to_no_time_is_an_approval",
     "a_finished_rollout_is_still",

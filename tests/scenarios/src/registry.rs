@@ -213,6 +213,13 @@ macro_rules! with_scenarios {
                 ending_a_release_early_is_warned_of,
                 deleting_a_hand_written_batch_release_is_warned_of,
             }
+            causes {
+                a_stuck_rollout_says_why_pods_cannot_be_created,
+                a_statefulset_rollout_says_why_pods_cannot_be_created,
+                a_failing_probe_is_quoted,
+                a_stuck_release_rolls_back_by_itself,
+                a_failed_rollout_rolls_back_by_itself_and_stays_failed,
+            }
             abort {
                 only_a_complete_abort_skips_the_webhook,
             }
@@ -399,7 +406,7 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" | "protection" | "abort" | "kruise_versions" => &[true],
+            "admission" | "protection" | "abort" | "causes" | "kruise_versions" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" => &[false, true],
@@ -414,6 +421,7 @@ impl Scenario {
             "scaled"
                 | "surplus"
                 | "abort"
+                | "causes"
                 | "standstill"
                 | "shapes"
                 | "health"

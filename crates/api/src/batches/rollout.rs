@@ -58,6 +58,18 @@ pub struct RolloutSpec {
     #[schemars(schema_with = "schema::disabled")]
     pub disabled: Option<bool>,
 
+    /// What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+    /// RollBack restores the stable revision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "crate::on_failure::schema")]
+    pub on_failure: Option<crate::FailurePolicy>,
+
+    /// Seconds without progress after which a release is stuck. Defaults to the workload's
+    /// progressDeadlineSeconds, or to 600.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::deadline")]
+    pub progress_deadline_seconds: Option<i64>,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,

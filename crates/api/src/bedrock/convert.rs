@@ -41,6 +41,7 @@ pub fn engine_rollout(
         identity: spec.rollout_identity().to_owned(),
         min_eviction_interval: SignedDuration::from_secs(spec.min_pod_eviction_interval_seconds()),
         progress_deadline: SignedDuration::from_secs(spec.progress_deadline_seconds()),
+        on_failure: spec.on_failure.unwrap_or_default().into(),
         unhealthy_pods: match spec.unhealthy_pods.unwrap_or_default() {
             UnhealthyPodPolicy::Report => engine::world::UnhealthyPods::Report,
             UnhealthyPodPolicy::Replace => engine::world::UnhealthyPods::Replace,

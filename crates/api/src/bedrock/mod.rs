@@ -25,8 +25,8 @@ pub use matches::{drift, matches};
 pub use quantity::amount;
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use spec::{
-    Bapi, NotifyLevel, ServiceDiscovery, StatefulsetRollout, StatefulsetRolloutSpec,
-    UnhealthyPodPolicy, VersionLeakPolicy,
+    Bapi, NotifyLevel, PROGRESS_DEADLINE_SECONDS, ServiceDiscovery, StatefulsetRollout,
+    StatefulsetRolloutSpec, UnhealthyPodPolicy, VersionLeakPolicy,
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{

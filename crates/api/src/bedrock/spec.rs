@@ -64,6 +64,12 @@ pub struct StatefulsetRolloutSpec {
     #[schemars(schema_with = "schema::notify_level")]
     pub notify_level: Option<NotifyLevel>,
 
+    /// What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+    /// RollBack restores the stable revision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "crate::on_failure::schema")]
+    pub on_failure: Option<crate::FailurePolicy>,
+
     /// True pauses an ongoing rollout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::pause_requested")]

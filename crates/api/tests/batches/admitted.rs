@@ -12,6 +12,9 @@ fn admitted(schema: &Value) -> BoxedStrategy<Value> {
         return prop_oneof![any::<i64>().prop_map(Value::from), ".{0,6}".prop_map(Value::from)]
             .boxed();
     }
+    if let Some(values) = schema["enum"].as_array() {
+        return prop::sample::select(values.clone()).boxed();
+    }
     match schema["type"].as_str() {
         Some("array") => {
             prop::collection::vec(admitted(&schema["items"]), 0..3).prop_map(Value::from).boxed()

@@ -299,6 +299,7 @@ fn full(schema: &Value) -> Value {
     match schema["type"].as_str() {
         Some("array") => json!([full(&schema["items"])]),
         Some("string") if schema["format"] == "date-time" => json!("2026-11-30T00:00:00Z"),
+        Some("string") if schema["enum"].is_array() => schema["enum"][0].clone(),
         Some("string") => json!("x"),
         Some("integer") => json!(1),
         Some("boolean") => json!(true),

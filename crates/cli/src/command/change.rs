@@ -74,8 +74,8 @@ mod tests {
         let (_, text) = made(&api, &["tester"], RolloutVerb::Pause).await;
         assert_eq!(
             text,
-            "statefulsetrollout default/tester is pausing; continue with `sluice resume \
-             statefulsetrollout/tester`\n"
+            "statefulsetrollout default/tester is pausing. To continue:\n  sluice resume \
+             statefulsetrollout/tester -n default\n"
         );
         assert_eq!(api.patches(), [json!({"spec": {"pauseRequested": true}})]);
     }

@@ -14,11 +14,9 @@ use verbs::find::{FoundRollout, find, workload};
 use verbs::name::RolloutName;
 use verbs::view::age::age;
 use verbs::view::batch::BatchSummary;
-use verbs::view::percent::PercentView;
 use verbs::view::plan::StepView;
-use verbs::view::steps::StepsView;
 use verbs::view::workload::RevisionView;
-use verbs::{Session, resource};
+use verbs::{Session, diagnosis, resource};
 
 use self::events::EventView;
 use crate::connection::Connection;
@@ -61,7 +59,7 @@ struct Description {
     /// What the BatchRelease of a Rollout says.
     #[serde(skip_serializing_if = "Value::is_null")]
     release: Value,
-    /// Events of the rollout, its BatchRelease and its workload, oldest first.
+    /// Events of the rollout, its BatchRelease, its workload and some unready Pods, oldest first.
     events: Vec<EventView>,
     #[serde(skip)]
     parts: TextSections,
@@ -104,8 +102,8 @@ async fn by_percent(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let facts = PercentFacts::around(session, found.raw.clone()).await?;
-    let view = PercentView::of(&facts);
+    let mut facts = PercentFacts::around(session, found.raw.clone()).await?;
+    let view = diagnosis::percent(session, found, &mut facts).await;
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("statefulset");
@@ -132,8 +130,8 @@ async fn by_steps(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let facts = StepsFacts::around(session, found.raw.clone()).await?;
-    let view = StepsView::of(&facts);
+    let mut facts = StepsFacts::around(session, found.raw.clone()).await?;
+    let view = diagnosis::steps(session, found, &mut facts).await;
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(canary) = spec.get_mut("canary").and_then(Value::as_object_mut) {
         canary.remove("steps");
@@ -187,7 +185,7 @@ async fn of_release(
     let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let reference = seen.spec.workload_ref.clone().unwrap_or_default();
     let workload = workload(session, &found.namespace, &reference).await?;
-    let all = BatchSummary::of(&seen, workload.as_ref());
+    let all = diagnosis::batch(session, found, BatchSummary::of(&seen, workload.as_ref())).await;
     let mut spec = found.raw["spec"]["releasePlan"].clone();
     if let Some(plan) = spec.as_object_mut() {
         plan.remove("batches");
@@ -214,7 +212,11 @@ fn uids<'a>(
 ) -> (&'a str, Vec<&'a str>) {
     let uid = |raw: &'a Value| raw["metadata"]["uid"].as_str();
     let all = [uid(&found.raw), another.and_then(uid), workload.map(|it| it.uid.as_str())];
-    (&found.namespace, all.into_iter().flatten().collect())
+    // A few unready Pods are enough to show the cause, and each costs a request.
+    let unready =
+        workload.into_iter().flat_map(|it| &it.pods).filter(|pod| pod.ready_since.is_none());
+    let pods = unready.rev().take(3).map(|pod| pod.uid.0.as_str());
+    (&found.namespace, all.into_iter().flatten().chain(pods).collect())
 }
 
 fn text(all: &Description, paint: Paint, now: Timestamp) -> String {
@@ -256,7 +258,17 @@ fn conditions(conditions: &Value, paint: Paint, now: Timestamp) -> String {
         let bad = matches!(
             (one["type"].as_str(), one["status"].as_str()),
             (Some("Progressing" | "Available"), Some("False"))
-                | (Some("Blocked" | "Leaked" | "NotGated" | "NotCalledBack"), Some("True"))
+                | (
+                    Some(
+                        "Blocked"
+                            | "Stuck"
+                            | "RolledBack"
+                            | "Leaked"
+                            | "NotGated"
+                            | "NotCalledBack"
+                    ),
+                    Some("True")
+                )
         );
         let since = one["lastTransitionTime"].as_str().and_then(|at| at.parse().ok());
         vec![

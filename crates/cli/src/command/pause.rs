@@ -39,7 +39,7 @@ mod tests {
             let buffer = OutputBuffer::default();
             let out = &mut Out::to(buffer.clone());
             pause(&api.session(), &flags(&[name]), out).await.unwrap();
-            let says = format!("is pausing; continue with `sluice resume {name}`");
+            let says = format!("is pausing. To continue:\n  sluice resume {name} -n default\n");
             assert!(buffer.text().contains(&says), "{}", buffer.text());
             assert_eq!(api.patches(), [write]);
         }

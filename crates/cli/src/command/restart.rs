@@ -66,7 +66,8 @@ mod tests {
             assert_eq!(api.patches().len(), usize::from(!text.starts_with("Failed")));
         }
         check(&rollout(), &deployment("v2"), "would begin its release again at step 1").await;
-        check(&rollout(), &deployment("v2"), "`sluice abort rollout/web`").await;
+        check(&rollout(), &deployment("v2"), "cancel it:\n  sluice get rollout/web -n default")
+            .await;
         let disabled = rollout_at(&json!({"phase": "Disabled"}), &json!({}));
         check(&disabled, &deployment_done(), "it is disabled, so not through its steps").await;
     }

@@ -47,7 +47,7 @@ mod tests {
         let mut paused = rollout();
         paused["spec"]["strategy"]["paused"] = json!(true);
         check(&paused, "is resumed", &[json!({"spec": {"strategy": {"paused": false}}})]).await;
-        let says = "not paused, but step 2 is waiting; continue with `sluice approve rollout/web`";
+        let says = "not paused, but step 2 is waiting. To continue:\n  sluice approve rollout/web -n default";
         check(&rollout(), says, &[]).await;
     }
 }

@@ -37,8 +37,7 @@ mod tests {
         let api = fakeapi::FakeApi::in_steps();
         let flags = crate::testing::flags(&["web"]);
         let failure = super::retry(&api.session(), &flags, &mut Out::nowhere()).await.unwrap_err();
-        for says in ["never gives up", "`sluice abort rollout/web`", "`sluice restart rollout/web`"]
-        {
+        for says in ["never gives up", "\n  sluice get rollout/web -n default"] {
             assert!(failure.to_string().contains(says), "{failure}");
         }
         assert_eq!(api.patches().len(), 0);

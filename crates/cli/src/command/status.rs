@@ -6,10 +6,11 @@ use cluster::Front;
 use jiff::Timestamp;
 use serde::Serialize;
 use tokio::time::Instant;
+use verbs::diagnosis::Diagnosis;
 use verbs::find::{FoundRollout, find};
 use verbs::name::RolloutName;
 use verbs::observe::{Direction, Observation};
-use verbs::view::RolloutSummary;
+use verbs::view::{RolloutSummary, RolloutView};
 use verbs::wait::{Goal, WaitState};
 use verbs::warning::Warning;
 use verbs::{Session, VerbError};
@@ -18,6 +19,7 @@ use crate::connection::Connection;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out, PlainFormat, print_error};
 use crate::show::line::line;
+use crate::show::paint::Paint;
 use crate::show::row::Row;
 
 /// Wait for a rollout
@@ -68,6 +70,9 @@ const MOMENT: Duration = Duration::from_secs(2);
 /// After how long without an operator's look its absence is worth a word.
 const UNSEEN: Duration = Duration::from_secs(10);
 
+/// How long a failed wait may take to look up the cause and the ways out.
+const DIAGNOSIS_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// The output of `status` in JSON and YAML.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -78,6 +83,8 @@ struct WaitResult {
     message: String,
     #[serde(flatten)]
     rollout: RolloutSummary,
+    #[serde(flatten)]
+    diagnosis: Diagnosis,
 }
 
 /// Runs the command.
@@ -97,7 +104,16 @@ async fn wait(session: &Session, flags: &StatusArgs, out: &mut Out) -> CommandRe
         waiter.print_change(&seen, out)?;
         waiter.warn(seen.summary.warnings(), session.now(), out)?;
         if let Some((exit, message)) = waiter.check_goals(&seen) {
-            return end(flags, exit, message, seen.summary, out);
+            let mut diagnosis = Diagnosis::default();
+            if exit != Exit::Done
+                && waiter.lost.is_none()
+                && let Ok(Ok(view)) =
+                    tokio::time::timeout(DIAGNOSIS_TIMEOUT, RolloutView::read(session, &found))
+                        .await
+            {
+                diagnosis = view.diagnosis().clone();
+            }
+            return end(flags, exit, message, seen.summary, diagnosis, out);
         }
         tokio::time::sleep(waiter.pause()).await;
         let again = async {
@@ -121,6 +137,7 @@ fn end(
     exit: Exit,
     message: String,
     rollout: RolloutSummary,
+    diagnosis: Diagnosis,
     out: &mut Out,
 ) -> CommandResult {
     let result = match exit {
@@ -130,10 +147,15 @@ fn end(
         Exit::Failed | Exit::Usage | Exit::Absent => "failed",
     };
     let text = format!("{}: {message}", Row::of(&rollout).title());
-    let end = WaitResult { result, exit_code: exit.code(), message, rollout };
+    let end = WaitResult { result, exit_code: exit.code(), message, rollout, diagnosis };
     match Format::from(flags.output) {
         Format::Text | Format::Wide if exit == Exit::Done => out.line(&text)?,
-        Format::Text | Format::Wide => print_error(&format!("error: {text}")),
+        Format::Text | Format::Wide => {
+            let cause =
+                end.diagnosis.cause.as_ref().map(|it| format!("\ncause: {it}")).unwrap_or_default();
+            let next = crate::show::diagnosis::next(&end.diagnosis, Paint::default());
+            print_error(format!("error: {text}{cause}{next}").trim_end());
+        }
         format => out.document(format, &end, |_| String::new())?,
     }
     Ok(exit)

@@ -6,7 +6,8 @@ use verbs::resource;
 use verbs::view::batch::BatchSummary;
 use verbs::view::generations;
 
-use super::paint::{Paint, Tone, phase};
+use super::diagnosis;
+use super::paint::{Paint, health};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use crate::show::row::Row;
@@ -19,7 +20,7 @@ pub(crate) fn row(all: &BatchSummary) -> Row {
         name: all.name.clone(),
         workload: all.workload.clone(),
         phase: all.phase_word().to_owned(),
-        mark: phase(&all.phase),
+        mark: health(&all.phase, all.ready_replicas, all.replicas.into()),
         progress: format!("batch {}/{} {}", all.batch, all.plan.len(), all.batch_state),
         updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),
         ready: all.updated_ready_replicas.to_string(),
@@ -38,7 +39,7 @@ pub(crate) fn row(all: &BatchSummary) -> Row {
 
 /// Human-readable text.
 pub(crate) fn text(all: &BatchSummary, paint: Paint, room: usize, now: Timestamp) -> String {
-    let (mark, tone) = phase(&all.phase);
+    let (mark, tone) = health(&all.phase, all.ready_replicas, all.replicas.into());
     let batch = format!("{} of {}: {}", all.batch, all.plan.len(), all.batch_state);
     let up_to = all.up_to.map_or("its end".to_owned(), |batch| format!("batch {batch}"));
     let mut lines: Vec<(&str, Cell)> = vec![
@@ -49,9 +50,9 @@ pub(crate) fn text(all: &BatchSummary, paint: Paint, room: usize, now: Timestamp
         ("Batch", batch.into()),
         ("Goes to", up_to.into()),
         ("Message", all.message.as_str().into()),
-        ("Next", toned(Tone::Strong, all.next())),
         ("Pods", all.counts().into()),
     ];
     lines.extend(super::tree::last_lines(None, &all.warnings, all.created, now));
-    format!("{}\n{}", pairs(paint, room, &lines), table(&all.plan, paint))
+    let next = diagnosis::next(&all.diagnosis, paint);
+    format!("{}{next}\n{}", pairs(paint, room, &lines), table(&all.plan, paint))
 }

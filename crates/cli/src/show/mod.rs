@@ -1,6 +1,7 @@
 //! Renders the views of the `verbs` crate as text. Nothing here does I/O.
 
 pub(crate) mod batch;
+pub(crate) mod diagnosis;
 pub(crate) mod fold;
 pub(crate) mod grid;
 pub(crate) mod line;

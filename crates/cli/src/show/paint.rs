@@ -54,3 +54,12 @@ pub(crate) fn phase(name: &str) -> (&'static str, Tone) {
         _ => ("·", Tone::Faint),
     }
 }
+
+/// Like [`phase`], but a tick needs every Pod to be ready.
+pub(crate) fn health(name: &str, ready: i64, replicas: i64) -> (&'static str, Tone) {
+    match phase(name) {
+        (_, Tone::Good) if ready == 0 && replicas > 0 => ("✖", Tone::Bad),
+        (_, Tone::Good) if ready < replicas => ("!", Tone::Busy),
+        mark => mark,
+    }
+}

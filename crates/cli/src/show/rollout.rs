@@ -6,7 +6,8 @@ use verbs::resource;
 use verbs::state::RolloutState;
 use verbs::view::steps::{StepsSummary, StepsView};
 
-use super::paint::{Paint, Tone, phase};
+use super::diagnosis;
+use super::paint::{Paint, Tone, health};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use super::tree::{Root, branches, describe_budget, last_lines, versions};
@@ -87,6 +88,12 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     };
     let blocked = all.blocked.as_ref();
     let message = if blocked.is_some() { "" } else { all.message.as_str() };
+    // The line Blocked has the details then.
+    let waits_for = if blocked.is_some() && all.state.is_in_progress() {
+        all.state.waits_for()
+    } else {
+        all.waits_for.clone()
+    };
     let mut lines: Vec<(&str, Cell)> = vec![
         ("Name", all.name.as_str().into()),
         ("Namespace", all.namespace.as_str().into()),
@@ -94,8 +101,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Phase", toned(tone, state)),
         ("Step", step.into()),
         ("Message", message.into()),
-        ("Waits for", all.waits_for.as_str().into()),
-        ("Next", toned(Tone::Strong, all.remedy.clone().unwrap_or_default())),
+        ("Waits for", waits_for.into()),
         ("Pods", all.counts().into()),
         ("Versions", versions(&view.revisions).into()),
         ("Release", all.rollout_id.as_str().into()),
@@ -103,15 +109,17 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     for budget in &view.budgets {
         lines.push(("Budget", describe_budget(budget).into()));
     }
+    lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(blocked, &all.warnings, all.created, now));
-    pairs(paint, room, &lines)
+    pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
 }
 
 /// Mark and tone.
 pub(crate) fn mark(all: &StepsSummary) -> (&'static str, Tone) {
     match &all.state {
+        _ if all.blocked.is_some() => ("✖", Tone::Bad),
         RolloutState::Approval(_) | RolloutState::Paused(_) => ("‖", Tone::Busy),
-        RolloutState::Blocked(..) => ("✖", Tone::Bad),
-        _ => phase(&all.phase),
+
+        _ => health(&all.phase, all.ready_replicas, all.replicas.into()),
     }
 }

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use verbs::view::percent::{PercentSummary, counts};
 use verbs::view::{RolloutSummary, generations};
 
-use super::paint::{Tone, phase};
+use super::paint::{Tone, health};
 
 /// One rollout in `list` or `status`.
 #[derive(Clone, Debug, PartialEq)]
@@ -64,7 +64,7 @@ impl Row {
             namespace: all.namespace.clone(),
             name: all.name.clone(),
             workload: format!("statefulset/{}", all.workload_name),
-            mark: phase(&all.phase),
+            mark: health(&all.phase, all.ready_replicas, all.replicas),
             phase: all.phase.clone(),
             progress: format!("{}%", all.percent),
             updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),

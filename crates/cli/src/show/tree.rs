@@ -9,7 +9,8 @@ use verbs::view::percent::{PercentView, counts};
 use verbs::view::workload::{BudgetView, PodView, RevisionView};
 use verbs::warning::Warning;
 
-use super::paint::{Paint, Tone, phase};
+use super::diagnosis;
+use super::paint::{Paint, Tone, health};
 use super::table::{Cell, columns, pairs, toned};
 
 /// The tree of a larger workload is folded, so that the header stays on the screen.
@@ -28,7 +29,7 @@ pub(crate) fn tree(
 ) -> String {
     let trunk = view.statefulset.as_ref().map(|set| ("StatefulSet", set.as_str()));
     let all = &view.summary;
-    let (mark, tone) = phase(&all.phase);
+    let (mark, tone) = health(&all.phase, all.ready_replicas, all.replicas);
     let root = Root {
         name: &all.name,
         state: toned(tone, format!("{mark} {}", all.phase)),
@@ -87,7 +88,7 @@ pub(super) fn branches(
 /// The lines above the tree.
 pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timestamp) -> String {
     let all = &view.summary;
-    let (mark, tone) = phase(&all.phase);
+    let (mark, tone) = health(&all.phase, all.ready_replicas, all.replicas);
     let state = if all.current {
         format!("{mark} {}", all.phase)
     } else {
@@ -96,11 +97,12 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
             all.phase, all.observed_generation, all.generation
         )
     };
+    let repeated = all.blocked.as_ref().is_some_and(|it| it.message == all.reason);
     let mut lines: Vec<(&str, Cell)> = vec![
         ("Name", all.name.as_str().into()),
         ("Namespace", all.namespace.as_str().into()),
         ("Phase", toned(tone, state)),
-        ("Reason", all.reason.as_str().into()),
+        ("Reason", if repeated { "" } else { &all.reason }.into()),
         ("Percent", format!("{}%", all.percent).into()),
         ("Pods", counts(all).into()),
         ("Versions", versions(&view.revisions).into()),
@@ -113,8 +115,9 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     if view.budgets.is_empty() && view.statefulset.is_some() {
         lines.push(("Budget", toned(Tone::Faint, "none: one Pod at a time")));
     }
+    lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(all.blocked.as_ref(), &all.warnings, all.created, now));
-    pairs(paint, room, &lines)
+    pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
 }
 
 /// The last lines of a header: block, warnings and age.
@@ -126,7 +129,7 @@ pub(super) fn last_lines(
 ) -> impl Iterator<Item = (&'static str, Cell)> {
     let words = |it: &Blocked| toned(Tone::Bad, format!("{}: {}", it.reason, it.message));
     let blocked = blocked.map(|it| ("Blocked", words(it)));
-    let warnings = warnings.iter().map(move |it| ("Warning", toned(Tone::Bad, it.text(now))));
+    let warnings = warnings.iter().map(move |it| ("Warning", toned(Tone::Bad, it.sentence(now))));
     blocked
         .into_iter()
         .chain(warnings)
@@ -234,7 +237,7 @@ pub(crate) fn info(pod: &PodView) -> Vec<String> {
 pub(crate) fn mark(pod: &PodView) -> (&'static str, Tone) {
     match pod.state.as_str() {
         "Ready" => ("✔", Tone::Good),
-        "Starting" | "Pending" | "Terminating" => ("◌", Tone::Busy),
+        "Starting" | "NotReady" | "Pending" | "Terminating" => ("◌", Tone::Busy),
         _ => ("✖", Tone::Bad),
     }
 }

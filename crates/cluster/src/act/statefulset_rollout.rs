@@ -6,7 +6,7 @@ use engine::action::Action;
 use engine::world::{Applied, ApplyRefused, Strategy};
 use tracing::warn;
 
-use super::work::ActionRun;
+use super::work::{ActionRun, Object};
 use super::{ActReport, ApiClient, Proceed};
 use crate::apply::{self, ApplyResult};
 use crate::disrupt::Removal;
@@ -38,6 +38,23 @@ pub async fn act(
         Action::Delete { pods } => writer.work.disrupt(pods, Removal::Delete).await,
     }
     writer.work.report
+}
+
+/// Puts the stable template back into the rollout's spec.
+///
+/// # Errors
+/// The revision cannot be read, or the rollout cannot be patched.
+pub async fn roll_back(
+    api_client: &ApiClient,
+    observed: &Observed,
+    proceed: &(dyn Fn() -> Proceed + Send + Sync),
+) -> Result<(), crate::Error> {
+    let Some(source) = &observed.rollback_source else { return Ok(()) };
+    let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
+    let object = Object::of(&subject, &observed.uid.0, &observed.resource_version);
+    ActionRun::new(api_client, subject, proceed)
+        .restore(source, &object, crate::rollback::statefulset_rollout)
+        .await
 }
 
 #[derive(Clone, Copy)]

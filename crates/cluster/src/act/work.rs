@@ -116,6 +116,42 @@ impl<'a> ActionRun<'a> {
         Ok(())
     }
 
+    /// Reads the revision at the path `source`, whose template the caches do not keep, and restores it with one
+    /// of the patches of [`crate::rollback`].
+    pub(super) async fn restore(
+        &mut self,
+        source: &str,
+        object: &Object<'_>,
+        patch: fn(&str, &Value) -> Value,
+    ) -> Result<(), Error> {
+        let client = &self.api_client.client;
+        let revision = format!("the stable revision of {}", object.words);
+        let read = ApiRequest {
+            verb: "get",
+            object: &revision,
+            method: Method::GET,
+            path: source.to_owned(),
+            content: Content::Json,
+            body: None,
+        };
+        let template = crate::rollback::template(&wire::ask(client, &read).await?);
+        if !self.may() {
+            return Ok(());
+        }
+        let body = patch(object.resource_version, &template);
+        let write = ApiRequest {
+            verb: "patch",
+            object: &object.words,
+            method: Method::PATCH,
+            path: managed(&object.path),
+            content: Content::JsonPatch,
+            body: Some(&body),
+        };
+        let written = wire::ask(client, &write).await?;
+        self.note(object.title, &written);
+        Ok(())
+    }
+
     /// Tracks a write until the caches show it. An immediate deletion returns no version; a
     /// reconcile on a stale cache repeats it and gets a harmless 404.
     pub(super) fn note(&mut self, title: &'static str, written: &Value) {

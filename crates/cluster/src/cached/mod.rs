@@ -11,8 +11,10 @@ pub mod replica_set;
 pub mod revision;
 pub mod pod;
 pub mod budget;
+pub mod event;
 
 pub use budget::CachedBudget;
+pub use event::CachedEvent;
 pub use pod::CachedPod;
 pub use replica_set::CachedReplicaSet;
 pub use resource::{Resource, Served};

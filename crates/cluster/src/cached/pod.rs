@@ -187,7 +187,7 @@ struct RawState {
 struct RawWhy {
     reason: String,
     message: String,
-    exit_code: i64,
+    exit_code: i32,
     started_at: Option<Timestamp>,
     finished_at: Option<Timestamp>,
 }
@@ -197,6 +197,8 @@ impl From<Raw> for CachedPod {
         let ready_since = raw.ready_since();
         let trouble = if ready_since.is_some() { None } else { raw.trouble() };
         let restart = raw.restart();
+        let unready = raw.condition("Ready").filter(|it| it.status != "True");
+        let unready_since = unready.and_then(|it| it.last_transition_time);
         let Raw { metadata, spec, status } = raw;
         let owner = metadata.owner_references.into_iter().find(|owner| owner.controller);
         let of_deployment = owner.as_ref().is_some_and(|owner| owner.kind == "ReplicaSet");
@@ -234,7 +236,9 @@ impl From<Raw> for CachedPod {
             created: metadata.creation_timestamp.unwrap_or_default(),
             deletion: metadata.deletion_timestamp,
             finalizers: metadata.finalizers,
+            unready_since,
             trouble,
+            warning: None,
             restart,
         };
         Self {
@@ -281,7 +285,11 @@ impl Raw {
             let rerun = state.running.as_ref().filter(|_| *count > 0).and_then(|it| it.started_at);
             let at = exit.and_then(|exit| exit.finished_at).or(rerun)?;
             let planned = self.replaced_in_place(exit.and_then(|exit| exit.started_at), Some(at));
-            (!planned).then_some(Restart { at, count: *count })
+            (!planned).then_some(Restart {
+                at,
+                count: *count,
+                exit_code: exit.map(|it| it.exit_code),
+            })
         });
         restarts.max_by_key(|restart| restart.at)
     }
@@ -316,7 +324,14 @@ impl Raw {
             let why = container.state.waiting.as_ref()?;
             let on_its_way =
                 matches!(why.reason.as_str(), "" | "ContainerCreating" | "PodInitializing");
-            (!on_its_way).then(|| trouble(&why.reason, &why.message))
+            // The kubelet's own message only gives the length of the back-off.
+            let exit = container
+                .last_state
+                .terminated
+                .as_ref()
+                .filter(|_| why.reason == "CrashLoopBackOff");
+            let message = exit.map_or_else(|| why.message.clone(), |exit| container.describe(exit));
+            (!on_its_way).then(|| trouble(&why.reason, &message))
         });
         let scheduled = self.condition("PodScheduled");
         let unscheduled = || {
@@ -332,18 +347,32 @@ impl Raw {
             containers().filter(|container| !container.ready).find_map(|container| {
                 let why = container.state.terminated.as_ref();
                 let why = why.or(container.last_state.terminated.as_ref())?;
-                let RawContainerStatus { name, restart_count, .. } = container;
+
                 let (code, reason) = (why.exit_code, why.reason.as_str());
                 (code != 0 && !self.replaced_in_place(why.started_at, why.finished_at)).then(|| {
-                    let message = format!(
-                        "container {name} ended with exit code {code} and was restarted \
-                         {restart_count} times"
-                    );
+                    let message = container.describe(why);
                     trouble(if reason.is_empty() { "Error" } else { reason }, &message)
                 })
             })
         };
         waiting.or_else(unscheduled).or_else(failed).or_else(ended)
+    }
+}
+
+impl RawContainerStatus {
+    fn describe(&self, exit: &RawWhy) -> String {
+        let Self { name, restart_count, .. } = self;
+        let reason = match exit.reason.as_str() {
+            "" | "Error" => String::new(),
+            reason => format!(" ({reason})"),
+        };
+        let at = exit.finished_at.map(|at| format!(" at {at:.0}")).unwrap_or_default();
+        let times =
+            if *restart_count == 1 { "once".to_owned() } else { format!("{restart_count} times") };
+        format!(
+            "container {name} ended with exit code {}{reason}{at} and was restarted {times}",
+            exit.exit_code
+        )
     }
 }
 

@@ -1,9 +1,11 @@
 //! Cached ReplicaSets of Deployments, with a fingerprint in place of the template.
 
 use api::batches::names::POD_TEMPLATE_HASH;
+use engine::world::CreateFailure;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::event::{FAILED_CREATE, one_line};
 use super::meta::Meta;
 use crate::watch::{Source, Watched};
 
@@ -25,6 +27,19 @@ pub struct CachedReplicaSet {
     pub ready: u32,
     /// `status.availableReplicas`.
     pub available: u32,
+    /// Why it cannot create Pods.
+    pub create_failure: Option<CreateFailure>,
+}
+
+/// Reads the condition `ReplicaFailure` of a ReplicaSet or Deployment.
+pub fn replica_failure(conditions: &Value) -> Option<CreateFailure> {
+    let failure = conditions.as_array()?.iter().find(|it| {
+        it["type"] == "ReplicaFailure" && it["status"] == "True" && it["reason"] == FAILED_CREATE
+    })?;
+    Some(CreateFailure {
+        message: one_line(failure["message"].as_str()?),
+        since: failure["lastTransitionTime"].as_str().and_then(|at| at.parse().ok()),
+    })
 }
 
 /// Hashes a Pod template, ignoring the `pod-template-hash` label.
@@ -85,6 +100,7 @@ impl From<Raw> for CachedReplicaSet {
             pods: status.replicas,
             ready: status.ready_replicas,
             available: status.available_replicas,
+            create_failure: replica_failure(&status.conditions),
         }
     }
 }
@@ -118,6 +134,7 @@ struct RawStatus {
     replicas: u32,
     ready_replicas: u32,
     available_replicas: u32,
+    conditions: Value,
 }
 
 #[cfg(test)]

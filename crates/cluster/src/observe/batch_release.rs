@@ -108,7 +108,7 @@ pub fn observe(
         .accepted
         .retain(|uid| pods.iter().any(|seen| seen.pod.uid == *uid && seen.pod.deletion.is_none()));
     let marked = pods.iter().filter(|seen| seen.marks != PodMarks::default());
-    let deadline = deadline(live.as_ref().map(|live| &live.object["spec"]));
+    let deadline = progress_deadline(stores.owner_of(seen), live.as_ref().map(|live| &live.object));
     let mut asked = batches::engine_release(&release, deadline);
     if let Some(workload) = &seen.workload {
         workload.kind.word().clone_into(&mut asked.kind);
@@ -127,7 +127,7 @@ pub fn observe(
         marks: marked.map(|seen| (seen.pod.uid.clone(), seen.marks.clone())).collect(),
         costs: pods.iter().filter_map(|seen| Some((seen.pod.uid.clone(), seen.cost?))).collect(),
         budgets: budgets.map(|seen| seen.budget.clone()).collect(),
-        pods: pods.into_iter().map(|seen| seen.pod.clone()).collect(),
+        pods: pods.into_iter().map(|seen| stores.with_warning(&seen.pod)).collect(),
         outcome,
         unseen: !unseen.is_empty(),
         keep_paused: release_settings.keep_paused,
@@ -230,6 +230,15 @@ fn deadline(spec: Option<&Value>) -> SignedDuration {
     let own = own.and_then(|seconds| u32::try_from(seconds).ok());
     let own = own.filter(|seconds| (1..NO_DEADLINE).contains(seconds));
     SignedDuration::from_secs(own.unwrap_or(DEADLINE).into())
+}
+
+/// The deadline that a Rollout and its BatchRelease share: the Rollout's own, or else the workload's.
+pub(super) fn progress_deadline(
+    rollout: Option<&batches::Rollout>,
+    workload: Option<&Value>,
+) -> SignedDuration {
+    let own = rollout.and_then(batches::engine::rollout::progress_deadline);
+    own.unwrap_or_else(|| deadline(workload.map(|object| &object["spec"])))
 }
 
 impl LiveWorkload {

@@ -6,6 +6,7 @@ use api::batches;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
 use engine::front::statefulset_rollout::{PercentRollout, World};
+use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Pod, Settings, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
@@ -16,6 +17,7 @@ use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{Snapshot, rolled_out};
 
@@ -39,6 +41,8 @@ pub struct Observed {
     pub workload_version: String,
     /// Paths of the fields in which the StatefulSet differs from `desired`.
     pub drift: Vec<String>,
+    /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
+    pub rollback_source: Option<String>,
     /// The engine's input.
     pub world: World,
 }
@@ -80,8 +84,18 @@ pub fn observe(
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
     let desired = related.desired.clone();
     let drift = related.drift.clone();
-    let world = related.world(rival(&stores, seen), settings, outcome);
+    let mut world = related.world(rival(&stores, seen), settings, outcome);
+    let rollback_source = rollback::source(
+        &stores,
+        seen.workload.as_ref(),
+        world.rollout.on_failure,
+        &world.status.history,
+    );
+    if rollback_source.is_none() {
+        world.rollout.on_failure = OnFailure::Hold;
+    }
     Some(Observed {
+        rollback_source,
         key: key.clone(),
         uid,
         new_receipts,
@@ -170,7 +184,7 @@ fn related<'a>(
 impl Related<'_> {
     fn world(self, rival: Option<String>, settings: &Settings, mut outcome: Outcome) -> World {
         let Self { stores, seen, rollout, asked, desired, set, drift } = self;
-        let pods = set.iter().flat_map(|set| &set.pods).map(|seen| seen.pod.clone());
+        let pods = set.iter().flat_map(|set| &set.pods).map(|seen| stores.with_warning(&seen.pod));
         let pods: Vec<Pod> = pods.collect();
         outcome
             .accepted

@@ -39,7 +39,14 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
     let seen = CachedWorkload::deserialize(object)?;
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();
-    let snapshot = Snapshot { seen: &seen, object: object.clone(), pods, sets, revisions };
+    let snapshot = Snapshot {
+        seen: &seen,
+        object: object.clone(),
+        pods,
+        sets,
+        revisions,
+        create_failure: None,
+    };
     let ownership = Ownership { control: Control::Free, in_progressing: marked(object) };
     let body = kind.adapter(object).reader.body(&snapshot, ownership);
     let mut patch = patch(kind, object, is_held(&body).then(|| original(&body)), false);
@@ -51,7 +58,7 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
 }
 
 /// Whether [`abort`] has handed the workload back, and nothing has held it since.
-pub(crate) fn is_aborted(object: &Value) -> bool {
+pub fn is_aborted(object: &Value) -> bool {
     annotated(object, &[ABORTED]) && !annotated(object, &[IN_PROGRESSING, CONTROL_INFO])
 }
 

@@ -328,6 +328,7 @@ fn engine(snapshot: &Snapshot<'_>, replicas: u32, strategy: Strategy, update: &s
         template_matches: true,
         claim: Claim::Free,
         terminating: meta.deletion_timestamp.is_some(),
+        create_failure: snapshot.create_failure.clone(),
     }
 }
 

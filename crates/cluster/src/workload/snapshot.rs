@@ -1,8 +1,9 @@
 //! One workload with all that is held of it: what its [`Reader`](super::Reader) looks at.
 
+use engine::world::CreateFailure;
 use serde_json::Value;
 
-use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload};
+use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, event};
 use crate::caches::Stores;
 use crate::kind::Owns;
 use crate::subject::WorkloadKey;
@@ -19,6 +20,8 @@ pub(crate) struct Snapshot<'a> {
     pub(crate) sets: Vec<&'a CachedReplicaSet>,
     /// Its ControllerRevisions, by name.
     pub(crate) revisions: Vec<&'a CachedRevision>,
+    /// Why its Pods cannot be created.
+    pub(crate) create_failure: Option<CreateFailure>,
 }
 
 impl<'a> Snapshot<'a> {
@@ -27,14 +30,18 @@ impl<'a> Snapshot<'a> {
         let seen = stores.workload(workload)?;
         let uid = seen.meta.uid.as_str();
         let sets: Vec<_> = stores.replica_sets.owned_by(uid).collect();
-        let pods = match workload.kind.facts().owns {
+        let pods: Vec<&CachedPod> = match workload.kind.facts().owns {
             Owns::ReplicaSets => {
                 sets.iter().flat_map(|set| stores.pods.owned_by(&set.meta.uid)).collect()
             }
             Owns::Pods | Owns::Revisions => stores.pods.owned_by(uid).collect(),
         };
         let revisions = stores.revisions.owned_by(uid).collect();
-        Some(Self { seen, object: seen.live(), pods, sets, revisions })
+        let mut short = sets.iter().filter(|set| set.pods < set.size);
+        let create_failure = short.find_map(|set| set.create_failure.clone()).or_else(|| {
+            event::create_failure(uid, pods.iter().map(|it| &it.pod), stores.events.owned_by(uid))
+        });
+        Some(Self { seen, object: seen.live(), pods, sets, revisions, create_failure })
     }
 
     /// Its `spec`.

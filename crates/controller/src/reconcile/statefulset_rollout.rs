@@ -1,6 +1,6 @@
 //! Reconciles a `StatefulsetRollout`.
 
-use cluster::act::statefulset_rollout::act;
+use cluster::act::statefulset_rollout::{act, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Event, Front, Key, Proceed, Subject, status};
 use engine::action::Action;
@@ -9,7 +9,7 @@ use engine::front::statefulset_rollout::{Decision, Phase, Status, manual_edit};
 use jiff::Timestamp;
 use tracing::{debug, info};
 
-use super::failing::{disrupted, later, status_failed};
+use super::failing::{action_failed, disrupted, later, status_failed};
 use super::{Reconciled, any_new, wrote};
 use crate::context::Reconciler;
 use crate::metrics::Gauges;
@@ -25,7 +25,7 @@ pub(super) async fn reconcile(
     let context = &reconciler.context;
     let caches = &*context.triggers.caches;
     let settings = &context.settings.engine;
-    let Some(observed) = observe(caches, &key, settings, state.outcome.clone()) else {
+    let Some(mut observed) = observe(caches, &key, settings, state.outcome.clone()) else {
         debug!(rollout = %key, "deleted or unreadable");
         return Reconciled::gone(subject);
     };
@@ -39,12 +39,22 @@ pub(super) async fn reconcile(
     events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(to_event));
     let changed = decision.status.says_more_than(&observed.world.status);
     if (changed || observed.new_receipts || any_new(&events, stored, now))
-        && let Err(error) = write(reconciler, &observed, &decision, events, &mut state, now).await
+        && let Err(error) =
+            write(reconciler, &mut observed, &decision, events, &mut state, now).await
     {
         let wake = status_failed(reconciler, &subject, &error, &mut state);
         return Reconciled { subject, state: Some(state), wake, gauges };
     }
     let mut wake = decision.wake;
+    if decision.roll_back {
+        wake = now.checked_add(settings.interval).ok();
+        context.metrics.action("roll-back");
+        info!(rollout = %key, action = "roll-back", "acting");
+        let proceed = || may_proceed(reconciler, &subject, &observed);
+        if let Err(error) = roll_back(&reconciler.api_client, &observed, &proceed).await {
+            wake = action_failed(reconciler, &subject, &error, &mut state);
+        }
+    }
     if let Some(action) = &decision.action {
         let report = carry_out(reconciler, &subject, &observed, action).await;
         let failed = report.failed.is_some();
@@ -74,7 +84,7 @@ fn reverted(observed: &Observed, decision: &Decision, state: &mut ReconcileState
 
 async fn write(
     reconciler: &Reconciler,
-    observed: &Observed,
+    observed: &mut Observed,
     decision: &Decision,
     events: Vec<Event>,
     state: &mut ReconcileState,
@@ -84,7 +94,9 @@ async fn write(
     let caches = &context.triggers.caches;
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
     let notices = state.notices.with(outbox, &subject, &observed.uid, events);
-    status::statefulset_rollout(api_client, caches, observed, &decision.status, &notices).await?;
+    observed.resource_version =
+        status::statefulset_rollout(api_client, caches, observed, &decision.status, &notices)
+            .await?;
     wrote(reconciler, state, now);
     log(&observed.key, &observed.world.status, &decision.status);
     state.notices.send(outbox, &subject, &observed.uid, &notices);
@@ -99,21 +111,23 @@ async fn carry_out(
 ) -> ActReport {
     let key = &subject.key;
     let context = &reconciler.context;
-    let rollout = &observed.world.rollout;
-    let proceed = || {
-        if !context.is_leader() {
-            Proceed::NotLeading
-        } else if !context.triggers.caches.is_unchanged(subject, &rollout.uid, rollout.generation) {
-            Proceed::Changed
-        } else {
-            Proceed::Yes
-        }
-    };
+    let proceed = || may_proceed(reconciler, subject, observed);
     context.metrics.action(action.name());
     info!(rollout = %key, action = action.name(), pods = action.victims().len(), "acting");
     let report = act(&reconciler.api_client, observed, action, &proceed).await;
     disrupted(reconciler, subject, &report);
     report
+}
+
+fn may_proceed(reconciler: &Reconciler, subject: &Subject, observed: &Observed) -> Proceed {
+    let (context, rollout) = (&reconciler.context, &observed.world.rollout);
+    if !context.is_leader() {
+        Proceed::NotLeading
+    } else if !context.triggers.caches.is_unchanged(subject, &rollout.uid, rollout.generation) {
+        Proceed::Changed
+    } else {
+        Proceed::Yes
+    }
 }
 
 fn log(key: &Key, before: &Status, after: &Status) {
@@ -132,6 +146,7 @@ fn to_event(notice: TopicNotice) -> Event {
         Topic::Group => "MovePods",
         Topic::Blocked => "Wait",
         Topic::Leaked => "CountLeaks",
+        Topic::RolledBack => "RollBack",
         Topic::NotGated => "SkipGate",
     };
     Event {

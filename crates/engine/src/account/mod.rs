@@ -11,10 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::explain::ObjectName;
+use crate::explain::{ObjectName, PodProblem};
 use crate::inputs::{Facts, Inputs};
 use crate::world::{
-    Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
+    CreateFailure, Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid,
+    Workload,
 };
 use place::Place;
 pub use row::{PodRow, PodState};
@@ -30,6 +31,7 @@ pub struct Account<'a> {
     ordered: bool,
     /// The workload, as explanations name it.
     pub(crate) workload: ObjectName,
+    create_failure: Option<&'a CreateFailure>,
 }
 
 /// The position of one desired Pod.
@@ -131,7 +133,13 @@ impl<'a> Account<'a> {
             slot.leaked = !inputs.limits.all && leaked(inputs, slot, row);
         }
         let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
-        Self { slots, target: inputs.limits.target, ordered, workload: inputs.facts.object() }
+        Self {
+            slots,
+            target: inputs.limits.target,
+            ordered,
+            workload: inputs.facts.object(),
+            create_failure: inputs.facts.workload.create_failure.as_ref(),
+        }
     }
 
     /// How many slots match.
@@ -205,6 +213,23 @@ impl<'a> Account<'a> {
             };
             (rank, slot.pod.map(|pod| pod.created))
         })
+    }
+
+    /// Why the Pods that the rollout waits for are not available.
+    pub(crate) fn problem(&self) -> Option<Box<PodProblem>> {
+        let worst = PodProblem::of_slot(self.worst()?);
+        if worst.is_error() {
+            return Some(worst);
+        }
+        let missing = self.slots.iter().any(|slot| slot.pod.is_none());
+        let refused = self.create_failure.filter(|_| missing).map(PodProblem::not_created);
+        // An ordered set creates no Pod above one whose probe fails, so a missing Pod is not the cause.
+        let failing = || {
+            PodProblem::worst(self.slots.iter().filter_map(Slot::updated))
+                .filter(|it| it.is_error())
+        };
+        let stuck_terminating = self.worst()?.overdue;
+        refused.or_else(failing).filter(|_| !stuck_terminating).or(Some(worst))
     }
 
     /// The old-revision Pod that blocks the worst one: an ordered set creates no Pod until all lower ones are

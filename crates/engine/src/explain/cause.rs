@@ -113,8 +113,7 @@ impl fmt::Display for Pacing {
         f.write_str(match self {
             Self::NoBudget => "no PodDisruptionBudget selects the Pods, so they are updated one at a time; create one to \
                  go faster",
-            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time; with Parallel, the budget \
-                 sets the pace",
+            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time",
         })
     }
 }

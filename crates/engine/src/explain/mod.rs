@@ -74,7 +74,7 @@ impl<C: Explain> fmt::Display for Explanation<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.cause.text(&self.object))?;
         if let Some(since) = self.since {
-            write!(f, " since {since:.0}")?;
+            write!(f, ", since {since:.0}")?;
         }
         if let Some(remedy) = self.remedy {
             write!(f, "; {}", remedy.text(&self.object))?;

@@ -5,7 +5,7 @@ use std::fmt;
 use jiff::Timestamp;
 
 use crate::account::{PodState, Slot};
-use crate::world::{Pod, Trouble};
+use crate::world::{CreateFailure, Pod, Trouble};
 
 /// A Pod that a rollout waits for. Reads as `Pod web-3 is not ready: ImagePullBackOff (node n1)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,11 +18,12 @@ pub struct PodProblem {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Symptom {
     Missing,
+    NotCreated(CreateFailure),
     Terminating,
     Overdue { deadline: Timestamp, finalizers: Vec<String> },
-    Failing(Trouble),
+    Failing { trouble: Trouble, since: Option<Timestamp> },
     NotReady,
-    Restarted,
+    Restarted { exit_code: Option<i32> },
     Undiscovered,
     BelowMinReady,
 }
@@ -30,6 +31,42 @@ enum Symptom {
 impl PodProblem {
     pub(crate) fn of(pod: &Pod) -> Box<Self> {
         Box::new(Self { name: pod.name.clone(), node: pod.node.clone(), symptom: Symptom::of(pod) })
+    }
+
+    /// The unready Pod that says the most about why Pods are down.
+    pub fn worst<'a>(pods: impl IntoIterator<Item = &'a Pod>) -> Option<Box<Self>> {
+        let down =
+            pods.into_iter().filter(|pod| pod.ready_since.is_none() && pod.deletion.is_none());
+        down.min_by_key(|pod| (pod.trouble.is_none(), pod.warning.is_none())).map(Self::of)
+    }
+
+    /// A Pod that the API server refuses to create.
+    pub fn not_created(failure: &CreateFailure) -> Box<Self> {
+        Box::new(Self {
+            name: String::new(),
+            node: None,
+            symptom: Symptom::NotCreated(failure.clone()),
+        })
+    }
+
+    /// The Pod's name; empty if it could not be created.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Whether the cluster reports an error, so that the Pod is not just starting or terminating.
+    pub fn is_error(&self) -> bool {
+        matches!(self.symptom, Symptom::Failing { .. } | Symptom::NotCreated(_))
+    }
+
+    /// When that error began.
+    pub(crate) fn since(&self) -> Option<Timestamp> {
+        match self.symptom {
+            Symptom::Failing { since, .. } | Symptom::NotCreated(CreateFailure { since, .. }) => {
+                since
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn of_slot(slot: &Slot<'_>) -> Box<Self> {
@@ -52,17 +89,22 @@ impl PodProblem {
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        matches!(self.symptom, Symptom::Restarted | Symptom::Undiscovered | Symptom::BelowMinReady)
+        matches!(
+            self.symptom,
+            Symptom::Restarted { .. } | Symptom::Undiscovered | Symptom::BelowMinReady
+        )
     }
 }
 
 impl Symptom {
     fn of(pod: &Pod) -> Self {
-        match (&pod.trouble, pod.ready_since) {
-            (Some(trouble), _) => Self::Failing(trouble.clone()),
-            (None, None) => Self::NotReady,
-            (None, Some(_)) if pod.restart.is_some() => Self::Restarted,
-            (None, Some(_)) => Self::BelowMinReady,
+        match (pod.trouble.as_ref().or(pod.warning.as_deref()), pod.ready_since, pod.restart) {
+            (Some(trouble), ..) => {
+                Self::Failing { trouble: trouble.clone(), since: pod.unready_since }
+            }
+            (None, None, _) => Self::NotReady,
+            (None, Some(_), Some(restart)) => Self::Restarted { exit_code: restart.exit_code },
+            (None, Some(_), None) => Self::BelowMinReady,
         }
     }
 }
@@ -70,8 +112,13 @@ impl Symptom {
 impl fmt::Display for PodProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let node = self.node.as_ref().map(|node| format!(" (node {node})")).unwrap_or_default();
-        write!(f, "Pod {} ", self.name)?;
+        if !self.name.is_empty() {
+            write!(f, "Pod {} ", self.name)?;
+        }
         match &self.symptom {
+            Symptom::NotCreated(failure) => {
+                write!(f, "Pods cannot be created: {}", failure.message)
+            }
             Symptom::Missing => write!(f, "does not exist yet"),
             Symptom::Terminating => write!(f, "is terminating{node}"),
             Symptom::Overdue { deadline, finalizers } => {
@@ -85,14 +132,19 @@ impl fmt::Display for PodProblem {
                     write!(f, "it waits for its finalizers ({})", finalizers.join(", "))
                 }
             }
-            Symptom::Failing(Trouble { reason, message }) if message.is_empty() => {
+            Symptom::Failing { trouble: Trouble { reason, message }, .. } if message.is_empty() => {
                 write!(f, "is not ready: {reason}{node}")
             }
-            Symptom::Failing(Trouble { reason, message }) => {
+            Symptom::Failing { trouble: Trouble { reason, message }, .. } => {
                 write!(f, "is not ready: {reason}: {message}{node}")
             }
             Symptom::NotReady => write!(f, "is not ready{node}"),
-            Symptom::Restarted => write!(f, "is ready again after a restart{node}"),
+            Symptom::Restarted { exit_code: Some(code) } => {
+                write!(f, "is ready again after a restart with exit code {code}{node}")
+            }
+            Symptom::Restarted { exit_code: None } => {
+                write!(f, "is ready again after a restart{node}")
+            }
             Symptom::Undiscovered => write!(f, "is not passing in service discovery{node}"),
             Symptom::BelowMinReady => write!(f, "is ready, but not yet for minReadySeconds{node}"),
         }

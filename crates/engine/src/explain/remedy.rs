@@ -1,6 +1,6 @@
 //! What a user can do about a cause.
 
-use super::ObjectName;
+use super::{ObjectName, Pacing};
 
 /// A way out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +12,7 @@ pub enum Remedy {
     DescribePod,
     RollBack,
     RollBackOrRetry,
+    Pace(Pacing),
     RaiseMaxUnavailable,
     LowerMinAvailable,
     UseAbsoluteMinAvailable,
@@ -58,6 +59,7 @@ impl Remedy {
             Self::AddLabelToManifest => {
                 "add that label, with any value, to the workload's manifest".into()
             }
+            Self::Pace(pacing) => pacing.to_string(),
             Self::RollBack => "roll back".into(),
             Self::RollBackOrRetry => {
                 "roll back by applying the earlier template, or try again with a new \

@@ -11,7 +11,9 @@ use jiff::SignedDuration;
 
 pub use around::{Budget, BudgetLimit, Discovery};
 pub use outcome::{Applied, ApplyRefused, Outcome, Refusal};
-pub use workload::{Claim, Pod, PodManagement, PodPhase, Restart, Strategy, Trouble, Workload};
+pub use workload::{
+    Claim, CreateFailure, Pod, PodManagement, PodPhase, Restart, Strategy, Trouble, Workload,
+};
 
 /// A UID as the API server gives it; the only safe identity of a Pod, since StatefulSets reuse names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

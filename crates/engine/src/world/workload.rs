@@ -39,6 +39,8 @@ pub struct Workload {
     pub claim: Claim,
     /// Whether it is being deleted.
     pub terminating: bool,
+    /// Why its controller cannot create Pods. Only messages use it.
+    pub create_failure: Option<CreateFailure>,
 }
 
 impl Workload {
@@ -109,6 +111,8 @@ pub struct Pod {
     pub phase: PodPhase,
     /// Since when it is Ready; `None` when it is not.
     pub ready_since: Option<Timestamp>,
+    /// Since when it is not Ready, if its condition says so.
+    pub unready_since: Option<Timestamp>,
     /// `metadata.creationTimestamp`.
     pub created: Timestamp,
     /// `metadata.deletionTimestamp`: when its grace period ends, once it is being deleted.
@@ -117,6 +121,9 @@ pub struct Pod {
     pub finalizers: Vec<String>,
     /// Why it does not come up, as its containers and conditions say.
     pub trouble: Option<Trouble>,
+    /// Its latest warning Event while it is not Ready. Only messages use it, because probes also fail during
+    /// a normal start.
+    pub warning: Option<Box<Trouble>>,
     /// The latest container restart, unless an in-place update caused it or came after it.
     pub restart: Option<Restart>,
 }
@@ -128,6 +135,8 @@ pub struct Restart {
     pub at: Timestamp,
     /// Its `restartCount`.
     pub count: u32,
+    /// The exit code, while the kubelet remembers it.
+    pub exit_code: Option<i32>,
 }
 
 /// `status.phase` of a Pod, as far as it matters.
@@ -148,4 +157,13 @@ pub struct Trouble {
     pub reason: String,
     /// The message that goes with it, may be empty.
     pub message: String,
+}
+
+/// The API server's refusal to create a Pod: a quota, a LimitRange, a policy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CreateFailure {
+    /// The error, as the workload's controller reported it.
+    pub message: String,
+    /// When it was first reported.
+    pub since: Option<Timestamp>,
 }

@@ -73,6 +73,8 @@ pub(crate) fn led(kind: Kind, replicas: u32, sizes: &[IntOrPercent]) -> Led {
         finalizer: false,
         workload: "shop/web".into(),
         disabled: false,
+        progress_deadline: jiff::SignedDuration::from_secs(600),
+        on_failure: engine::rollback::OnFailure::Hold,
         paused: false,
         rollback_in_batch: false,
         steps: Ok(steps.collect()),
@@ -156,6 +158,7 @@ impl Led {
             surplus: None,
             baseline: None,
             last_progress: status.last_progress,
+            stuck: false,
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
                 let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;
                 Some((reason, it.message.clone()))

@@ -42,6 +42,7 @@ pub(crate) fn workload(replicas: u32, strategy: Strategy) -> Workload {
         template_matches: true,
         claim: Claim::Free,
         terminating: false,
+        create_failure: None,
     }
 }
 
@@ -61,6 +62,8 @@ pub(crate) fn pod(number: u32, revision: &str) -> Pod {
         deletion: None,
         finalizers: Vec::new(),
         trouble: None,
+        warning: None,
+        unready_since: None,
         restart: None,
         ip: None,
     }

@@ -166,7 +166,7 @@ fn deadlines_far_away_do_not_overflow() {
 fn a_restarted_pod_must_stay_ready_and_may_do_so_past_the_deadline() {
     let ready_for = |seconds| {
         waiting(600).pod(3, |pod| {
-            pod.restart = Some(Restart { at: ago(seconds), count: 2 });
+            pod.restart = Some(Restart { at: ago(seconds), count: 2, exit_code: None });
             pod.phase = engine::world::PodPhase::Running;
             (pod.ready_since, pod.trouble) = (Some(ago(seconds)), None);
         })

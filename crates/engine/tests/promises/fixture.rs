@@ -34,6 +34,7 @@ pub(crate) fn rollout() -> PercentRollout {
         pause_requested: false,
         identity: "first".into(),
         min_eviction_interval: SignedDuration::ZERO,
+        on_failure: engine::rollback::OnFailure::Hold,
         progress_deadline: seconds(600),
         unhealthy_pods: UnhealthyPods::Report,
         version_leak: VersionLeak::Report,

@@ -32,6 +32,8 @@ pub(crate) fn rollout() -> StepRollout {
         finalizer: true,
         workload: "Deployment shop/web".to_owned(),
         disabled: false,
+        progress_deadline: jiff::SignedDuration::from_secs(600),
+        on_failure: engine::rollback::OnFailure::Hold,
         paused: false,
         rollback_in_batch: false,
         steps: Ok(steps(&[Percent(20), Percent(60), Percent(100)])),
@@ -212,6 +214,7 @@ pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
         surplus: None,
         baseline: None,
         last_progress: None,
+        stuck: false,
     }
 }
 

@@ -24,8 +24,13 @@ pub(crate) fn with_pod(mut world: World, restarts: u32, ready_for: Option<i64>) 
         deletion: None,
         finalizers: Vec::new(),
         trouble: None,
-        restart: (restarts > 0)
-            .then(|| Restart { at: ago(ready_for.unwrap_or(0) + 10), count: restarts }),
+        warning: None,
+        unready_since: None,
+        restart: (restarts > 0).then(|| Restart {
+            at: ago(ready_for.unwrap_or(0) + 10),
+            count: restarts,
+            exit_code: None,
+        }),
     };
     set(&mut world, |it| it.updated_pods.pods.push(pod));
     world

@@ -221,6 +221,7 @@ impl Cluster {
                 rollout.finalizer = true;
                 rollout.marked_hash = Some(rollout.hash.clone());
             }
+            Action::RollBack => panic!("onFailure is Hold"),
             Action::MarkHash => rollout.marked_hash = Some(rollout.hash.clone()),
             // Asked of the server itself, not of what may be late.
             Action::Forget => {

@@ -1,8 +1,10 @@
 //! What ought to come by itself and does not is said after a while.
 
 use engine::front::rollout::{
-    BatchState, Change, ConditionKind, Decision, Reason, ReleasePhase, StepState, World, decide,
+    Action, BatchState, Change, ConditionKind, Decision, Reason, ReleasePhase, StepState, World,
+    decide,
 };
+use engine::rollback::OnFailure;
 use jiff::SignedDuration;
 
 use crate::fixture::{ago, now, on_release, told, upgrading, waiting};
@@ -34,11 +36,13 @@ fn a_step_without_progress_is_stuck_after_the_deadline_and_told_once() {
     let text = "no progress for 10 minutes: step 1/3: 1 Pod updated, 0 of them ready; \
                 BatchRelease shop/web says: Pod web-1 is not ready";
     assert_eq!(decision.told[0].text, text);
-    // It is told once, in whatever words it goes on.
+    assert!(world.status.message.ends_with(text));
+    // The condition follows the cause, without another Event.
     on_release(&mut world, |release| release.message = "other words".to_owned());
-    let before = world.status.conditions.clone();
+
     assert_eq!(told(&after(&mut world, 900)), Vec::<&str>::new());
-    assert_eq!(world.status.conditions, before);
+    let stuck = world.status.condition(ConditionKind::Stuck).unwrap();
+    assert!(stuck.holds && stuck.since == ago(-600) && stuck.message.ends_with("other words"));
 }
 
 #[test]
@@ -107,4 +111,42 @@ fn after_the_hand_back_each_new_pod_is_progress() {
     after(&mut world, 0);
     let mut world = crate::health::with_pod(world, 0, Some(-500));
     assert_eq!(after(&mut world, 600).wake, Some(ago(-1100)));
+}
+
+#[test]
+fn the_deadline_is_the_users_and_can_be_raised_after_it_has_passed() {
+    let mut world = upgrading(1);
+    world.rollout.progress_deadline = SignedDuration::from_secs(15);
+    on_release(&mut world, |release| release.last_progress = Some(now()));
+    after(&mut world, 0);
+    assert_eq!(told(&after(&mut world, 15)), ["Stuck"]);
+    world.rollout.progress_deadline = SignedDuration::from_secs(3600);
+    assert_eq!(after(&mut world, 700).wake, Some(ago(-3600)));
+    assert!(!world.status.condition(ConditionKind::Stuck).unwrap().holds);
+}
+
+#[test]
+fn scaling_does_not_restart_the_clock() {
+    let mut world = upgrading(1);
+    after(&mut world, 0);
+    crate::fixture::set(&mut world, |it| it.generation += 1);
+    after(&mut world, 300);
+    crate::fixture::set(&mut world, |it| it.observed_generation += 1);
+    assert_eq!(told(&after(&mut world, 600)), ["Stuck"]);
+}
+
+#[test]
+fn a_rollback_waits_for_confirmation_and_is_repeated_but_reported_once() {
+    let mut world = upgrading(1);
+    world.rollout.on_failure = OnFailure::RollBack;
+    after(&mut world, 0);
+    assert_eq!(after(&mut world, 600).action, None, "the BatchRelease's status may be stale");
+    on_release(&mut world, |release| release.stuck = true);
+    let mut recovering = crate::health::with_pod(world.clone(), 1, Some(-590));
+    assert_eq!(after(&mut recovering, 601).action, None);
+    for events in [vec!["RolledBack"], vec![]] {
+        let decision = after(&mut world, 601);
+        assert_eq!(told(&decision), events);
+        assert_eq!(decision.action, Some(Action::RollBack));
+    }
 }

@@ -199,6 +199,15 @@ impl Stage {
                 it["status"]["phase"] == "Healthy" && succeeded.any(|one| one["status"] == "True")
             };
             self.until_it(&rollout, succeeded).await;
+            if kind == "Deployment" {
+                let policy =
+                    json!({"spec": {"onFailure": "RollBack", "progressDeadlineSeconds": 30}});
+                self.send("PATCH", &rollout, &policy).await;
+                image["spec"]["template"]["spec"]["containers"][0]["image"] = json!("app:broken");
+                self.send("PATCH", &format!("{path}/{name}"), &image).await;
+                self.until_it(&rollout, |it| it["status"]["phase"] == "Healthy" && !succeeded(it))
+                    .await;
+            }
             self.delete_rollout(&rollout).await;
         }
     }
@@ -262,6 +271,10 @@ impl Stage {
         tokio::time::sleep(Duration::from_secs(10)).await;
         self.image("app:v3").await;
         self.until("RolloutDone").await;
+        // A failed rollout goes back.
+        self.change(json!({"onFailure": "RollBack"})).await;
+        self.image("app:broken").await;
+        self.until_it(ROLLOUT, |it| it["status"]["conditions"][0]["reason"] == "RolledBack").await;
         first.ends().await;
 
         // The next replica finds the Lease, the webhook, and an authority that has to be replaced.

@@ -1,8 +1,9 @@
 //! `abort`: back to the stable revision at once, also while paused or while the operator is down.
 
 use api::batches::names::ROLLBACK_IN_BATCH;
-use cluster::Front;
-use serde_json::{Value, json};
+use cluster::{Front, rollback};
+use engine::history::{NoUndo, ReleaseHistory};
+use serde_json::Value;
 
 use super::Edit;
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
@@ -35,18 +36,19 @@ fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbEr
     let spec = &facts.rollout.spec;
     if facts.current() == Some(to) {
         if workload.pods.iter().all(|pod| pod.revision == to.hash) {
-            return no_release(found, "every Pod runs the stable revision");
+            return no_release(
+                found,
+                &facts.history(),
+                Some(to),
+                "every Pod runs the stable revision",
+            );
         }
         if spec.percent() == 100 && !spec.pause_requested() {
             return Ok(Edit::none(ALREADY));
         }
     }
-    let fields = [
-        ("/spec/statefulset/spec/template", to.template.clone()),
-        ("/spec/percent", json!(100)),
-        ("/spec/pauseRequested", json!(false)),
-    ];
-    Ok(Edit::by(patch::replace(found, &fields), going_back(workload, to)))
+
+    Ok(Edit::by(patch::restore(found, &to.template), going_back(workload, to)))
 }
 
 fn by_steps(
@@ -59,7 +61,13 @@ fn by_steps(
     // Without an operator the status is stale, and only the workload says whether it is held.
     let direct = operator_down && is_marked(&workload.raw);
     if !(direct || state.is_in_progress() || state == RolloutState::RollingBack) {
-        return no_release(found, &format!("it waits for {}", state.waits_for()));
+        let current = workload.revision_of(workload.template());
+        return no_release(
+            found,
+            &facts.history(),
+            current,
+            &format!("it waits for {}", state.waits_for()),
+        );
     }
     // Until the operator sees a held change, the status describes the release before it.
     let before = facts.before_release().filter(|_| state != RolloutState::Held);
@@ -70,7 +78,7 @@ fn by_steps(
         message.push_str(&format!(
             ". The operator does not answer, so {} is handed back to its own controller{}",
             workload.title(),
-            left_behind(workload, to, request.body())
+            left_behind(found, workload, to, request.body())
         ));
         return Ok(Edit::by(request, message));
     }
@@ -80,42 +88,54 @@ fn by_steps(
     let mut writes = Vec::new();
     if in_batches(found, workload) {
         // Before the template, which would otherwise go through the steps.
-        writes.push(patch::merge(
-            found,
-            json!({"metadata": {"annotations": {ROLLBACK_IN_BATCH: null}}}),
-        ));
+        writes.push(patch::merge(found, rollback::skip_steps()));
         message.push_str(&format!("; its annotation {ROLLBACK_IN_BATCH} is removed"));
     }
     writes.push(patch::template(workload, &to.template));
     Ok(Edit { writes, message })
 }
 
-/// Advice on Pods that the workload's controller may not replace after `patch`: all under OnDelete, and
-/// unready ones of a StatefulSet, which waits for them.
-fn left_behind(workload: &WorkloadFacts, to: &Revision, patch: &Value) -> String {
+/// Advice on Pods that the workload's controller may not replace after `patch`.
+fn left_behind(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    to: &Revision,
+    patch: &Value,
+) -> String {
     let strategy = "/spec/updateStrategy/type";
     let strategy = patch.pointer(strategy).or(workload.raw.pointer(strategy));
     let on_delete = strategy.is_some_and(|it| it == "OnDelete");
-    let aborted =
+    let mut aborted =
         workload.pods.iter().filter(|pod| pod.revision != to.hash && pod.deletion.is_none());
-    let (ready, unready): (Vec<_>, Vec<_>) = aborted.partition(|pod| pod.ready_since.is_some());
     let mut advice = String::new();
-    if on_delete && !ready.is_empty() {
+    if on_delete && aborted.any(|pod| pod.ready_since.is_some()) {
         advice.push_str(
             ". Under OnDelete, ready Pods keep the aborted version until the operator is \
-        back or you delete them",
+             back or you delete them",
         );
     }
-    if !unready.is_empty() && (on_delete || workload.kind.name() == "StatefulSet") {
-        let names: Vec<&str> = unready.iter().map(|pod| pod.name.as_str()).collect();
+    if let Some(delete) = delete_unready(found, workload, to, on_delete) {
         advice.push_str(&format!(
-            ". If that does not replace the unready Pods, delete them:\n  \
-        kubectl -n {} delete pod {}",
-            workload.namespace,
-            names.join(" ")
+            ". If that does not replace the unready Pods, delete them:\n  {delete}"
         ));
     }
     advice
+}
+
+/// The command that deletes the unready Pods of an aborted version. Nothing replaces them under OnDelete, and
+/// a StatefulSet may wait for them forever.
+pub(crate) fn delete_unready(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    to: &Revision,
+    on_delete: bool,
+) -> Option<String> {
+    let unready = workload.pods.iter().filter(|pod| {
+        pod.revision != to.hash && pod.deletion.is_none() && pod.ready_since.is_none()
+    });
+    let names: Vec<&str> = unready.map(|pod| pod.name.as_str()).collect();
+    let needed = !names.is_empty() && (on_delete || workload.kind.name() == "StatefulSet");
+    needed.then(|| found.kubectl(&[&["delete", "pod"], names.as_slice()].concat()))
 }
 
 fn going_back(workload: &WorkloadFacts, to: &Revision) -> String {
@@ -123,10 +143,21 @@ fn going_back(workload: &WorkloadFacts, to: &Revision) -> String {
     format!("goes back to {} at once; {moving} of {all} Pods are replaced", describe(to))
 }
 
-fn no_release(found: &FoundRollout, why: &str) -> Result<Edit, VerbError> {
-    let message = format!(
-        "has no release to abort: {why}; to roll back a finished one, use `sluice undo {}`",
-        found.argument()
-    );
+fn no_release(
+    found: &FoundRollout,
+    history: &ReleaseHistory,
+    current: Option<&Revision>,
+    why: &str,
+) -> Result<Edit, VerbError> {
+    let mut message = format!("has no release to abort: {why}");
+    match (history.undo(|name| current.is_some_and(|it| it.is_called(name))), current) {
+        (Ok(_), _) => {
+            message.push_str(&format!(". To roll back the last one:\n  {}", found.command("undo")));
+        }
+        (Err(NoUndo::RolledBack), Some(current)) => {
+            return Ok(Edit::none(format!("was already rolled back to {}", describe(current))));
+        }
+        (Err(_), _) => {}
+    }
     found.refuse(RefusalReason::WrongState, &message)
 }

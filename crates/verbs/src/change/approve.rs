@@ -19,8 +19,10 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
         Front::BatchRelease => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
-            "has no steps to approve: raise spec.percent with --percent NUMBER, or, if it \
-             is paused, use `sluice resume`",
+            &format!(
+                "has no steps to approve: raise spec.percent with\n  {} --percent NUMBER",
+                found.command("approve")
+            ),
         ),
     }
 }
@@ -28,7 +30,7 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
 fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
     let state = RolloutState::of(&rollout, None);
-    let name = found.argument();
+
     let count = plan(&rollout).map_or(0, |plan| plan.steps.len());
     let waits = canary(&rollout).is_some_and(|it| it.current_step_state == "StepPaused")
         && rollout.status.as_ref().is_some_and(|status| status.phase == "Progressing");
@@ -36,7 +38,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         canary(&rollout).map_or((0, 0), |it| (it.current_step_index, it.next_step_index));
     let later = match state {
         RolloutState::Paused(_) => {
-            format!("; it is paused, and continues after `sluice resume {name}`")
+            format!("; it is paused, and continues after:\n  {}", found.command("resume"))
         }
         _ => String::new(),
     };
@@ -72,7 +74,10 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         ));
     }
     if !waits {
-        let remedy = state.remedy(&name).map_or(String::new(), |remedy| format!("; {remedy}"));
+        let remedy = match state {
+            RolloutState::Paused(_) => format!(". To continue:\n  {}", found.command("resume")),
+            _ => format!(". For details:\n  {}", found.command("get")),
+        };
         return found.refuse(
             RefusalReason::WrongState,
             &format!(

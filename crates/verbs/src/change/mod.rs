@@ -3,15 +3,15 @@
 //! Patches that depend on what was read carry its resourceVersion. After a conflict the verb starts over, so
 //! two people who approve at the same moment approve one step.
 
-mod abort;
 pub mod adopt;
+pub(crate) mod abort;
 mod approve;
 mod pause;
 mod percent;
 mod restart;
 mod resume;
 mod retry;
-mod rollback;
+pub(crate) mod rollback;
 pub mod undo;
 
 use std::time::Duration;

@@ -9,7 +9,7 @@ use crate::find::FoundRollout;
 use crate::{VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
-    let message = format!("is pausing; continue with `sluice resume {}`", found.argument());
+    let message = format!("is pausing. To continue:\n  {}", found.command("resume"));
     match found.front {
         Front::StatefulsetRollout => {
             let seen: api::bedrock::StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;

@@ -26,8 +26,11 @@ pub(super) fn decide(found: &FoundRollout, to: Percent) -> Result<Edit, VerbErro
     });
     // A new percentage restarts a failed rollout, which would spread the version that failed.
     if failed && to > from {
-        let message =
-            format!("has failed at {from}%: roll it back with `abort`, or `retry` it first");
+        let message = format!(
+            "has failed at {from}%. To roll it back:\n  {}\nTo try again:\n  {}",
+            found.command("abort"),
+            found.command("retry")
+        );
         return found.refuse(RefusalReason::WrongState, &message);
     }
     let note = if to < from {

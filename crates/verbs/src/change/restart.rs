@@ -65,7 +65,7 @@ fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<
             ),
         );
     };
-    let (title, name) = (workload.title(), found.argument());
+    let title = workload.title();
     let state = RolloutState::of(&facts.rollout, Some(&workload.raw));
     let message = match &state {
         RolloutState::Healthy => format!("restarts the Pods of {title}, through its steps"),
@@ -74,9 +74,10 @@ fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<
         }
         other => {
             return found.refuse(RefusalReason::WrongState, &format!(
-                "cannot restart {title} now: it would begin its release again at step 1. It waits for {}; \
-                 finish it first (`sluice approve {name}`) or cancel it (`sluice abort {name}`)",
-                other.waits_for()
+                "cannot restart {title} now: it would begin its release again at step 1. It waits for {}. \
+                 To see how to finish or cancel it:\n  {}",
+                other.waits_for(),
+                found.command("get")
             ));
         }
     };

@@ -19,8 +19,8 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
             Ok(Edit::by(patch::pause_release(found, false), "is resumed"))
         }
         Front::BatchRelease => Ok(Edit::none(format!(
-            "is not paused; to start its next batch, use `sluice approve {}`",
-            found.argument()
+            "is not paused. To start its next batch:\n  {}",
+            found.command("approve")
         ))),
     }
 }
@@ -35,9 +35,11 @@ fn by_percent(found: &FoundRollout) -> Result<Edit, VerbError> {
         return Ok(Edit::none("is not paused"));
     }
     // It paused itself: a leak, or a hold that was lost. Nothing in the spec asks for it.
-    let name = &found.name;
+
     Ok(Edit::none(format!(
-        "paused itself; see why with `sluice describe {name}`, or continue anyway with `sluice retry {name}`"
+        "paused itself. To see why:\n  {}\nTo continue anyway:\n  {}",
+        found.command("get"),
+        found.command("retry")
     )))
 }
 
@@ -46,10 +48,11 @@ fn by_steps(found: &FoundRollout) -> Result<Edit, VerbError> {
     if rollout.spec.strategy.paused == Some(true) {
         return Ok(Edit::by(patch::pause(found, false), "is resumed"));
     }
-    let name = found.argument();
+
     Ok(Edit::none(match RolloutState::of(&rollout, None) {
         RolloutState::Approval(step) | RolloutState::TimedPause(step, _) => format!(
-            "is not paused, but step {step} is waiting; continue with `sluice approve {name}`"
+            "is not paused, but step {step} is waiting. To continue:\n  {}",
+            found.command("approve")
         ),
         _ => "is not paused".to_owned(),
     }))

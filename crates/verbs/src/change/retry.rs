@@ -8,7 +8,7 @@ use crate::find::FoundRollout;
 use crate::{RefusalReason, VerbError};
 
 pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError> {
-    let name = found.argument();
+    let get = found.command("get");
     match found.front {
         Front::StatefulsetRollout => {
             let identity = identity(seed);
@@ -16,12 +16,11 @@ pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError>
             Ok(spec(found, &json!({"rolloutIdentity": identity}), message))
         }
         Front::Rollout => found.refuse(RefusalReason::Unsupported, &format!(
-            "never gives up, so there is nothing to retry: it continues when its Pods are ready. See \
-             why it waits with `sluice describe {name}`, roll back with `sluice abort {name}`, or \
-             release the same version again with `sluice restart {name}`"
+            "never gives up, so there is nothing to retry: it continues when its Pods are ready. To \
+             see why it waits, and the ways out:\n  {get}"
         )),
         Front::BatchRelease => found.refuse(RefusalReason::Unsupported, &format!(
-            "never gives up, so there is nothing to retry; see why it waits with `sluice describe {name}`"
+            "never gives up, so there is nothing to retry. To see why it waits:\n  {get}"
         )),
     }
 }

@@ -30,10 +30,9 @@ pub(super) fn no_stable<T>(found: &FoundRollout, workload: &WorkloadFacts) -> Re
 pub(super) fn choices(found: &FoundRollout, workload: &WorkloadFacts) -> String {
     let revisions: Vec<String> = workload.revisions.iter().map(describe).collect();
     format!(
-        "Its revisions:\n  {}\nTo go to one of them:\n  sluice undo {} -n {} --to-revision NUMBER",
+        "Its revisions:\n  {}\nTo go to one of them:\n  {} --to-revision NUMBER",
         revisions.join("\n  "),
-        found.argument(),
-        found.namespace
+        found.command("undo")
     )
 }
 
@@ -44,7 +43,7 @@ pub(super) fn in_batches(found: &FoundRollout, workload: &WorkloadFacts) -> bool
 }
 
 /// `revision 1 (v1, web:v1)`.
-pub(super) fn describe(revision: &Revision) -> String {
+pub(crate) fn describe(revision: &Revision) -> String {
     format!("revision {} ({}, {})", revision.number, revision.version, revision.image)
 }
 
@@ -53,4 +52,17 @@ pub(super) fn moves(workload: &WorkloadFacts, to: &Revision) -> (usize, usize) {
     let staying = workload.pods.iter().filter(|pod| pod.deletion.is_none());
     staying
         .fold((0, 0), |(moving, all), pod| (moving + usize::from(pod.revision != to.hash), all + 1))
+}
+
+/// Adds the way out to a write that failed because the webhook is down during a release.
+pub(super) fn suggest_abort(found: &FoundRollout, mut error: VerbError) -> VerbError {
+    if let VerbError::WebhookDown { cause, .. } = &mut error
+        && found.raw["status"]["phase"] == "Progressing"
+    {
+        cause.push_str(&format!(
+            "\nTo roll back without the operator:\n  {}",
+            found.command("abort")
+        ));
+    }
+    error
 }

@@ -6,7 +6,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::retry_conflicts;
-use super::rollback::{choices, describe, in_batches, moves, no_stable, no_workload, unsupported};
+use super::rollback::{
+    choices, describe, in_batches, moves, no_stable, no_workload, suggest_abort, unsupported,
+};
 use crate::facts::PercentFacts;
 use crate::facts::revision::Revision;
 use crate::facts::steps::StepsFacts;
@@ -112,8 +114,9 @@ fn target<'a>(
             let to = current.map(describe).unwrap_or_default();
             let message = match current.map(|current| moves(workload, current)) {
                 Some((left @ 1.., all)) => format!(
-                    "is already rolling back to {to}, with {left} of {all} Pods to go; `sluice get` shows \
-                     what it waits for. {choices}"
+                    "is already rolling back to {to}, with {left} of {all} Pods to go. To see \
+                     what it waits for:\n  {}\n{choices}",
+                    found.command("get")
                 ),
                 _ => format!(
                     "was already rolled back to {to}, so there is nothing to undo. {choices}"
@@ -158,7 +161,10 @@ fn by_percent<'a>(
         how: "at 100%",
         write: patch::replace(found, &fields),
         warning: spec.pause_requested().then(|| {
-            format!("it is paused and replaces no Pod before `sluice resume {}`", found.argument())
+            format!(
+                "it is paused and replaces no Pod until you resume it:\n  {}",
+                found.command("resume")
+            )
         }),
     })
 }
@@ -185,7 +191,7 @@ fn by_steps<'a>(
     let in_batches = in_batches(found, workload);
     let back = facts.before_release() == Some(to) || facts.stable() == Some(to);
     let at_once = state.is_in_progress() && back && !in_batches;
-    let name = found.argument();
+
     let (how, warning) = match &state {
         RolloutState::Disabled => (
             "at once",
@@ -196,12 +202,16 @@ fn by_steps<'a>(
         _ if at_once => ("at once", None),
         RolloutState::Paused(_) => (
             "through the steps",
-            Some(format!("it is paused and replaces no Pod before `sluice resume {name}`")),
+            Some(format!(
+                "it is paused and replaces no Pod until you resume it:\n  {}",
+                found.command("resume")
+            )),
         ),
         _ if in_batches && state.is_in_progress() => (
             "through the steps",
             Some(format!(
-                "the annotation rollback-in-batch is set; to roll back at once, use `sluice abort {name}`"
+                "the annotation rollback-in-batch is set. To roll back at once:\n  {}",
+                found.command("abort")
             )),
         ),
         _ => ("through the steps", None),
@@ -224,7 +234,8 @@ async fn send(
 ) -> Result<UndoResult, VerbError> {
     let mut generation = found.raw["metadata"]["generation"].as_i64().unwrap_or(0);
     if !options.dry_run {
-        let written = back.write.send(session).await?;
+        let written =
+            back.write.send(session).await.map_err(|error| suggest_abort(found, error))?;
         generation = written["metadata"]["generation"].as_i64().unwrap_or(0);
     }
     let verb = if options.dry_run { "would roll back" } else { "rolls back" };

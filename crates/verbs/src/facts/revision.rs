@@ -2,8 +2,8 @@
 
 use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use api::bedrock::pod_version;
-use cluster::Kind;
 use cluster::kind::Owns;
+use cluster::{Kind, rollback};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -35,24 +35,17 @@ impl Revision {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let metadata = &object["metadata"];
         let name = text(&metadata["name"]);
-        let (mut template, number, hash) = match kind.facts().owns {
+        let (number, hash) = match kind.facts().owns {
             Owns::ReplicaSets => (
-                object["spec"]["template"].clone(),
                 metadata["annotations"][REVISION].as_str().and_then(|number| number.parse().ok()),
                 text(&metadata["labels"][POD_TEMPLATE_HASH]),
             ),
-            Owns::Pods => (
-                object["data"]["spec"]["template"].clone(),
-                object["revision"].as_i64(),
-                name.clone(),
-            ),
-            Owns::Revisions => (
-                object["data"]["spec"]["template"].clone(),
-                object["revision"].as_i64(),
-                text(&metadata["labels"][CONTROLLER_REVISION_HASH]),
-            ),
+            Owns::Pods => (object["revision"].as_i64(), name.clone()),
+            Owns::Revisions => {
+                (object["revision"].as_i64(), text(&metadata["labels"][CONTROLLER_REVISION_HASH]))
+            }
         };
-        clean(&mut template);
+        let template = rollback::template(object);
         let of = pod_version(&template);
         Self {
             name,
@@ -67,25 +60,7 @@ impl Revision {
 
     /// Whether a status means this revision by `word`: its name, its hash, or the suffix of its name.
     pub fn is_called(&self, word: &str) -> bool {
-        !word.is_empty()
-            && (self.hash == word
-                || self.name == word
-                || self.name.strip_suffix(word).is_some_and(|rest| rest.ends_with('-')))
-    }
-}
-
-/// Removes the fields that controllers add to a revision's template.
-pub(super) fn clean(template: &mut Value) {
-    if let Some(map) = template.as_object_mut() {
-        // A mark for the controller's own patch, and no field of a template.
-        map.remove("$patch");
-    }
-    if let Some(metadata) = template["metadata"].as_object_mut() {
-        metadata.retain(|key, value| key != "creationTimestamp" || !value.is_null());
-        if let Some(labels) = metadata.get_mut("labels").and_then(Value::as_object_mut) {
-            // The Deployment's own controller puts it on its ReplicaSets.
-            labels.remove(POD_TEMPLATE_HASH);
-        }
+        rollback::is_called(&self.name, &self.hash, word)
     }
 }
 

@@ -6,11 +6,12 @@ use api::batches::names::IN_PROGRESSING;
 use cluster::Kind;
 use cluster::cached::{CachedBudget, CachedPod};
 use cluster::kind::Owns;
+use cluster::rollback::clean;
 use engine::world::Pod;
 use futures::try_join;
 use serde_json::{Value, json};
 
-use super::revision::{Revision, clean};
+use super::revision::Revision;
 use super::{decoded, kind, selector, stored};
 use crate::session::escaped;
 use crate::{Session, VerbError};

@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::plan::{StepView, WorkloadSize, steps};
+use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
 use crate::facts::workload::replicas;
 use crate::warning;
@@ -44,6 +45,12 @@ pub struct BatchSummary {
     /// Problems that the phase does not show.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
+    /// Empty in lists.
+    #[serde(flatten)]
+    pub diagnosis: Diagnosis,
+    /// Ready Pods of the workload, of any revision.
+    #[serde(skip)]
+    pub ready_replicas: i64,
 }
 
 impl BatchSummary {
@@ -89,6 +96,8 @@ impl BatchSummary {
             updated_replicas: status.canary_status.updated_replicas,
             updated_ready_replicas: status.canary_status.updated_ready_replicas,
             phase: status.phase,
+            diagnosis: Diagnosis::default(),
+            ready_replicas: super::steps::PodCounts::of(kind, workload).ready,
             generation,
             observed_generation: status.observed_generation,
             warnings: warning::from_conditions(&status.conditions),
@@ -112,14 +121,5 @@ impl BatchSummary {
     /// The phase, or `Unseen` before the first reconcile.
     pub fn phase_word(&self) -> &str {
         if self.phase.is_empty() { "Unseen" } else { &self.phase }
-    }
-
-    /// The command that continues it; empty unless it waits.
-    pub fn next(&self) -> String {
-        if self.waits() {
-            format!("sluice approve batchrelease/{}", self.name)
-        } else {
-            String::new()
-        }
     }
 }

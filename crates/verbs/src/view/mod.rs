@@ -20,7 +20,7 @@ use crate::facts::steps::StepsFacts;
 use crate::facts::{PercentFacts, decoded};
 use crate::find::FoundRollout;
 use crate::warning::Warning;
-use crate::{Session, VerbError, warning};
+use crate::{Session, VerbError, diagnosis};
 
 /// The summary of a rollout of any resource.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -64,27 +64,34 @@ impl RolloutView {
     /// Reads the objects around a rollout and builds its view.
     pub async fn read(session: &Session, found: &FoundRollout) -> Result<Self, VerbError> {
         let raw = found.raw.clone();
-        let warnings = warning::operator_silence(session, &found.namespace).await;
         Ok(match found.front {
             Front::StatefulsetRollout => {
-                let mut view = PercentView::of(&PercentFacts::around(session, raw).await?);
-                view.summary.warnings.extend(warnings);
-                Self::Percent(view)
+                let mut facts = PercentFacts::around(session, raw).await?;
+                Self::Percent(diagnosis::percent(session, found, &mut facts).await)
             }
             Front::Rollout => {
-                let mut view = StepsView::of(&StepsFacts::around(session, raw).await?);
-                view.summary.warnings.extend(warnings);
-                Self::Steps(Box::new(view))
+                let mut facts = StepsFacts::around(session, raw).await?;
+                Self::Steps(Box::new(diagnosis::steps(session, found, &mut facts).await))
             }
             Front::BatchRelease => {
                 let release: BatchRelease = decoded(&raw, "batchrelease")?;
                 let reference = release.spec.workload_ref.clone().unwrap_or_default();
                 let workload = crate::find::workload(session, &found.namespace, &reference).await?;
-                let mut summary = BatchSummary::of(&release, workload.as_ref());
-                summary.warnings.extend(warnings);
-                Self::Batch(summary)
+                Self::Batch(
+                    diagnosis::batch(session, found, BatchSummary::of(&release, workload.as_ref()))
+                        .await,
+                )
             }
         })
+    }
+
+    /// The cause and the ways out.
+    pub fn diagnosis(&self) -> &diagnosis::Diagnosis {
+        match self {
+            Self::Percent(it) => &it.diagnosis,
+            Self::Steps(it) => &it.diagnosis,
+            Self::Batch(it) => &it.diagnosis,
+        }
     }
 }
 

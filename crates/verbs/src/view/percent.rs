@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::Blocked;
 use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
+use crate::diagnosis::Diagnosis;
 use crate::facts::PercentFacts;
 use crate::warning::Warning;
 
@@ -54,6 +55,8 @@ pub struct PercentSummary {
 pub struct PercentView {
     #[serde(flatten)]
     pub summary: PercentSummary,
+    #[serde(flatten)]
+    pub diagnosis: Diagnosis,
     pub version_leak: String,
     /// That policy with its effect.
     #[serde(skip)]
@@ -128,6 +131,7 @@ impl PercentView {
         let workload = facts.workload.as_ref();
         Self {
             summary: PercentSummary::of(&facts.rollout),
+            diagnosis: Diagnosis::default(),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
             leak_guard: guard(facts.rollout.spec.version_leak.unwrap_or_default().into()),
             statefulset: workload.map(|set| set.name.clone()),

@@ -2,6 +2,7 @@
 
 use api::batches::Rollout;
 use api::bedrock::pod_version;
+use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
 use jiff::Timestamp;
 use serde::Serialize;
@@ -10,6 +11,7 @@ use serde_json::Value;
 use super::plan::{StepView, WorkloadSize, known, steps, targets};
 use super::workload::{BudgetView, RevisionView, budgets, revisions};
 use super::{Blocked, generations};
+use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
 use crate::facts::steps::{StepsFacts, canary, condition, plan};
 use crate::facts::workload::replicas;
@@ -68,6 +70,9 @@ pub struct StepsSummary {
     pub warnings: Vec<Warning>,
     #[serde(skip)]
     pub state: RolloutState,
+    /// `abort` has handed the workload back without the operator, so the status is stale.
+    #[serde(skip)]
+    pub aborted: bool,
     /// Its workload is there, and of a kind whose Pods are counted here.
     #[serde(skip)]
     is_counted: bool,
@@ -103,7 +108,8 @@ impl StepsSummary {
                 .or(stuck)
                 .map(|it| Blocked { reason: it.reason.clone(), message: it.message.clone() }),
         };
-        Self {
+        let summary = Self {
+            aborted: state == RolloutState::RollingBack && workload.is_some_and(is_aborted),
             kind: Front::Rollout.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             workload: kind::argument(reference),
@@ -111,7 +117,10 @@ impl StepsSummary {
             step: canary.current_step_index,
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
             waits_for: waits_for(&state, &canary.message),
-            remedy: state.remedy(&format!("rollout/{name}")),
+            remedy: state.remedy(&format!(
+                "rollout/{name} -n {}",
+                meta.namespace.as_deref().unwrap_or("default")
+            )),
             current: status.observed_generation >= generation
                 && !matches!(state, RolloutState::Unseen | RolloutState::Held)
                 && counted.seen
@@ -139,7 +148,19 @@ impl StepsSummary {
             name,
             state,
             is_counted: kind.is_some() && workload.is_some(),
+        };
+        if summary.aborted { summary.after_abort(workload) } else { summary }
+    }
+
+    /// Replaces what the stale status says by what the workload shows.
+    fn after_abort(mut self, workload: Option<&Value>) -> Self {
+        if crate::wait::steps::is_done(workload, &self) {
+            self.waits_for = "nothing: every Pod is back at the stable revision".to_owned();
         }
+        let message =
+            "the release was aborted without the operator, which records that when it is back"
+                .to_owned();
+        Self { message, current: true, blocked: None, warnings: Vec::new(), ..self }
     }
 
     /// `step 2/3` during a release, otherwise `3 steps`.
@@ -183,7 +204,13 @@ impl StepsSummary {
 
     /// The phase, or `Unseen` before the first reconcile.
     pub fn phase_word(&self) -> &str {
-        if self.phase.is_empty() { "Unseen" } else { &self.phase }
+        if self.aborted {
+            "Aborted"
+        } else if self.phase.is_empty() {
+            "Unseen"
+        } else {
+            &self.phase
+        }
     }
 }
 
@@ -203,17 +230,17 @@ fn waits_for(state: &RolloutState, said: &str) -> String {
 }
 
 /// The Pod counts in a workload's status.
-struct PodCounts {
+pub(super) struct PodCounts {
     replicas: u32,
     updated: i64,
-    ready: i64,
+    pub(super) ready: i64,
     /// Its own controller has seen its template.
     seen: bool,
     generation: i64,
 }
 
 impl PodCounts {
-    fn of(kind: Option<Kind>, workload: Option<&Value>) -> Self {
+    pub(super) fn of(kind: Option<Kind>, workload: Option<&Value>) -> Self {
         let (Some(kind), Some(raw)) = (kind, workload) else {
             return Self { replicas: 0, updated: 0, ready: 0, seen: true, generation: 0 };
         };
@@ -238,6 +265,8 @@ impl PodCounts {
 pub struct StepsView {
     #[serde(flatten)]
     pub summary: StepsSummary,
+    #[serde(flatten)]
+    pub diagnosis: Diagnosis,
     /// `steps` is their number.
     #[serde(rename = "plan")]
     pub steps: Vec<StepView>,
@@ -263,6 +292,7 @@ impl StepsView {
             revisions: workload.map(|it| revisions(it, facts.stable(), &[])).unwrap_or_default(),
             workload_name: workload.map(|it| (it.kind.word(), it.name.clone())),
             summary,
+            diagnosis: Diagnosis::default(),
         }
     }
 }

@@ -135,6 +135,7 @@ fn pod(pod: &Pod, leaked: bool, batch: Option<u32>) -> PodView {
         (true, _, _) => "Terminating",
         (false, Some(trouble), _) => trouble.reason.as_str(),
         _ if ready => "Ready",
+        (false, None, PodPhase::Running) if pod.warning.is_some() => "NotReady",
         (false, None, PodPhase::Pending) => "Pending",
         (false, None, PodPhase::Running) => "Starting",
         (false, None, PodPhase::Finished) => "Finished",
@@ -145,7 +146,10 @@ fn pod(pod: &Pod, leaked: bool, batch: Option<u32>) -> PodView {
         node: pod.node.clone(),
         ready,
         state: state.to_owned(),
-        message: trouble.map(|trouble| trouble.message.clone()).unwrap_or_default(),
+        message: trouble
+            .or(pod.warning.as_deref())
+            .map(|trouble| trouble.message.clone())
+            .unwrap_or_default(),
         leaked,
         batch,
         created: pod.created,

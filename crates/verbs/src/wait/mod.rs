@@ -77,6 +77,11 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             all.generation, all.observed_generation
         ));
     };
+    // The Pods that an automatic rollback updates are no progress towards the goal. A template that is still
+    // being applied may be a fix, though.
+    if let Some(rollback) = condition(rollout, "RolledBack").filter(|_| !is_before(rollout)) {
+        return WaitState::Failed(format!("RolledBack: {}", rollback.message));
+    }
     let where_it_is = format!("{}: {}", all.phase, counts(&all));
     if goals.iter().any(|goal| reached(rollout, *goal)) {
         return WaitState::Reached(where_it_is);
@@ -96,9 +101,7 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
         Some(RolloutPhase::RolloutPaused) if needs_person(code) => {
             WaitState::Blocked { message: reason, lasting: true }
         }
-        Some(RolloutPhase::RolloutPaused) => {
-            WaitState::Waiting(format!("paused; continue with `sluice resume {}`", all.name))
-        }
+        Some(RolloutPhase::RolloutPaused) => WaitState::Waiting("it is paused".to_owned()),
         _ => match all.blocked {
             Some(blocked) => WaitState::Blocked {
                 lasting: needs_person(&blocked.reason),
@@ -192,7 +195,7 @@ mod tests {
     fn a_pause_is_waited_for_or_waited_out() {
         check(&["paused"], &status("RolloutPaused", &json!({})), "Reached");
         check(&["done", "paused"], &status("RolloutPaused", &json!({})), "Reached");
-        check(&["done"], &status("RolloutPaused", &json!({})), "Waiting(\"paused; continue with");
+        check(&["done"], &status("RolloutPaused", &json!({})), "Waiting(\"it is paused");
         let leak = json!({"conditions": [
             {"type": "Progressing", "status": "False", "reason": "LeakFound"}]});
         check(&["done"], &status("RolloutPaused", &leak), "Blocked");

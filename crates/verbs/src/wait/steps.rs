@@ -26,6 +26,14 @@ pub fn check_goals(
         RolloutState::Blocked(reason, message) => {
             return WaitState::Blocked { message: format!("{reason}: {message}"), lasting: true };
         }
+        RolloutState::RollingBack if all.aborted && is_done(workload, all) => {
+            let message = format!("{}; {}", all.message, all.counts());
+            return if goals.contains(&Goal::Done) {
+                WaitState::Reached(message)
+            } else {
+                WaitState::Failed(message)
+            };
+        }
         RolloutState::NoWorkload => {
             return WaitState::Blocked {
                 message: format!("{} does not exist{remedy}", all.workload),
@@ -61,7 +69,7 @@ pub fn check_goals(
                 lasting: needs_person(&blocked.reason),
                 message: format!("{}: {}", blocked.reason, blocked.message),
             },
-            None => WaitState::Waiting(format!("it waits for {}{remedy}", all.waits_for)),
+            None => WaitState::Waiting(format!("it waits for {}", all.waits_for)),
         },
     }
 }
@@ -116,7 +124,7 @@ fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64) -> bool {
 
 /// Every Pod runs the template and is ready, by the word of the workload's own controller. A roll back is
 /// over for the operator as soon as the Pods are there.
-fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
+pub(crate) fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
     // Of a kind that is not read here, the operator's word counts.
     let Some(raw) = workload else { return true };
     let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
@@ -170,10 +178,7 @@ pub fn check_release_goals(all: &BatchSummary, goals: &[Goal]) -> WaitState {
         return WaitState::Reached(format!("{}: batch {}; {}", all.phase, all.batch, all.counts()));
     }
     WaitState::Waiting(if all.waits() {
-        format!(
-            "batch {} is ready; continue with `sluice approve batchrelease/{}`",
-            all.batch, all.name
-        )
+        format!("batch {} is ready and waits for an approval", all.batch)
     } else {
         all.message.clone()
     })

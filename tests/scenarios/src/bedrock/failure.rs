@@ -36,7 +36,7 @@ pub(crate) async fn a_crashing_image_fails_and_names_pod_and_cause(env: Env) -> 
     let mut web = env.deploy(rollout("web").replicas(6).deadline(40)).await?;
     web.change(|r| r.image("app:crash")).await?;
     let failed = web.failed().await?;
-    says("the reason", reason(&failed), &["Pod web-", "CrashLoopBackOff"])?;
+    says("the reason", reason(&failed), &["Pod web-", "CrashLoopBackOff", "exit code"])?;
     same("Pods that moved", web.running("app:crash").await?, vec!["web-4", "web-5"])
 }
 

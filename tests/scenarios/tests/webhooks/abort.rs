@@ -74,9 +74,10 @@ fn abort_needs_no_operator_and_the_next_one_ends_the_release() {
             let message = user.apply(RolloutVerb::Abort).await.unwrap().message;
             assert!(message.contains("The operator does not answer"), "{message}");
             if bad == "app:broken" && before["kind"] == "StatefulSet" {
-                assert!(message.ends_with("kubectl -n shop delete pod web-2"), "{message}");
+                assert!(message.ends_with("kubectl delete pod web-2 -n shop"), "{message}");
             } else {
                 user.pods(bad, 0).await;
+                user.wait(Goal::Done).await;
             }
             assert!(!user.apply(RolloutVerb::Abort).await.unwrap().changed, "{kind:?}");
             // The annotation is still there, and exempts nothing.

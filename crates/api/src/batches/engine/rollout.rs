@@ -3,6 +3,7 @@
 use engine::front::rollout as inner;
 use engine::health::Probation;
 use engine::world::Uid;
+use jiff::SignedDuration;
 use kube::ResourceExt;
 use serde_json::{Map, Value, json};
 
@@ -13,6 +14,7 @@ use super::super::replicas::IntOrString;
 use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
 use super::super::rollout_status::{CanaryStatus, RolloutStatus, StatusCondition};
 use super::{narrow, says_true, times};
+use crate::bedrock::PROGRESS_DEADLINE_SECONDS;
 
 const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
 
@@ -37,6 +39,9 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepR
         disabled: spec.disabled == Some(true),
         paused: spec.strategy.paused == Some(true),
         rollback_in_batch: says_true(annotations, ROLLBACK_IN_BATCH),
+        progress_deadline: progress_deadline(resource)
+            .unwrap_or(SignedDuration::from_secs(PROGRESS_DEADLINE_SECONDS)),
+        on_failure: spec.on_failure.unwrap_or_default().into(),
         steps: plan.map(steps),
         failure_threshold: threshold,
         hash: plan_hash(&spec.strategy),
@@ -44,6 +49,11 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepR
         not_served: not_served(&spec.workload_ref, &spec.strategy),
         rival,
     }
+}
+
+/// The Rollout's own deadline, which overrides that of its workload.
+pub fn progress_deadline(resource: &Rollout) -> Option<SignedDuration> {
+    resource.spec.progress_deadline_seconds.map(|seconds| SignedDuration::from_secs(seconds.max(1)))
 }
 
 /// The probation that a Rollout's current step sets for its BatchRelease.
@@ -223,6 +233,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
         updated: narrow(status.canary_status.updated_replicas),
         updated_ready: narrow(status.canary_status.updated_ready_replicas),
         last_progress: status.last_progress_time,
+        stuck: condition(&status.conditions, "Stuck", "True").is_some(),
         held: held(&status.conditions),
         baseline: super::batch_release::baseline(&status),
         surplus: condition(&status.conditions, "Surplus", "True").map(|it| it.message.clone()),

@@ -129,6 +129,7 @@ fn what_is_asked_for_reaches_the_engine() {
             pause_requested: true,
             identity: "abc".into(),
             min_eviction_interval: SignedDuration::from_secs(10),
+            on_failure: engine::rollback::OnFailure::Hold,
             progress_deadline: SignedDuration::from_secs(60),
             unhealthy_pods: engine::world::UnhealthyPods::Replace,
             version_leak: engine::front::statefulset_rollout::VersionLeak::Prevent,

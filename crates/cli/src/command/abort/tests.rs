@@ -39,7 +39,7 @@ async fn where_nothing_is_released_there_is_nothing_to_abort() {
         assert_eq!(api.patches().len(), 0);
     }
     check(&healthy("True"), &deployment_done(), "no release to abort").await;
-    check(&healthy("True"), &deployment_done(), "`sluice undo rollout/web`").await;
+    check(&healthy("True"), &deployment_done(), "\n  sluice undo rollout/web -n default").await;
     check(&rollout(), &deployment("v1"), "already rolling back").await;
     let lost = rollout_at(&json!({}), &json!({"stableRevision": "zzz"}));
     check(&lost, &deployment("v2"), "no stable revision to go back to").await;

@@ -43,7 +43,7 @@ async fn a_step_that_waits_is_approved_in_the_status_under_the_version_that_was_
     check(
         &paused,
         &["web"],
-        "it is paused, and continues after `sluice resume rollout/web`",
+        "it is paused, and continues after:\n  sluice resume rollout/web -n default",
         ready,
     )
     .await;
@@ -60,7 +60,7 @@ async fn where_nothing_waits_it_says_what_does_and_the_remedy() {
     let updating = "has no step that waits for an approval: it waits for the Pods of step 2";
     refused(
         at("StepUpgrade"),
-        &["Failed: rollout default/web", updating, "sluice abort rollout/web"],
+        &["Failed: rollout default/web", updating, "\n  sluice get rollout/web -n default"],
     )
     .await;
     refused(at("StepReady"), &["step 2 is approved"]).await;

@@ -1,5 +1,6 @@
-//! Events of a rollout, its BatchRelease and its workload.
+//! Events of a rollout, its BatchRelease, its workload and its Pods.
 
+use cluster::cached::event::one_line;
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
@@ -20,6 +21,7 @@ pub(super) struct EventView {
     kind: String,
     reason: String,
     object: String,
+    object_name: String,
     message: String,
     count: i64,
 }
@@ -57,6 +59,7 @@ fn event(object: &Value) -> EventView {
         kind: text(&object["type"]),
         reason: text(&object["reason"]),
         object: text(&object["involvedObject"]["kind"]),
+        object_name: text(&object["involvedObject"]["name"]),
         message: text(&object["message"]),
         count: series["count"].as_i64().or(object["count"].as_i64()).unwrap_or(1),
     }
@@ -74,8 +77,12 @@ pub(super) fn table(events: &[EventView], paint: Paint, now: Timestamp) -> Strin
             event.last_seen.map(|at| age(at, now)).unwrap_or_default().into(),
             toned(tone, event.kind.as_str()),
             event.reason.as_str().into(),
-            event.object.as_str().into(),
-            format!("{}{count}", event.message).into(),
+            if event.object == "Pod" {
+                format!("Pod {}", event.object_name).into()
+            } else {
+                event.object.as_str().into()
+            },
+            format!("{}{count}", one_line(&event.message)).into(),
         ]
     };
     let rows: Vec<Vec<Cell>> = events.iter().map(row).collect();

@@ -16,6 +16,7 @@ use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
 use crate::observe::rollout::{LiveWorkload, Observed, marks};
 use crate::pending::PendingWrites;
+use crate::rollback;
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::{HoldRequest, hand_back, held, marked};
@@ -73,6 +74,7 @@ impl Writer<'_> {
                 let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
+            Action::RollBack => self.roll_back().await,
             Action::Forget => self.forget().await,
             Action::Label => {
                 let Some(live) = &observed.live else { return Ok(()) };
@@ -106,6 +108,20 @@ impl Writer<'_> {
                 self.patch_workload(live, patch).await
             }
         }
+    }
+
+    async fn roll_back(&mut self) -> Result<(), Error> {
+        let observed = self.observed;
+        let (Some(live), Some(source)) = (&observed.live, &observed.rollback_source) else {
+            return Ok(());
+        };
+        let LiveWorkload { workload, path, uid, resource_version, .. } = live;
+        if observed.world.rollout.rollback_in_batch && workload.kind.facts().rolls_back_in_batches {
+            // The next reconcile restores the template, once the cache shows this write.
+            return self.patch_rollout(rollback::skip_steps()["metadata"].take()).await;
+        }
+        let object = Object::workload(workload, path, uid, resource_version);
+        self.work.restore(source, &object, rollback::workload).await
     }
 
     /// Patches the Rollout's metadata at the observed version, because a patch replaces the whole

@@ -11,6 +11,7 @@ use api::bedrock::{OWNER_ANNOTATION, StatefulsetRollout};
 use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{Control, Original, is_held, original};
 use engine::front::rollout as inner;
+use engine::rollback::{OnFailure, old_pods_down};
 use engine::world::Uid;
 use serde_json::Value;
 
@@ -18,6 +19,7 @@ use crate::cached::meta::Meta;
 use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{
     Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
@@ -40,6 +42,8 @@ pub struct Observed {
     pub live: Option<LiveWorkload>,
     /// resourceVersion of the BatchRelease of its name; empty when there is none.
     pub release_version: String,
+    /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
+    pub rollback_source: Option<String>,
     /// The engine's input.
     pub world: inner::World,
 }
@@ -84,7 +88,11 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     if let Some(workload) = &seen.workload {
         asked.workload = format!("{} {}", workload.kind.word(), workload.key.name);
     }
-    let world = inner::World {
+    asked.progress_deadline = super::batch_release::progress_deadline(
+        Some(&rollout),
+        live.as_ref().map(|live| &live.object),
+    );
+    let mut world = inner::World {
         rollout: asked,
         status,
         workload,
@@ -93,7 +101,17 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         label_contested: false,
         settings: *settings,
     };
+    let rollback_source = rollback::source(
+        &stores,
+        seen.workload.as_ref(),
+        world.rollout.on_failure,
+        &world.status.history,
+    );
+    if rollback_source.is_none() {
+        world.rollout.on_failure = OnFailure::Hold;
+    }
     Some(Observed {
+        rollback_source,
         key: key.clone(),
         uid: Uid(seen.meta.uid.clone()),
         resource_version,
@@ -162,7 +180,13 @@ fn workload(
         releasing && pod.deletion.is_none() && pod.revision == body.workload.update_revision
     });
     let updated_pods = inner::UpdatedPods {
-        pods: pods.cloned().collect(),
+        pods: pods.map(|pod| stores.with_warning(pod)).collect(),
+        create_failure: snapshot.create_failure.clone(),
+        old_pods_down: releasing
+            && old_pods_down(
+                snapshot.pods.iter().map(|seen| &seen.pod),
+                &body.workload.update_revision,
+            ),
         min_ready: body.workload.min_ready,
         max_unavailable: body.max_unavailable,
     };

@@ -122,10 +122,12 @@ fn waiting(
 ) -> Remark {
     let (batch, of) = (status.current_batch + 1, world.release.batches.len());
     let pending = |held, pod| ReleaseCause::BatchPending { batch, of, lacks, held, pod };
-    let Some(hold) = hold else { return world.explain(pending(None, pod)) };
+    let since = pod.as_ref().and_then(|pod| pod.since());
+    let Some(hold) = hold else { return world.explain(pending(None, pod)).since(since) };
     // Name the Pod once, and only if the batch is waiting for Pods.
     let pod = pod.filter(|pod| !hold.reason().blocks() && hold.cause.pod() != Some(pod));
-    hold.map(|cause| pending(Some(Box::new(cause)), pod))
+    let since = if pod.is_some() { since } else { hold.since };
+    hold.map(|cause| pending(Some(Box::new(cause)), pod)).since(since)
 }
 
 /// The batch is ready: starts the next one if allowed.

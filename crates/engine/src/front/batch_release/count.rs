@@ -112,6 +112,13 @@ pub(super) fn worst(
     let unready = updated(world, body)
         .into_iter()
         .filter(|pod| !counts(world, body, pod, now))
-        .min_by_key(|pod| pod.trouble.is_none())?;
-    Some(PodProblem::of(unready))
+        .min_by_key(|pod| (pod.trouble.is_none(), pod.warning.is_none()))
+        .map(PodProblem::of);
+    // For other kinds, the account knows whether a Pod is missing.
+    let refused = body
+        .workload
+        .create_failure
+        .as_ref()
+        .filter(|_| !matches!(body.mechanism, Mechanism::Pods { .. }));
+    unready.into_iter().chain(refused.map(PodProblem::not_created)).min_by_key(|it| !it.is_error())
 }

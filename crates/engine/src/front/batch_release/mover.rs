@@ -128,7 +128,7 @@ impl<'a> BatchMover<'a> {
 
     /// The Pod to name when the release stalls.
     pub(super) fn worst(&self) -> Option<Box<PodProblem>> {
-        self.account()?.1.worst().map(PodProblem::of_slot)
+        self.account()?.1.problem()
     }
 }
 

@@ -46,6 +46,8 @@ pub enum Action {
     Promote(Policy),
     /// Delete the BatchRelease of this UID.
     Delete(Uid),
+    /// Put the stable template back into the workload, as `sluice abort` does.
+    RollBack,
     /// Hand the workload back, under the resourceVersion that was read. Removes any remaining hold, and the
     /// mark in the same write or a later one.
     Release {
@@ -63,6 +65,7 @@ impl Action {
             Self::Forget => "forget",
             Self::Label => "label",
             Self::Hold => "hold",
+            Self::RollBack => "roll-back",
             Self::Create(_) => "create-release",
             Self::Update(_) => "update-release",
             Self::Promote(_) => "promote-release",

@@ -14,7 +14,7 @@ use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 
 /// Pod events don't wake a Rollout, so a closed gate checks the cache again at this interval.
-const RECHECK: SignedDuration = SignedDuration::from_secs(5);
+pub(super) const RECHECK: SignedDuration = SignedDuration::from_secs(5);
 
 /// The probation during the current step: its pause, but no longer than the default. A longer pause applies
 /// in full only at the step's end, or every restart would stall the update for that long.
@@ -69,6 +69,13 @@ pub(super) fn extends(
         cx.wake_at(cx.now.checked_add(RECHECK).ok());
     }
     extends
+}
+
+/// Whether the release only waits for Pods that restarted once and are ready again.
+pub(super) fn is_recovering(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    let check = check(cx, workload);
+    check.pods.iter().all(|pod| pod.ready_since.is_some())
+        && check.restarts(Probation::DEFAULT, cx.now).is_some_and(|hold| !hold.reason().blocks())
 }
 
 fn check<'a>(cx: &Reconcile<'a>, workload: &'a WorkloadSummary) -> HealthCheck<'a> {

@@ -15,8 +15,17 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     }
     let stands = cx.status.condition(ConditionKind::Progressing).map(|it| it.message.clone());
     let stands = stands.filter(|_| cx.status.phase == Some(Phase::Progressing));
-    if let Some(stands) = stands.filter(|_| was || held.is_some()) {
-        let beside = held.iter().map(|(_, why)| format!("; {why}"));
+    let stuck = |status: &super::Status| {
+        status.condition(ConditionKind::Stuck).filter(|it| it.holds).map(|it| it.message.clone())
+    };
+    let cause = held.as_ref().map(|(_, why)| why.clone()).or_else(|| stuck(&cx.status));
+    let had_cause = was || stuck(&cx.world.status).is_some();
+    // An obstacle or a missing workload has put its own message there.
+    let obstacle =
+        cx.status.condition(ConditionKind::Blocked).is_some_and(|it| !it.reason.blocks())
+            || cx.workload().is_none();
+    if let Some(stands) = stands.filter(|_| (had_cause || cause.is_some()) && !obstacle) {
+        let beside = cause.iter().map(|why| format!("; {why}"));
         cx.status.message = stands + &beside.collect::<String>();
     }
     if let Some((reason, why)) = held {

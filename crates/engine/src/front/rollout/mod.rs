@@ -19,6 +19,7 @@ mod finalise;
 mod abort;
 mod history;
 mod stuck;
+mod rollback;
 mod held;
 mod tell;
 
@@ -64,6 +65,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     }
     history::record(&mut cx);
     stuck::note(&mut cx);
+    rollback::decide(&mut cx);
     held::note(&mut cx);
     protection::report(&mut cx);
     protection::restore_label(&mut cx);

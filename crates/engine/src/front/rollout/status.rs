@@ -141,6 +141,8 @@ names!(
         WorkloadFound,
         /// False when the next change of the workload may not be held in time.
         ChangesHeld,
+        /// Present from the moment `onFailure: RollBack` takes effect until the next release.
+        RolledBack,
     }
 );
 

@@ -6,16 +6,22 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::Reconcile;
-use super::status::{ConditionKind, Status};
+use super::status::{ConditionKind, Phase, Status};
+use crate::explain::PodProblem;
 use crate::reason::Reason;
 
 /// Keeps the condition.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
     let Some(waits) = cx.waits.clone() else {
-        cx.status.unsay(ConditionKind::Stuck);
+        // Every scaling leaves the workload unobserved for a moment, which must not restart the clock.
+        let unobserved = cx.workload().is_some_and(|workload| !workload.seen());
+        let running = cx.status.phase == Some(Phase::Progressing) && !cx.world.rollout.paused;
+        if !(unobserved && running) {
+            cx.status.unsay(ConditionKind::Stuck);
+        }
         return;
     };
-    let limit = cx.world.settings.stuck_after;
+    let limit = cx.world.rollout.progress_deadline;
     let (kind, now) = (ConditionKind::Stuck, cx.now);
     let position = |status: &Status| {
         status.canary.as_ref().map(|it| (it.current_step, it.state, it.finalising))
@@ -27,13 +33,14 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
         None => now,
         Some(before) => match progress.filter(|at| *at > before.updated) {
             Some(at) => at,
-            None if before.holds => return,
+            // It stays stuck unless the deadline was raised.
+            None if before.holds => progress.unwrap_or(Timestamp::UNIX_EPOCH),
             None => before.updated,
         },
     };
     let waits = cx.explain(waits);
     if now.duration_since(since) >= limit {
-        let text = format!("no progress for {}: {waits}{}", words(limit), remedy(cx));
+        let text = format!("no progress for {}: {waits}{}", words(limit), cause(cx));
         cx.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
         if cx.world.status.condition(kind).is_none_or(|before| !before.holds) {
             cx.tell("Stuck", true, text);
@@ -56,8 +63,11 @@ fn last_progress(cx: &Reconcile<'_>) -> Option<Timestamp> {
     pods.map(|pod| pod.ready_since.filter(|_| pod.restart.is_none()).unwrap_or(pod.created)).max()
 }
 
-/// Where to look: the BatchRelease knows why.
-fn remedy(cx: &Reconcile<'_>) -> String {
+/// What the Pods or the BatchRelease say about the wait.
+fn cause(cx: &Reconcile<'_>) -> String {
+    if let Some(hold) = &cx.unhealthy {
+        return format!("; {hold}");
+    }
     let rollout = &cx.world.rollout;
     let (namespace, name) = (&rollout.namespace, &rollout.name);
     match cx.release() {
@@ -65,13 +75,19 @@ fn remedy(cx: &Reconcile<'_>) -> String {
             format!("; BatchRelease {namespace}/{name} says: {}", release.message)
         }
         Some(_) => format!("; see BatchRelease {namespace}/{name}"),
-        None => format!("; see {}", rollout.workload),
+        None => {
+            let problem = cx.workload().map(|it| &it.updated_pods).and_then(|updated| {
+                PodProblem::worst(&updated.pods)
+                    .or_else(|| updated.create_failure.as_ref().map(PodProblem::not_created))
+            });
+            problem.map_or_else(|| format!("; see {}", rollout.workload), |it| format!("; {it}"))
+        }
     }
 }
 
 fn words(time: SignedDuration) -> String {
     match time.as_secs() {
-        seconds if seconds % 60 == 0 => format!("{} minutes", seconds / 60),
+        seconds if seconds > 60 && seconds % 60 == 0 => format!("{} minutes", seconds / 60),
         seconds => format!("{seconds} seconds"),
     }
 }

@@ -7,7 +7,8 @@ use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
 use crate::label;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
-use crate::world::{Pod, Uid};
+use crate::rollback::OnFailure;
+use crate::world::{CreateFailure, Pod, Uid};
 
 use super::status::Status;
 
@@ -49,6 +50,10 @@ pub struct StepRollout {
     pub disabled: bool,
     /// `spec.strategy.paused`.
     pub paused: bool,
+    /// How long a release may make no progress. Its BatchRelease has the same deadline.
+    pub progress_deadline: SignedDuration,
+    /// What happens after that.
+    pub on_failure: OnFailure,
     /// Annotation `rollouts.kruise.io/rollback-in-batch`.
     pub rollback_in_batch: bool,
     /// The steps; or why there are none that could be followed.
@@ -138,6 +143,10 @@ pub struct UpdatedPods {
     pub min_ready: SignedDuration,
     /// The workload's `maxUnavailable`.
     pub max_unavailable: Option<IntOrPercent>,
+    /// Why no more of them can be created.
+    pub create_failure: Option<CreateFailure>,
+    /// Whether most of the other Pods are down.
+    pub old_pods_down: bool,
 }
 
 impl WorkloadSummary {
@@ -199,6 +208,8 @@ pub struct OwnedRelease {
     pub updated_ready: u32,
     /// `status.lastProgressTime`.
     pub last_progress: Option<Timestamp>,
+    /// Its condition `Stuck`.
+    pub stuck: bool,
     /// `status.observedRolloutID`.
     pub observed_rollout_id: String,
     /// `status.message`.
@@ -246,8 +257,7 @@ pub struct RolloutSettings {
     /// How long a release waits before its first step, so that a plan that is changed together with the
     /// workload, and arrives after it, counts from the first step on.
     pub initial_wait: SignedDuration,
-    /// How long a step may make no progress before it is said to be stuck.
-    pub stuck_after: SignedDuration,
+
     /// Gate `KeepWorkloadPausedOnRolloutDeletion`.
     pub freeze_on_deletion: bool,
     /// Whether the operator serves its admission webhook.
@@ -258,7 +268,7 @@ impl Default for RolloutSettings {
     fn default() -> Self {
         Self {
             initial_wait: SignedDuration::from_secs(3),
-            stuck_after: SignedDuration::from_secs(600),
+
             freeze_on_deletion: false,
             webhook: true,
         }

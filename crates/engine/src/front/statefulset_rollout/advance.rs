@@ -6,7 +6,7 @@ use super::{Assessment, Phase, Status, VersionLeak, World};
 use crate::account::Account;
 use crate::action::Action;
 use crate::budget;
-use crate::explain::{Explanation, Pacing, Remedy};
+use crate::explain::{Explanation, Pacing, PodProblem, Remedy};
 use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::reason::Reason;
 use crate::world::Workload;
@@ -67,8 +67,9 @@ pub(super) fn advance(
         Move::Wait(held) => held,
         Move::Rest => budget::waiting(account),
     };
-    let pacing = pacing.filter(|_| !held.reason().blocks());
-    Assessment::new(Phase::InProgress, held.map(|cause| PhaseCause::Held { cause, pacing }))
+    let failing = held.reason().blocks() || held.cause.pod().is_some_and(PodProblem::is_error);
+    let remedy = held.remedy.or(pacing.filter(|_| !failing).map(Remedy::Pace));
+    Assessment::new(Phase::InProgress, held.remedy(remedy).into())
 }
 
 fn opened(account: &Account<'_>) -> bool {

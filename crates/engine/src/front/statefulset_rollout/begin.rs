@@ -2,7 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::{Phase, World};
+use super::{ConditionKind, Phase, World};
+use crate::reason::Reason;
 
 /// A change of percent, StatefulSet or identity starts a new rollout, which resets the clocks and retries
 /// after a failure. `None` if none starts.
@@ -28,6 +29,9 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
         renewed.outcome.apply_refused = None;
     }
     let status = &mut renewed.status;
+    if identity || (asked && status.reason_code == Some(Reason::RolledBack)) {
+        status.conditions.retain(|it| it.kind != ConditionKind::RolledBack);
+    }
     if asked || status.phase.is_some_and(|phase| phase == Phase::Done) {
         status.phase = Some(Phase::Pending);
         status.reason_code = None;

@@ -52,8 +52,7 @@ causes! {
             format!("PodDisruptionBudget {name} ({limit}) allows {allowed}")
         })),
         clause(*pacing);
-    Held { cause: Cause, pacing: Option<Pacing> } => cause.reason(),
-        "{}{}", cause.text(object), clause(*pacing);
+    Held { cause: Cause } => cause.reason(), "{}", cause.text(object);
     Paused { updated: u32, replicas: u32, target: u32 } => Reason::PauseRequested,
         "pauseRequested is true; {updated} of {replicas} Pods updated, {target} wanted";
     Leaked { names: Vec<String> } => Reason::LeakFound,
@@ -77,6 +76,6 @@ causes! {
 
 impl From<Hold> for Explanation<PhaseCause> {
     fn from(hold: Hold) -> Self {
-        hold.map(|cause| PhaseCause::Held { cause, pacing: None })
+        hold.map(|cause| PhaseCause::Held { cause })
     }
 }

@@ -6,7 +6,7 @@ use super::cause::PhaseCause;
 use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
 use crate::account::{Account, PodState, Slot};
-use crate::explain::{PodProblem, Remedy};
+use crate::explain::Remedy;
 use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
@@ -79,13 +79,18 @@ pub(super) fn deadline(
         return None;
     }
     deadline_at(world, status).filter(|at| *at <= now)?;
+    let pod = account.problem();
+    let since = pod.as_ref().and_then(|pod| pod.since());
     let cause = PhaseCause::NoProgress {
         seconds: world.rollout.progress_deadline.as_secs(),
         awaited: account.awaited(),
         replicas: account.replicas(),
-        pod: account.worst().map(PodProblem::of_slot),
+        pod,
     };
-    let why = world.explain(cause).remedy(Remedy::RollBackOrRetry);
+    let why = world
+        .explain(cause)
+        .since(since)
+        .remedy(super::rollback::target(world).is_none().then_some(Remedy::RollBackOrRetry));
     let action = super::given_up(world, context);
     Some(Assessment { phase: Phase::Failed, why, action })
 }

@@ -13,6 +13,8 @@ pub struct Decision {
     pub status: Status,
     /// The action to take. Partial completion is normal: the next reconcile continues from there.
     pub action: Option<Action>,
+    /// Whether to put the stable template back into the rollout's spec. There is no other action then.
+    pub roll_back: bool,
     /// When to requeue if no event arrives; `None` for no timer.
     pub wake: Option<Timestamp>,
 }

@@ -15,6 +15,7 @@ mod advance;
 mod clock;
 mod describe;
 mod history;
+mod rollback;
 mod report;
 pub mod manual_edit;
 pub mod notice;
@@ -106,11 +107,15 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.reason = assessment.why.to_string();
     status.reason_code = Some(assessment.why.reason());
     history::record(&mut status, world);
-    status.conditions = conditions(world, &status, assessment.why.reason(), now);
+    let roll_back =
+        rollback::is_due(world, &status) && assessment.action.is_none() && early.is_none();
+    let rolled_back = rollback::follow(world, &mut status, now);
+    status.conditions = conditions(world, &status, status.reason_code.unwrap_or(Reason::None), now);
+    status.conditions.extend(rolled_back);
     let wake = wake(world, &status, account.as_ref(), &assessment, early, now);
     status.reconcile_after = wake;
     status.last_updated = Some(now);
-    Decision { status, action: assessment.action, wake }
+    Decision { status, action: assessment.action, roll_back, wake }
 }
 
 fn stand(

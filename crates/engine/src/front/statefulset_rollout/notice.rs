@@ -32,6 +32,8 @@ pub enum Topic {
     Leaked,
     /// Integrations that the rollout names but this operator does not provide.
     NotGated,
+    /// An automatic rollback.
+    RolledBack,
 }
 
 /// Whether the phase's revision is still unknown. Until the StatefulSet controller observes the template, the
@@ -75,6 +77,7 @@ pub fn levels(status: &Status) -> Vec<TopicNotice> {
         (ConditionKind::Blocked, Topic::Blocked),
         (ConditionKind::Leaked, Topic::Leaked),
         (ConditionKind::NotGated, Topic::NotGated),
+        (ConditionKind::RolledBack, Topic::RolledBack),
     ] {
         if let Some(condition) = status.conditions.iter().find(|c| c.kind == kind && c.holds) {
             notices.push(TopicNotice {
@@ -105,7 +108,7 @@ pub fn news(old: &Status, new: &Status) -> Vec<TopicNotice> {
             old.leaked_replicas == new.leaked_replicas && old.update_revision == new.update_revision
         }
         Topic::Blocked => old.reason_code == new.reason_code,
-        Topic::NotGated => true,
+        Topic::NotGated | Topic::RolledBack => true,
     };
     let told = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)

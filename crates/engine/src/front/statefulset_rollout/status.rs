@@ -149,5 +149,7 @@ names!(
         Leaked,
         /// Whether the rollout names services, a channel or a callback that this operator cannot serve.
         NotGated,
+        /// Present from the moment `onFailure: RollBack` takes effect until the next rollout.
+        RolledBack,
     }
 );

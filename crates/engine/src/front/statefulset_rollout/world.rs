@@ -6,6 +6,7 @@ use super::cause::PhaseCause;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
 use crate::quantity::Percent;
+use crate::rollback::OnFailure;
 use crate::world::{
     Budget, Claim, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
 };
@@ -92,6 +93,8 @@ pub struct PercentRollout {
     pub min_eviction_interval: SignedDuration,
     /// How long Pods may take without progress.
     pub progress_deadline: SignedDuration,
+    /// What happens after that.
+    pub on_failure: OnFailure,
     /// What to do with an unready Pod whose eviction the budget refuses.
     pub unhealthy_pods: UnhealthyPods,
     /// What to do about Pods that come back at a revision that no step released.

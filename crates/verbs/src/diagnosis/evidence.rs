@@ -1,0 +1,113 @@
+//! What Pods, Events and managed fields show. Unlike a status, they are current without the operator.
+
+use cluster::cached::event::{self, CachedEvent};
+use cluster::cached::replica_set::replica_failure;
+use cluster::{FIELD_MANAGER, Front};
+use engine::explain::PodProblem;
+use jiff::Timestamp;
+use serde_json::Value;
+
+use crate::Session;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+
+/// The warning Events of a namespace, and the worst problem of a workload's Pods.
+#[derive(Default)]
+pub(super) struct Evidence {
+    events: Vec<CachedEvent>,
+    pub(super) problem: Option<Box<PodProblem>>,
+    /// Whether a Pod of the update revision cannot start. A failed probe is not enough: that is normal at first.
+    pub(super) update_fails: bool,
+}
+
+impl Evidence {
+    /// Reads the Events if they can matter, and attaches them to the workload's Pods.
+    pub(super) async fn read(
+        session: &Session,
+        found: &FoundRollout,
+        workload: Option<&mut WorkloadFacts>,
+    ) -> Self {
+        let Some(workload) = workload else { return Self::default() };
+        let missing = workload.pods.len() < workload.replicas() as usize;
+        let down = missing || workload.pods.iter().any(|pod| pod.ready_since.is_none());
+        let mut events = Vec::new();
+        if down || found.front == Front::StatefulsetRollout {
+            let only = if down { "type%3DWarning" } else { "reason%3DChangeReverted" };
+            let path =
+                format!("/api/v1/namespaces/{}/events?fieldSelector={only}", found.namespace);
+            // Events only add detail, and not every user may read them.
+            let listed = session.list(&path, "events").await.unwrap_or_default();
+            events.extend(listed.into_iter().flat_map(serde_json::from_value::<CachedEvent>));
+        }
+        for pod in &mut workload.pods {
+            pod.warning = event::pod_warning(pod, &events);
+        }
+        let refused = replica_failure(&workload.raw["status"]["conditions"]).or_else(|| {
+            event::create_failure(&workload.uid, &workload.pods, &events).filter(|_| missing)
+        });
+        let problems = [
+            PodProblem::worst(workload.pods.iter().filter(|pod| pod.revision == workload.update)),
+            refused.as_ref().map(PodProblem::not_created),
+            PodProblem::worst(&workload.pods),
+        ];
+        let update_fails = refused.is_some()
+            || workload
+                .pods
+                .iter()
+                .any(|pod| pod.revision == workload.update && pod.trouble.is_some());
+        Self {
+            events,
+            update_fails,
+            problem: problems.into_iter().flatten().min_by_key(|it| !it.is_error()),
+        }
+    }
+
+    /// Whether the cluster reports an error, so that Pods are not just starting.
+    pub(super) fn has_error(&self) -> bool {
+        self.problem.as_ref().is_some_and(|it| it.is_error())
+    }
+
+    /// The problem in words, unless it is `reported` already. A starting Pod only counts if the rollout is `idle`.
+    pub(super) fn cause(&self, reported: &str, idle: bool) -> Option<String> {
+        let cause = self.problem.as_ref().filter(|it| idle || it.is_error())?.to_string();
+        (!reported.contains(&cause)).then_some(cause)
+    }
+
+    /// The last edit of a StatefulSet that the operator reverted, unless the rollout was changed since.
+    pub(super) fn reverted_edit(&self, found: &FoundRollout) -> Option<String> {
+        let about = self.events.iter().filter(|it| found.raw["metadata"]["uid"] == it.object.uid);
+        let event = about.filter(|it| it.reason == "ChangeReverted").max_by_key(|it| it.last)?;
+        let changed = last_writer(&found.raw, "/f:spec").map(|(at, _)| at);
+        let at = event.last.filter(|at| Some(*at) >= changed)?;
+        Some(format!("at {at:.0}: {}", event.message))
+    }
+}
+
+/// A note if the workload was scaled during its release.
+pub(super) fn scaling(workload: &WorkloadFacts, release: Option<&Value>) -> Option<String> {
+    let (from, to) = (release?["status"]["initialReplicas"].as_u64()?, workload.replicas());
+    let effect = if to == 1 {
+        "a partial step keeps the last Pod at the stable revision"
+    } else {
+        "the steps follow the new size"
+    };
+    (from != u64::from(to))
+        .then(|| format!("scaled from {from} to {to} during this release; {effect}"))
+}
+
+/// A note on the tool that wrote the template, which tells a manual edit from a pipeline's.
+pub(super) fn author(workload: &WorkloadFacts) -> Option<String> {
+    let (at, manager) = last_writer(&workload.raw, "/f:spec/f:template")?;
+    Some(format!("last changed by {} at {at:.0}", event::one_line(manager)))
+}
+
+/// Of the field managers that own something below `field`, the one that wrote last.
+fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str)> {
+    let entries = object["metadata"]["managedFields"].as_array()?.iter();
+    // The operator's time is that of its last partition or annotation.
+    let owners = entries
+        .filter(|it| it["manager"] != FIELD_MANAGER && it["fieldsV1"].pointer(field).is_some());
+    owners
+        .filter_map(|it| Some((it["time"].as_str()?.parse().ok()?, it["manager"].as_str()?)))
+        .max()
+}

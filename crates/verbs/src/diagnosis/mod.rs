@@ -1,0 +1,205 @@
+//! Adds to a view what the engineer on call needs: a cause that the status does not name, what else happened
+//! to the workload, and the commands that lead out.
+
+mod evidence;
+mod next;
+
+use engine::reason::Reason;
+use serde::Serialize;
+use serde_json::json;
+
+use self::evidence::Evidence;
+use self::next::NextSteps;
+use crate::change::abort::delete_unready;
+use crate::facts::PercentFacts;
+use crate::facts::steps::StepsFacts;
+use crate::find::FoundRollout;
+use crate::state::RolloutState;
+use crate::view::batch::BatchSummary;
+use crate::view::percent::{PercentView, condition};
+use crate::view::steps::StepsView;
+use crate::warning::operator_silence;
+use crate::{Session, patch};
+
+/// The cause and the ways out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Diagnosis {
+    /// Why Pods are down, if the rollout's status does not say so.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
+    /// What others did to the workload, such as scaling or editing it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// Alternatives, the recommended one first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub next: Vec<NextStep>,
+}
+
+/// A command to paste into a shell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct NextStep {
+    /// Completes the sentence "To …".
+    pub why: String,
+    pub command: String,
+}
+
+/// The diagnosed view of a StatefulsetRollout.
+pub async fn percent(
+    session: &Session,
+    found: &FoundRollout,
+    facts: &mut PercentFacts,
+) -> PercentView {
+    let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
+    let mut view = PercentView::of(facts);
+    let all = &mut view.summary;
+    all.warnings.extend(operator_silence(session, &found.namespace).await);
+    let reason = condition(&facts.rollout, "Progressing").and_then(|it| Reason::of(&it.reason));
+    let reverted = evidence.reverted_edit(found);
+
+    let mut next = NextSteps::new(found, &all.warnings);
+    if reverted.is_some() {
+        next.kubectl(
+            "make that change in the rollout, where it lasts",
+            &["edit", &found.argument()],
+        );
+    }
+    if facts.rollout.spec.pause_requested() {
+        next.advance("resume", "resume");
+    }
+    match reason {
+        Some(Reason::LeakFound | Reason::HoldLost) => {
+            next.advance("accept the new version on those Pods and continue", "retry");
+        }
+        Some(Reason::Completed)
+            if all.updated_replicas < all.replicas
+                && all.percent < 100
+                && evidence.problem.is_none() =>
+        {
+            let command = format!("{} --percent 100", found.command("approve"));
+            next.push("update all remaining Pods (a lower percentage works too)", command);
+        }
+        Some(Reason::StatefulSetDeleted) => next.advance("create the StatefulSet again", "retry"),
+        Some(Reason::RolledBack) => {
+            next.advance("clear the failure and stay at the stable revision", "retry");
+        }
+        Some(Reason::InvalidStatefulSet) => {
+            next.kubectl("correct spec.statefulset", &["edit", &found.argument()]);
+        }
+        Some(Reason::CannotHold) => next.patch(
+            "continue without protecting the old version",
+            &found.argument(),
+            &json!({"versionLeak": "Report"}),
+        ),
+        _ => {}
+    }
+    if let Some(workload) = &facts.workload {
+        next.unblock(reason, workload);
+        let (history, current) = (facts.history(), facts.current());
+        if current != facts.stable() {
+            next.abort(workload, &history, current, evidence.update_fails || is_failure(reason));
+        } else if evidence.has_error() {
+            next.undo(workload, &history, current);
+        }
+        next.inspect(workload, &evidence);
+    }
+    if reason == Some(Reason::ProgressDeadlineExceeded) {
+        next.advance("try again once the cause is fixed", "retry");
+    }
+    let rolling_back =
+        condition(&facts.rollout, "RolledBack").filter(|_| reason != Some(Reason::RolledBack));
+    view.diagnosis = Diagnosis {
+        cause: evidence.cause(&all.reason, reason == Some(Reason::Completed)),
+        notes: reverted.into_iter().chain(rolling_back.map(|it| it.message.clone())).collect(),
+        next: next.finish(),
+    };
+    view
+}
+
+/// The diagnosed view of a Rollout.
+pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFacts) -> StepsView {
+    let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
+    let mut view = StepsView::of(facts);
+    let all = &mut view.summary;
+    all.warnings.extend(operator_silence(session, &found.namespace).await);
+
+    let mut next = NextSteps::new(found, &all.warnings);
+    // Argo Rollouts has a kind of the same name.
+    let rollout = format!("rollouts.rollouts.kruise.io/{}", found.name);
+    match all.state {
+        RolloutState::Disabled => {
+            next.patch("enable the Rollout", &rollout, &json!({"disabled": false}));
+        }
+        RolloutState::Blocked(..) | RolloutState::NoWorkload => {
+            next.kubectl("correct the Rollout, if the mistake is there", &["edit", &rollout]);
+        }
+        // An approval does not get past failing Pods.
+        _ if all.blocked.is_some() => {}
+        _ if all.paused => next.advance("resume", "resume"),
+        RolloutState::Approval(step) => next.advance(&format!("approve step {step}"), "approve"),
+        RolloutState::TimedPause(..) => next.advance("skip the pause", "approve"),
+        _ => {}
+    }
+    let mut notes = Vec::new();
+    if let Some(workload) = &facts.workload {
+        let reason = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
+        next.unblock(reason, workload);
+        let (history, current) = (facts.history(), workload.revision_of(workload.template()));
+        if all.state.is_in_progress() {
+            next.abort(workload, &history, current, evidence.update_fails || is_failure(reason));
+            notes.extend(evidence::scaling(workload, facts.release.as_ref()));
+            notes.extend(evidence::author(workload));
+        } else if let Some(stable) = current.filter(|_| all.aborted) {
+            let on_delete = workload.raw["spec"]["updateStrategy"]["type"] == "OnDelete";
+            if let Some(delete) = delete_unready(found, workload, stable, on_delete) {
+                next.push("replace the unready Pods of the aborted version", delete);
+            }
+        } else if evidence.has_error()
+            || (all.state == RolloutState::Ending && all.blocked.is_some())
+        {
+            next.undo(workload, &history, current);
+        }
+        next.inspect(workload, &evidence);
+    }
+    if all.paused && all.blocked.is_some() {
+        next.advance("resume", "resume");
+    }
+    let next = next.finish();
+    match all.state {
+        // No command helps here, so the remedy is in words.
+        RolloutState::Unseen | RolloutState::Held | RolloutState::NoWorkload => {
+            notes.extend(all.remedy.clone());
+        }
+        RolloutState::Approval(_) | RolloutState::TimedPause(..) | RolloutState::Paused(_) => {
+            all.remedy = next.first().map(|it| it.command.clone());
+        }
+        _ => {}
+    }
+    let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message);
+    view.diagnosis = Diagnosis {
+        cause: evidence.cause(reported, all.state == RolloutState::Healthy),
+        notes,
+        next,
+    };
+    view
+}
+
+/// The diagnosed summary of a standalone BatchRelease.
+pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummary) -> BatchSummary {
+    all.warnings.extend(operator_silence(session, &found.namespace).await);
+    let mut next = NextSteps::new(found, &all.warnings);
+    if patch::is_release_paused(found) {
+        next.advance("resume", "resume");
+    } else if all.waits() {
+        next.advance(&format!("approve batch {}", all.batch), "approve");
+    }
+    all.diagnosis.next = next.finish();
+    all
+}
+
+/// Whether the reason blames the new version.
+fn is_failure(reason: Option<Reason>) -> bool {
+    matches!(
+        reason,
+        Some(Reason::ProgressDeadlineExceeded | Reason::PodsRestarting | Reason::PodsNotReady)
+    )
+}

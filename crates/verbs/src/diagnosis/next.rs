@@ -1,0 +1,181 @@
+//! Turns causes into commands.
+
+use cluster::Kind;
+use engine::history::ReleaseHistory;
+use engine::quantity::IntOrPercent;
+use engine::reason::Reason;
+use engine::rollback::old_pods_down;
+use engine::world::BudgetLimit;
+use serde_json::{Value, json};
+
+use super::NextStep;
+use super::evidence::Evidence;
+use crate::change::rollback::describe;
+use crate::facts::kind;
+use crate::facts::revision::Revision;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::warning::Warning;
+
+/// Collects the commands for one rollout, in the order of the calls.
+pub(super) struct NextSteps<'a> {
+    found: &'a FoundRollout,
+    operator_down: bool,
+    steps: Vec<NextStep>,
+    /// A rollback that is possible, but probably not what the user needs.
+    last_resort: Option<NextStep>,
+}
+
+impl<'a> NextSteps<'a> {
+    pub(super) fn new(found: &'a FoundRollout, warnings: &[Warning]) -> Self {
+        let silence = warnings.iter().find(|it| it.silent_since.is_some());
+        let mut next =
+            Self { found, operator_down: silence.is_some(), steps: Vec::new(), last_resort: None };
+        if let Some(command) = silence.and_then(|it| it.command.clone()) {
+            next.push("check the operator", command);
+        }
+        next
+    }
+
+    pub(super) fn finish(self) -> Vec<NextStep> {
+        self.steps.into_iter().chain(self.last_resort).collect()
+    }
+
+    pub(super) fn push(&mut self, why: &str, command: String) {
+        self.steps.push(NextStep { why: why.to_owned(), command });
+    }
+
+    /// A verb that has no effect without the operator.
+    pub(super) fn advance(&mut self, why: &str, verb: &str) {
+        if !self.operator_down {
+            self.push(why, self.found.command(verb));
+        }
+    }
+
+    pub(super) fn kubectl(&mut self, why: &str, arguments: &[&str]) {
+        self.push(why, self.found.kubectl(arguments));
+    }
+
+    pub(super) fn patch(&mut self, why: &str, object: &str, spec: &Value) {
+        self.kubectl(
+            why,
+            &["patch", object, "--type", "merge", "-p", &json!({"spec": spec}).to_string()],
+        );
+    }
+
+    /// The change of a budget or workload that lifts a block.
+    pub(super) fn unblock(&mut self, reason: Option<Reason>, workload: &WorkloadFacts) {
+        let budget =
+            workload.budgets.first().map(|it| (format!("pdb/{}", it.budget.name), &it.budget));
+        match (reason, budget) {
+            (Some(Reason::BudgetNeverAllows), Some((name, budget))) => {
+                // A DaemonSet's budget only works with minAvailable as a number.
+                let absolute = kind::is_on_nodes(workload.kind)
+                    || matches!(budget.limit, BudgetLimit::MinAvailable(IntOrPercent::Int(_)));
+                let spec = match (absolute, budget.limit) {
+                    (true, _) => {
+                        json!({"minAvailable": budget.expected.max(workload.replicas()).saturating_sub(1)})
+                    }
+                    (false, BudgetLimit::MinAvailable(_)) => {
+                        json!({"maxUnavailable": 1, "minAvailable": null})
+                    }
+                    (false, _) => json!({"maxUnavailable": 1}),
+                };
+                self.patch("let the budget allow one disruption", &name, &spec);
+            }
+            (Some(Reason::UnhealthyPodsHoldBudget), Some((name, _))) => {
+                self.patch(
+                    "let unready Pods be replaced",
+                    &name,
+                    &json!({"unhealthyPodEvictionPolicy": "AlwaysAllow"}),
+                );
+            }
+            (Some(Reason::BudgetExhausted | Reason::BudgetNotReady), Some((name, _))) => {
+                self.kubectl("see the budget", &["describe", &name]);
+            }
+            (Some(Reason::AmbiguousBudget), _) => {
+                let names = workload.budgets.iter().map(|it| it.budget.name.as_str());
+                let arguments: Vec<&str> = ["describe", "pdb"].into_iter().chain(names).collect();
+                self.kubectl("choose the budget to keep", &arguments);
+            }
+            (Some(Reason::WorkloadPaused), _) => {
+                let flat = workload.kind == Kind::CloneSet
+                    && workload.raw["spec"]["updateStrategy"]["paused"] == true;
+                let strategy = if flat {
+                    json!({"paused": false})
+                } else {
+                    json!({"rollingUpdate": {"paused": false}})
+                };
+                let name = format!("{}/{}", kind::word(workload.kind), workload.name);
+                self.patch("unpause the workload", &name, &json!({"updateStrategy": strategy}));
+            }
+            _ => {}
+        }
+    }
+
+    /// The way back from an unfinished release of the revision `current`. It is only recommended if
+    /// that revision has `failed`.
+    pub(super) fn abort(
+        &mut self,
+        workload: &WorkloadFacts,
+        history: &ReleaseHistory,
+        current: Option<&Revision>,
+        failed: bool,
+    ) {
+        let stable = history.stable().and_then(|name| workload.revision(name));
+        let Some(stable) = stable.filter(|it| current != Some(it)).map(describe) else { return };
+        let is_undo =
+            current.is_some_and(|it| history.finished.iter().any(|name| it.is_called(name)));
+        let is_fix = old_pods_down(&workload.pods, &workload.update);
+        let why = match (is_undo, is_fix) {
+            (true, _) => format!("cancel the undo and return to {stable}"),
+            (false, true) => format!("give up and return to {stable}, whose Pods are down"),
+            (false, false) => format!("roll back to {stable}"),
+        };
+        let step = NextStep { why, command: self.found.command("abort") };
+        if is_undo || is_fix || !failed {
+            self.last_resort = Some(step);
+        } else {
+            self.steps.push(step);
+        }
+    }
+
+    /// The way back from a finished release. Its Pods may be down for any reason, so looking comes first.
+    pub(super) fn undo(
+        &mut self,
+        workload: &WorkloadFacts,
+        history: &ReleaseHistory,
+        current: Option<&Revision>,
+    ) {
+        let target = history.undo(|name| current.is_some_and(|it| it.is_called(name)));
+        let target =
+            target.ok().and_then(|name| workload.revision(name)).filter(|_| !self.operator_down);
+        self.last_resort = target.map(|to| NextStep {
+            why: format!("roll back to {}", describe(to)),
+            command: self.found.command("undo"),
+        });
+    }
+
+    /// Where to read more about the worst Pod.
+    pub(super) fn inspect(&mut self, workload: &WorkloadFacts, evidence: &Evidence) {
+        let Some(problem) = &evidence.problem else { return };
+        let Some(pod) = workload.pods.iter().find(|pod| pod.name == problem.name()) else {
+            return self
+                .kubectl("see the namespace's limits", &["describe", "resourcequota,limitrange"]);
+        };
+        if pod.restart.is_some() {
+            // Containers that never restarted have no previous log.
+            let logs = [
+                "logs",
+                &pod.name,
+                "--previous",
+                "--all-containers",
+                "--ignore-errors",
+                "--tail",
+                "50",
+            ];
+            self.kubectl("read the log of the crash", &logs);
+        }
+        self.kubectl("see the Pod's Events", &["describe", "pod", &pod.name]);
+    }
+}
