@@ -24,8 +24,8 @@ impl Orphan {
     pub fn text(&self) -> String {
         let (kind, name) = (self.workload.kind.word(), &self.workload.key.name);
         format!(
-            "{kind} {name} is marked by a release, but its Rollout and BatchRelease are gone, so it stays \
-             held; create a Rollout for it again, then continue with `sluice approve` or roll back with `sluice abort`"
+            "{kind} {name} is marked by a release, but its Rollout and BatchRelease are gone, so nothing \
+             finishes it; create a Rollout for it again, then continue with `sluice approve` or roll back with `sluice abort`"
         )
     }
 }

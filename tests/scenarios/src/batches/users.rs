@@ -218,7 +218,8 @@ async fn torn_away(env: &Env, kind: Kind) -> Result<bool, Failure> {
     let bare = json!({"metadata": {"finalizers": null}});
     let (patched, deleted) =
         join(env.patch(RELEASED, "web", &bare), env.delete(RELEASED, "web")).await;
-    deleted?;
+    // If the deletion came first, the operator may see it and hand the workload back as usual.
+    let deletion_seen = deleted?["metadata"]["finalizers"].is_array();
     match patched {
         Ok(_) | Err(Refused { code: 404 | 409, .. }) => {}
         Err(refused) => return Err(refused.into()),
@@ -240,6 +241,11 @@ async fn torn_away(env: &Env, kind: Kind) -> Result<bool, Failure> {
             return Ok(false);
         }
         patience.rest(|| format!("an Event of the {} says so", kind.facts().name)).await?;
+    }
+    if deletion_seen && web.has_strategy_of(&before).await.is_ok() {
+        env.delete(kind, "web").await?;
+        web.no_pods().await?;
+        return Ok(false);
     }
     same("Pods of the new revision", web.web.running("app:v2").await?, (1, 1))?;
     // The remedy: another Rollout goes on, and its end gives all back.

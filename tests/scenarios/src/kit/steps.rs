@@ -248,12 +248,19 @@ impl Steps {
                 ensure(!ours || key == WORKLOAD_TYPE, || format!("{key} is left: {after}"))?;
             }
         }
-        for field in ["strategy", "updateStrategy", "paused", "minReadySeconds"] {
-            same(field, meant(&after["spec"][field]), meant(&before["spec"][field]))?;
-        }
+        self.has_strategy_of(before).await?;
         ensure(self.env.get(RELEASES, "web").await.is_err(), || {
             "the BatchRelease is left".to_owned()
         })
+    }
+
+    /// Checks that the fields that a hold changes are as in `before`.
+    pub(crate) async fn has_strategy_of(&self, before: &Value) -> Outcome {
+        let after = self.web.read().await?;
+        for field in ["strategy", "updateStrategy", "paused", "minReadySeconds"] {
+            same(field, meant(&after["spec"][field]), meant(&before["spec"][field]))?;
+        }
+        Ok(())
     }
 
     /// So many Pods bear the label of this batch, from 1, of the release that is under way.
