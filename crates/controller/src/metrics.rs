@@ -5,6 +5,7 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 
 /// The `word` label, whose values come from a fixed set.
@@ -31,6 +32,7 @@ pub struct Metrics {
     releases: Family<MetricLabel, Gauge>,
     blocked: Family<MetricLabel, Gauge>,
     leaked: Gauge,
+    awaiting_approval: Gauge,
     queued: Gauge,
     leading: Gauge,
     kruise_manager: Gauge,
@@ -42,6 +44,11 @@ impl Metrics {
     /// Registers everything under `sluice_`.
     pub fn register(&self, registry: &mut Registry) {
         let r = registry.sub_registry_with_prefix("sluice");
+        r.register(
+            "build",
+            "The running version",
+            Info::new([("version", env!("CARGO_PKG_VERSION"))]),
+        );
         r.register("passes", "Reconciles", self.passes.clone());
         r.register("status_writes", "Successful status writes", self.status_writes.clone());
         r.register("actions", "Actions taken, by kind", self.actions.clone());
@@ -51,6 +58,11 @@ impl Metrics {
         r.register("releases", "BatchReleases, by phase", self.releases.clone());
         r.register("rollouts_blocked", "Blocked rollouts, by reason", self.blocked.clone());
         r.register("leaked_pods", "Pods at a revision that no step released", self.leaked.clone());
+        r.register(
+            "steps_awaiting_approval",
+            "Rollouts whose step waits for an approval",
+            self.awaiting_approval.clone(),
+        );
         r.register("queue_length", "Rollouts in the queue", self.queued.clone());
         r.register("leading", "Whether this process holds the lease", self.leading.clone());
         r.register(
@@ -120,6 +132,7 @@ impl Metrics {
                 self.blocked.get_or_create(&MetricLabel::new(reason)).inc_by(by);
             }
             self.leaked.inc_by(by * i64::from(gauges.leaked));
+            self.awaiting_approval.inc_by(by * i64::from(gauges.awaits_approval));
         }
     }
 }
@@ -135,6 +148,8 @@ pub struct Gauges {
     pub blocked: Option<String>,
     /// Leaked Pods.
     pub leaked: u32,
+    /// Whether the current step is done and waits for an approval.
+    pub awaits_approval: bool,
 }
 
 impl Gauges {
@@ -147,11 +162,19 @@ impl Gauges {
                 .map_or("RolloutPending", engine::front::statefulset_rollout::Phase::name),
             blocked: blocked.map(|reason| reason.name().to_owned()),
             leaked: status.leaked_replicas,
+            awaits_approval: false,
         }
     }
 
-    pub(crate) fn of_rollout(status: &engine::front::rollout::Status) -> Self {
-        use engine::front::rollout::{ConditionKind, Phase};
+    pub(crate) fn of_rollout(
+        rollout: &engine::front::rollout::StepRollout,
+        status: &engine::front::rollout::Status,
+    ) -> Self {
+        use engine::front::rollout::{ConditionKind, Pause, Phase, StepState};
+        let paused = status.canary.as_ref().filter(|canary| canary.state == StepState::StepPaused);
+        let step = paused.and_then(|canary| {
+            rollout.steps.as_ref().ok()?.get(canary.current_step.checked_sub(1)? as usize)
+        });
         let holds = |kind| status.condition(kind).filter(|condition| condition.holds);
         let blocks = holds(ConditionKind::Blocked).or_else(|| holds(ConditionKind::Stuck));
         Self {
@@ -159,6 +182,8 @@ impl Gauges {
             phase: status.phase.map_or("Initial", Phase::name),
             blocked: blocks.map(|condition| condition.reason.name().to_owned()),
             leaked: 0,
+            awaits_approval: status.phase == Some(Phase::Progressing)
+                && step.is_some_and(|step| step.pause == Pause::Approval),
         }
     }
 
@@ -174,6 +199,35 @@ impl Gauges {
             phase: status.phase.map_or("Initial", Phase::name),
             blocked: blocked.map(|condition| condition.reason.name().to_owned()),
             leaked: 0,
+            awaits_approval: false,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn the_docs_list_exactly_the_registered_metrics() {
+        let (metrics, mut registry) = (Metrics::default(), Registry::default());
+        metrics.register(&mut registry);
+        // A family without series is not encoded.
+        let label = MetricLabel::new("any");
+        for family in [metrics.actions, metrics.disruptions, metrics.errors, metrics.admissions] {
+            family.get_or_create(&label).inc();
+        }
+        for family in [metrics.rollouts, metrics.releases, metrics.blocked] {
+            family.get_or_create(&label).inc();
+        }
+        let mut served = String::new();
+        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
+        let names = |text: &str, prefix: &str| -> BTreeSet<String> {
+            let lines = text.lines().filter_map(|line| line.strip_prefix(prefix));
+            lines.filter_map(|line| line.split(['{', '`', ' ']).next()).map(Into::into).collect()
+        };
+        let docs = include_str!("../../../docs/operations.md");
+        assert_eq!(names(docs, "| `sluice_"), names(&served, "sluice_"));
     }
 }

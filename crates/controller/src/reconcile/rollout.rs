@@ -46,8 +46,10 @@ pub(super) async fn reconcile(
     let now = context.clock.now();
     if !state.unseen.is_empty() {
         // Deciding on stale caches would repeat the write.
-        let (wake, gauges) =
-            (now.checked_add(REQUEUE).ok(), Some(Gauges::of_rollout(&observed.world.status)));
+        let (wake, gauges) = (
+            now.checked_add(REQUEUE).ok(),
+            Some(Gauges::of_rollout(&observed.world.rollout, &observed.world.status)),
+        );
         return Reconciled { subject, state: Some(state), wake, gauges };
     }
     if !gates.advanced_deployment {
@@ -59,7 +61,7 @@ pub(super) async fn reconcile(
     let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
     state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     let decision = decide(&observed.world, now);
-    let gauges = Some(Gauges::of_rollout(&decision.status));
+    let gauges = Some(Gauges::of_rollout(&observed.world.rollout, &decision.status));
     let mut wake = earlier(decision.wake, kruise_manager.map(|running| running.until));
     wake = earlier(wake, contested_until);
     let events: Vec<_> = decision.told.into_iter().map(to_event).collect();

@@ -1,0 +1,69 @@
+groups:
+- name: sluice
+  rules:
+  - alert: SluiceNoLeader
+    expr: sum(sluice_leading) < 1 or absent(sluice_leading)
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: No Sluice operator leads, so no rollout advances.
+      description: Check the operator's Pods and their logs.
+  - alert: SluiceChangesRefused
+    # The counter only appears with the first refusal, which increase() cannot see.
+    expr: sum(increase(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error",name=~".*[.]sluice[.]dev"}[10m])) > 0
+      or sum(apiserver_admission_webhook_rejection_count{error_type="calling_webhook_error",name=~".*[.]sluice[.]dev"}
+      unless apiserver_admission_webhook_rejection_count offset 10m) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: The API server refuses changes because it cannot reach Sluice's webhook.
+      description: Check the operator's Pods and the Service sluice-webhook. `sluice abort` works without them.
+  - alert: SluiceRolloutFailed
+    expr: sum(sluice_rollouts{word="RolloutFailed"}) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: A StatefulsetRollout failed.
+      description: Find it with `sluice list -A --stuck`.
+  - alert: SluiceRolloutBlocked
+    expr: sum by (word) (sluice_rollouts_blocked) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A rollout is blocked by {{ $labels.word }}.
+      description: Find it with `sluice list -A --stuck`.
+  - alert: SluicePodsLeaked
+    expr: sum(sluice_leaked_pods) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: Pods run a version that no step released.
+      description: Find the rollout with `sluice list -A`, and consider its leak policy.
+  - alert: SluiceStatusRefused
+    expr: sum(rate(sluice_errors_total{word="refused"}[10m])) > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The API server refuses the operator's status writes.
+      description: The operator's log names the missing permission or the policy.
+  - alert: SluiceWorkloadOrphaned
+    expr: sum(sluice_workloads_orphaned) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A workload is held, but its Rollout is gone.
+      description: Find it with `kubectl get events -A --field-selector reason=ReleaseGone`.
+  - alert: SluiceOtherManagerRunning
+    expr: max(sluice_original_running) > 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: OpenKruise Rollouts still runs, so Sluice leaves all Rollouts alone.
+      description: Scale its manager to zero to finish the migration.
+  - alert: SluiceApprovalWaiting
+    expr: sum(sluice_steps_awaiting_approval) > 0
+    for: 4h
+    labels: {severity: info}
+    annotations:
+      summary: For four hours, some step has always been waiting for an approval.
+      description: Find it with `sluice list -A --waiting`.
