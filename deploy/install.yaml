@@ -1,5 +1,6 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.1.0 from deploy/Dockerfile, or name yours with --image.
+# No image is published: build sluice:0.1.0 with `cargo xtask image`, or name yours with --image.
+# Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
 kind: Namespace

@@ -24,6 +24,8 @@ pub(crate) struct WebhookMaintainer {
     pub(crate) endpoint: Endpoint,
     /// The one namespace that is served; `None` for all.
     pub(crate) only: Option<String>,
+    /// The ClusterRole that owns the webhook configurations.
+    pub(crate) owner: Option<String>,
     pub(crate) clock: Clock,
 }
 
@@ -115,7 +117,7 @@ impl WebhookMaintainer {
     async fn register(&self, registration: &Registration, handle: Option<&Handle>) -> Registered {
         let client = &self.connection.client;
         let mut registered = until_ok(handle, "webhook configurations sluice", || async {
-            registration.apply(client).await
+            registration.apply(client, self.owner.as_deref()).await
         })
         .await;
         let converted = until_ok(handle, "conversion of custom resources", || async {
@@ -180,6 +182,7 @@ mod tests {
                 namespace: "default".to_owned(),
                 endpoint: Endpoint::Url("https://192.0.2.7:9443".to_owned()),
                 only: None,
+                owner: None,
                 clock,
             };
             let stage = Self { maintainer, user: Client::new(cluster.router(), "default"), asked };

@@ -1,6 +1,7 @@
 //! Connects to the cluster, and waits for the API server and our CRD.
 
 use crate::Error;
+use crate::manifests::OLDEST_KUBERNETES;
 use crate::ready::Handle;
 use crate::retry::until_ok;
 use cluster::chain;
@@ -8,7 +9,7 @@ use http::Request;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::{Client, Config};
 use std::path::Path;
-use tracing::info;
+use tracing::{info, warn};
 
 /// The discovery path of our API group. Reading it needs no permission.
 const DISCOVERY: &str = "/apis/bedrock.operator.slack.com/v1";
@@ -76,7 +77,18 @@ pub(crate) async fn wait_for_server(connection: &Connection, handle: Handle) {
     })
     .await;
     info!("API server {address}: Kubernetes {}", version.git_version);
+    if is_too_old(&version.minor) {
+        warn!(
+            "Sluice needs Kubernetes 1.{OLDEST_KUBERNETES} or later, but {address} runs {}: upgrade the cluster",
+            version.git_version
+        );
+    }
     handle.release();
+}
+
+/// Managed clusters report their minor version as `29+`.
+fn is_too_old(minor: &str) -> bool {
+    minor.trim_end_matches('+').parse().is_ok_and(|minor: u32| minor < OLDEST_KUBERNETES)
 }
 
 /// Waits until our custom resource is served.
@@ -126,6 +138,14 @@ mod tests {
     use std::io::Write;
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
+
+    #[test]
+    fn only_a_version_known_to_be_older_is_too_old() {
+        assert_eq!(
+            ["25", "28+", "29", "36+", ""].map(is_too_old),
+            [true, true, false, false, false]
+        );
+    }
 
     fn connection(router: Router) -> Connection {
         Connection {

@@ -316,6 +316,31 @@ pub const REGISTRATION: &[Rule] = &[
     },
 ];
 
+/// Cluster-scoped rules for `--webhook-owner`, which the chart sets.
+pub const OWNERSHIP: &[Rule] = &[
+    Rule {
+        group: "rbac.authorization.k8s.io",
+        resource: "clusterroles",
+        verbs: &["get"],
+        name: Some(crate::manifests::NAME),
+        why: "make it the owner of the webhook configurations, so that they go at uninstall",
+    },
+    Rule {
+        group: "admissionregistration.k8s.io",
+        resource: "validatingwebhookconfigurations",
+        verbs: &["delete"],
+        name: Some(registration::NAME),
+        why: "set its owner where OwnerReferencesPermissionEnforcement is on",
+    },
+    Rule {
+        group: "admissionregistration.k8s.io",
+        resource: "mutatingwebhookconfigurations",
+        verbs: &["delete"],
+        name: Some(registration::NAME),
+        why: "the same",
+    },
+];
+
 impl Rule {
     /// An item of `rules` of a Role or ClusterRole.
     pub(crate) fn written(&self) -> Value {
@@ -338,7 +363,7 @@ mod tests {
     #[test]
     fn every_rule_has_a_line_in_the_docs() {
         let docs = include_str!("../../../docs/install.md");
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION].concat() {
+        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let resource = match rule.group {
                 "" => rule.resource.to_owned(),
                 group => format!("{} ({group})", rule.resource),
@@ -351,7 +376,7 @@ mod tests {
 
     #[test]
     fn no_rule_holds_for_everything() {
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION].concat() {
+        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");
             assert!(!rule.verbs.iter().any(|verb| all(verb)), "{rule:?}");

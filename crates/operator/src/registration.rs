@@ -8,8 +8,10 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::admissionregistration::v1::{
     MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
 };
+use k8s_openapi::api::rbac::v1::ClusterRole;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use kube::Resource;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -122,16 +124,28 @@ impl Registration {
         }
     }
 
-    /// Force-applies both configurations.
+    /// Force-applies both configurations, owned by the ClusterRole `owner` if there is one.
     ///
     /// # Errors
     /// The API server's error.
-    pub(crate) async fn apply(&self, client: &kube::Client) -> Result<Registered, kube::Error> {
+    pub(crate) async fn apply(
+        &self,
+        client: &kube::Client,
+        owner: Option<&str>,
+    ) -> Result<Registered, kube::Error> {
+        let (mut validating, mut mutating) = (self.validating.clone(), self.mutating.clone());
+        if let Some(name) = owner {
+            // Read each time: a reinstall gives the role a new UID.
+            let role = Api::<ClusterRole>::all(client.clone()).get(name).await?;
+            for configuration in [&mut validating, &mut mutating] {
+                configuration["metadata"]["ownerReferences"] = json!([role.owner_ref(&())]);
+            }
+        }
         let parameters = PatchParams::apply(MANAGER).force();
         let all: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
-        let one = all.patch(NAME, &parameters, &Patch::Apply(&self.validating)).await?;
+        let one = all.patch(NAME, &parameters, &Patch::Apply(&validating)).await?;
         let all: Api<MutatingWebhookConfiguration> = Api::all(client.clone());
-        let other = all.patch(NAME, &parameters, &Patch::Apply(&self.mutating)).await?;
+        let other = all.patch(NAME, &parameters, &Patch::Apply(&mutating)).await?;
         Ok(BTreeMap::from([
             ("validatingwebhookconfigurations", Some(marked(&one.metadata))),
             ("mutatingwebhookconfigurations", Some(marked(&other.metadata))),

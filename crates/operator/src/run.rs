@@ -207,6 +207,7 @@ impl Parts {
             namespace: self.namespace.clone(),
             endpoint,
             only: flags.namespace.clone(),
+            owner: flags.webhook_owner.clone(),
             clock: self.clock.clone(),
         }
     }

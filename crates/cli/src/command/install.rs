@@ -22,7 +22,7 @@ pub(crate) struct InstallArgs {
     #[arg(long, value_name = "NAME", value_parser = name::namespace)]
     namespace_only: Option<String>,
 
-    /// The image; none is published, deploy/Dockerfile builds one
+    /// The image; none is published, `cargo xtask image` builds one
     #[arg(long, value_name = "IMAGE", default_value = IMAGE, value_parser = image)]
     image: String,
 

@@ -43,9 +43,7 @@ pub(super) fn item(text: &str) -> Result<Item, String> {
         format!("a value is missing, as in {text}=true; known gates: {}", known())
     })?;
     let (name, value) = (name.trim(), value.trim());
-    let special = [ALL_ALPHA, ALL_BETA].contains(&name);
-    let named = NAMES.iter().any(|(known, _)| *known == name);
-    if !special && !named && !WITHOUT_EFFECT.iter().any(|(known, _)| *known == name) {
+    if !accepted().any(|known| known == name) {
         return Err(format!("{name} is not known; known gates: {}", known()));
     }
     let value = go::boolean(value).map_err(|wanted| format!("{name} is {wanted}"))?;
@@ -54,6 +52,12 @@ pub(super) fn item(text: &str) -> Result<Item, String> {
 
 fn known() -> String {
     NAMES.map(|(name, _)| name).join(", ")
+}
+
+/// Every name that the flag accepts.
+pub(crate) fn accepted() -> impl Iterator<Item = &'static str> {
+    let gates = NAMES.map(|(name, _)| name).into_iter();
+    gates.chain(WITHOUT_EFFECT.map(|(name, _)| name)).chain([ALL_ALPHA, ALL_BETA])
 }
 
 /// Combines the items into gates and warnings. The last item for a name wins.

@@ -3,7 +3,7 @@
 mod address;
 mod callback;
 mod consul;
-mod gates;
+pub(crate) mod gates;
 pub mod go;
 mod kruise;
 
@@ -14,6 +14,8 @@ use std::time::Duration;
 
 /// All flags of `sluice operator`.
 #[derive(Debug, Clone, Args)]
+// As in Go, the last of a repeated flag wins.
+#[command(args_override_self = true)]
 pub struct Flags {
     /// Kubeconfig of the cluster; without it KUBECONFIG, else the account of the Pod it runs in
     #[arg(long, env = "SLUICE_KUBECONFIG", value_name = "FILE", value_parser = path)]
@@ -117,6 +119,10 @@ pub struct Flags {
         default_value = "sluice-webhook"
     )]
     pub webhook_service: String,
+
+    /// A ClusterRole to own the webhook configurations, so that they are deleted with it
+    #[arg(long, env = "SLUICE_WEBHOOK_OWNER", value_name = "NAME")]
+    pub webhook_owner: Option<String>,
 
     /// Feature gates, as in AdvancedDeployment=true,RolloutHistory=true
     #[arg(
@@ -222,6 +228,7 @@ impl Flags {
         self.namespace = self.namespace.filter(|name| !name.is_empty());
         self.operator_namespace = self.operator_namespace.filter(|name| !name.is_empty());
         self.webhook_url = self.webhook_url.filter(|url| !url.is_empty());
+        self.webhook_owner = self.webhook_owner.filter(|name| !name.is_empty());
         let lease = self.leader_elect_lease_duration;
         let renew = self.leader_elect_renew_deadline;
         let retry = self.leader_elect_retry_period;

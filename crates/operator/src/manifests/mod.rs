@@ -1,19 +1,22 @@
-//! Builds the manifests for `sluice install` and `deploy/install.yaml`, without contacting a
-//! cluster.
+//! Builds the manifests for `sluice install`, `deploy/install.yaml` and the Helm chart, without
+//! contacting a cluster.
 //!
 //! The RBAC rules come from [`crate::permissions`].
 
 mod access;
+mod chart;
 mod deployment;
 mod network;
 
 use serde_json::{Value, json};
 
 /// The name of the ServiceAccount, roles, Deployment and PodDisruptionBudget.
-const NAME: &str = "sluice";
+pub(crate) const NAME: &str = "sluice";
 /// The operator's default namespace.
 pub const NAMESPACE: &str = "sluice-system";
-/// The default image, as tagged by the build command in `deploy/Dockerfile`.
+/// The oldest minor version of Kubernetes that Sluice is tested on.
+pub(crate) const OLDEST_KUBERNETES: u32 = 29;
+/// The default image, as tagged by `cargo xtask image`.
 pub const IMAGE: &str = concat!("sluice:", env!("CARGO_PKG_VERSION"));
 
 /// The options of an installation.
@@ -61,9 +64,10 @@ impl Install {
 
     fn preface(&self) -> String {
         let mut lines = vec![format!(
-            "No image is published: build {} from deploy/Dockerfile, or name yours with --image.",
+            "No image is published: build {} with `cargo xtask image`, or name yours with --image.",
             self.image
         )];
+        lines.push(format!("Needs Kubernetes 1.{OLDEST_KUBERNETES} or later."));
         if let Some(only) = &self.only {
             lines.push(format!(
                 "Serves namespace {only} alone, without the admission webhook and without any right \
@@ -119,7 +123,9 @@ pub fn generated_files() -> Vec<(String, String)> {
         crds: false,
     };
     let text = format!("# Made by `cargo xtask generate`; do not edit.\n{}", install.yaml());
-    vec![("deploy/install.yaml".to_owned(), text)]
+    let mut files = vec![("deploy/install.yaml".to_owned(), text)];
+    files.extend(chart::files(&install));
+    files
 }
 
 #[cfg(test)]

@@ -1,0 +1,95 @@
+//! The generated files of the Helm chart: metadata, values, CRDs and RBAC rules.
+//!
+//! The templates are written by hand. A test renders them and compares the result with
+//! `sluice install`.
+
+mod values;
+
+use super::{Install, OLDEST_KUBERNETES};
+use crate::flags::gates;
+use crate::permissions::{AUTHORITY, ELECTION, OWNERSHIP, REGISTRATION, Rule, SERVED};
+use serde_json::{Value, json};
+use values::Setting;
+
+/// Each file's path in the repository, and its contents.
+pub(super) fn files(install: &Install) -> Vec<(String, String)> {
+    let settings = values::settings(install);
+    let rules = |lists: &[&[Rule]]| lists.concat().iter().map(Rule::written).collect::<Vec<_>>();
+    let operator = json!({
+        "gates": gates::accepted().collect::<Vec<_>>(),
+        "clusterRules": rules(&[SERVED, REGISTRATION, OWNERSHIP]),
+        "ownRules": rules(&[ELECTION, AUTHORITY]),
+    });
+    let yaml = |text: String| format!("# Made by `cargo xtask generate`; do not edit.\n{text}");
+    let files = [
+        ("Chart.yaml", yaml(api::to_yaml(&metadata()))),
+        ("values.yaml", yaml(defaults(&settings))),
+        ("values.schema.json", format!("{:#}\n", schema(&settings))),
+        ("generated/operator.yaml", yaml(api::to_yaml(&operator))),
+        ("generated/crds.yaml", yaml(api::to_yaml(&json!({"items": api::crds()})))),
+    ];
+    files.map(|(path, text)| (format!("deploy/chart/sluice/{path}"), text)).into()
+}
+
+fn metadata() -> Value {
+    json!({
+        "apiVersion": "v2",
+        "name": "sluice",
+        "description": "Releases a new version to a set number of Pods at a time",
+        "version": env!("CARGO_PKG_VERSION"),
+        "appVersion": env!("CARGO_PKG_VERSION"),
+        // `-0` admits the suffixes of managed clusters, which count as pre-releases.
+        "kubeVersion": format!(">=1.{OLDEST_KUBERNETES}.0-0"),
+    })
+}
+
+/// `values.yaml`, with each description as a comment.
+fn defaults(settings: &[Setting]) -> String {
+    let mut text = String::new();
+    let mut open = Vec::new();
+    for Setting { path, default, description } in settings {
+        let mut parents: Vec<&str> = path.split('.').collect();
+        let name = parents.pop().unwrap_or_default();
+        let shared = open.iter().zip(&parents).take_while(|(a, b)| a == b).count();
+        if shared == 0 {
+            text.push('\n');
+        }
+        for (depth, parent) in parents.iter().enumerate().skip(shared) {
+            text.push_str(&format!("{}{parent}:\n", "  ".repeat(depth)));
+        }
+        for line in format!("# {description}\n{}", api::to_yaml(&json!({name: default}))).lines() {
+            text.push_str(&format!("{}{line}\n", "  ".repeat(parents.len())));
+        }
+        open = parents;
+    }
+    text
+}
+
+/// Gives each value the type of its default, and refuses unknown values.
+fn schema(settings: &[Setting]) -> Value {
+    let mut root = json!({"$schema": "http://json-schema.org/draft-07/schema#"});
+    let mut add = |path: &str, kind: &str, description: &str| {
+        let leaf = path.split('.').fold(&mut root, |parent, name| {
+            parent["type"] = json!("object");
+            parent["additionalProperties"] = json!(false);
+            &mut parent["properties"][name]
+        });
+        *leaf = json!({"type": kind, "description": description});
+    };
+    for Setting { path, default, description } in settings {
+        let kind = match default {
+            Value::Bool(_) => "boolean",
+            Value::Number(_) => "integer",
+            Value::Array(_) => "array",
+            Value::Object(_) => "object",
+            Value::String(_) | Value::Null => "string",
+        };
+        add(path, kind, description);
+    }
+    for gate in gates::accepted() {
+        add(gate, "boolean", "A feature gate that --set split off rollout.featureGates.");
+    }
+    add("global", "object", "Set by a parent chart.");
+    add("enabled", "boolean", "The usual condition in a parent chart.");
+    root
+}

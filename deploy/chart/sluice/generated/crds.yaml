@@ -1,0 +1,2366 @@
+# Made by `cargo xtask generate`; do not edit.
+items:
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    name: statefulsetrollouts.bedrock.operator.slack.com
+  spec:
+    group: bedrock.operator.slack.com
+    names:
+      categories:
+      - sluice
+      kind: StatefulsetRollout
+      plural: statefulsetrollouts
+      shortNames:
+      - ssr
+      singular: statefulsetrollout
+    scope: Namespaced
+    versions:
+    - additionalPrinterColumns:
+      - description: Phase of the rollout
+        jsonPath: .status.phase
+        name: Phase
+        type: string
+      - description: Requested percentage
+        jsonPath: .spec.percent
+        name: Percent
+        type: integer
+      - description: Updated Pods/target/replicas
+        jsonPath: .status.progress
+        name: Updated
+        type: string
+      - description: Pods that are ready
+        jsonPath: .status.readyReplicas
+        name: Ready
+        type: integer
+      - description: Whether the rollout is paused
+        jsonPath: .status.paused
+        name: Paused
+        type: boolean
+      - description: Why it is in this phase
+        jsonPath: .status.reason
+        name: Reason
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: Age
+        type: date
+      name: v1
+      schema:
+        openAPIV3Schema:
+          description: Rolls a StatefulSet out by percent, paced by its PodDisruptionBudget
+          properties:
+            spec:
+              description: The desired StatefulSet, and how far and how fast to roll it out.
+              properties:
+                bapi:
+                  description: Where success or failure is reported.
+                  properties:
+                    bapiUrl:
+                      description: Base URL of the Bedrock API.
+                      maxLength: 2048
+                      type: string
+                      x-kubernetes-validations:
+                      - message: bapiUrl must begin with http:// or https://
+                        rule: self == '' || self.startsWith('http://') || self.startsWith('https://')
+                    stageId:
+                      description: The stage that the release platform waits for.
+                      maxLength: 256
+                      type: string
+                  type: object
+                  x-kubernetes-validations:
+                  - message: bapi needs both bapiUrl and stageId, or neither
+                    rule: >-
+                      (has(self.bapiUrl) && self.bapiUrl != '') == (has(self.stageId) && self.stageId
+                      != '')
+                channel:
+                  description: Slack channel for notifications.
+                  maxLength: 128
+                  type: string
+                minPodEvictionIntervalSeconds:
+                  default: 0
+                  description: Minimum number of seconds between two Pod evictions.
+                  format: int32
+                  minimum: 0
+                  type: integer
+                notifyLevel:
+                  default: info
+                  description: Verbosity of the Slack notifications.
+                  enum:
+                  - info
+                  - debug
+                  - none
+                  type: string
+                pauseRequested:
+                  default: false
+                  description: True pauses an ongoing rollout.
+                  type: boolean
+                percent:
+                  default: 100
+                  description: Percentage of Pods that should run the new revision, 0 to 100.
+                  format: int32
+                  maximum: 100
+                  minimum: 0
+                  type: integer
+                progressDeadlineSeconds:
+                  default: 600
+                  description: >-
+                    Seconds without progress, while waiting on Pods, after which the rollout has
+                    failed.
+                  format: int32
+                  minimum: 1
+                  type: integer
+                rolloutIdentity:
+                  description: A new value starts the rollout again, also after a failure.
+                  maxLength: 256
+                  type: string
+                serviceDiscovery:
+                  description: Consul services in which a Pod must be healthy to count as ready.
+                  properties:
+                    dc:
+                      description: Consul datacenter.
+                      maxLength: 128
+                      type: string
+                    serviceNames:
+                      description: Consul service names; all that exist must list a Pod as passing.
+                      items:
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                      maxItems: 32
+                      type: array
+                      x-kubernetes-list-type: set
+                  type: object
+                  x-kubernetes-validations:
+                  - message: >-
+                      serviceDiscovery.dc without serviceNames looks up nothing; list the services or
+                      leave serviceDiscovery out
+                    rule: "!has(self.dc) || self.dc == '' || (has(self.serviceNames) && size(self.serviceNames) > 0)"
+                statefulset:
+                  description: The desired StatefulSet.
+                  properties:
+                    apiVersion:
+                      description: apps/v1.
+                      enum:
+                      - apps/v1
+                      type: string
+                    kind:
+                      description: StatefulSet.
+                      enum:
+                      - StatefulSet
+                      type: string
+                    metadata:
+                      description: Name and namespace default to the resource's own.
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations.
+                          type: object
+                        creationTimestamp:
+                          description: Written as null by Go clients; ignored.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        labels:
+                          additionalProperties:
+                            maxLength: 63
+                            type: string
+                          description: Labels.
+                          type: object
+                        name:
+                          description: Name.
+                          maxLength: 253
+                          type: string
+                        namespace:
+                          description: Namespace.
+                          maxLength: 63
+                          type: string
+                      type: object
+                    spec:
+                      description: Spec of the StatefulSet.
+                      properties:
+                        minReadySeconds:
+                          description: Seconds that a Pod must be ready to be available.
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        ordinals:
+                          description: Numbering of the Pods.
+                          properties:
+                            start:
+                              description: First ordinal.
+                              format: int32
+                              minimum: 0
+                              type: integer
+                          type: object
+                        persistentVolumeClaimRetentionPolicy:
+                          description: Whether the claims are kept or deleted.
+                          properties:
+                            whenDeleted:
+                              description: When the set is deleted.
+                              enum:
+                              - Retain
+                              - Delete
+                              type: string
+                            whenScaled:
+                              description: When the set is scaled down.
+                              enum:
+                              - Retain
+                              - Delete
+                              type: string
+                          type: object
+                        podManagementPolicy:
+                          description: OrderedReady goes Pod by Pod; Parallel all at once.
+                          enum:
+                          - OrderedReady
+                          - Parallel
+                          type: string
+                        replicas:
+                          description: Number of Pods; absent leaves it to an autoscaler.
+                          format: int32
+                          maximum: 100000
+                          minimum: 0
+                          type: integer
+                        revisionHistoryLimit:
+                          description: Old revisions that are kept.
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        selector:
+                          description: Selects the Pods; must match the template's labels.
+                          properties:
+                            matchExpressions:
+                              description: Requirements, all of which must hold.
+                              items:
+                                description: A requirement.
+                                properties:
+                                  key:
+                                    description: Label.
+                                    maxLength: 317
+                                    type: string
+                                  operator:
+                                    description: How the label is compared.
+                                    enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                    type: string
+                                  values:
+                                    description: Values for In and NotIn.
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              maxItems: 64
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                maxLength: 63
+                                type: string
+                              description: Labels with their values.
+                              maxProperties: 64
+                              type: object
+                          type: object
+                        serviceName:
+                          description: Headless Service that names the Pods.
+                          maxLength: 253
+                          type: string
+                        template:
+                          description: The Pods that are created.
+                          properties:
+                            metadata:
+                              description: Labels and annotations of the Pods.
+                              properties:
+                                annotations:
+                                  additionalProperties:
+                                    type: string
+                                  description: Annotations.
+                                  type: object
+                                creationTimestamp:
+                                  description: Written as null by Go clients; ignored.
+                                  format: date-time
+                                  nullable: true
+                                  type: string
+                                labels:
+                                  additionalProperties:
+                                    maxLength: 63
+                                    type: string
+                                  description: Labels.
+                                  type: object
+                                name:
+                                  description: Name.
+                                  maxLength: 253
+                                  type: string
+                                namespace:
+                                  description: Namespace.
+                                  maxLength: 63
+                                  type: string
+                              type: object
+                            spec:
+                              description: Spec of the Pods; fields that this schema does not know are kept.
+                              properties:
+                                containers:
+                                  description: The containers, as a list, at least one.
+                                  items:
+                                    description: A container; fields that this schema does not know are kept.
+                                    properties:
+                                      image:
+                                        description: Image to run.
+                                        type: string
+                                      name:
+                                        description: Name of the container.
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
+                                initContainers:
+                                  description: Containers that run before the others, as a list.
+                                  items:
+                                    description: A container; fields that this schema does not know are kept.
+                                    properties:
+                                      image:
+                                        description: Image to run.
+                                        type: string
+                                      name:
+                                        description: Name of the container.
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                    x-kubernetes-preserve-unknown-fields: true
+                                  type: array
+                                  x-kubernetes-list-map-keys:
+                                  - name
+                                  x-kubernetes-list-type: map
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                        updateStrategy:
+                          description: "Ignored: Sluice sets the update strategy."
+                          properties:
+                            rollingUpdate:
+                              description: Only with RollingUpdate.
+                              properties:
+                                maxUnavailable:
+                                  description: Pods that may be unavailable, as a number or percent.
+                                  nullable: true
+                                  x-kubernetes-int-or-string: true
+                                partition:
+                                  description: Ordinals below it are held back.
+                                  format: int32
+                                  minimum: 0
+                                  type: integer
+                              type: object
+                            type:
+                              description: OnDelete or RollingUpdate.
+                              enum:
+                              - OnDelete
+                              - RollingUpdate
+                              type: string
+                          type: object
+                          x-kubernetes-validations:
+                          - message: updateStrategy.rollingUpdate is only allowed with type RollingUpdate
+                            rule: "!has(self.rollingUpdate) || !has(self.type) || self.type == 'RollingUpdate'"
+                        volumeClaimTemplates:
+                          description: Claims that each Pod gets.
+                          items:
+                            description: A claim.
+                            properties:
+                              apiVersion:
+                                description: v1.
+                                maxLength: 64
+                                type: string
+                              kind:
+                                description: PersistentVolumeClaim.
+                                maxLength: 64
+                                type: string
+                              metadata:
+                                description: Name, labels and annotations of the claim.
+                                properties:
+                                  annotations:
+                                    additionalProperties:
+                                      type: string
+                                    description: Annotations.
+                                    type: object
+                                  creationTimestamp:
+                                    description: Written as null by Go clients; ignored.
+                                    format: date-time
+                                    nullable: true
+                                    type: string
+                                  labels:
+                                    additionalProperties:
+                                      maxLength: 63
+                                      type: string
+                                    description: Labels.
+                                    type: object
+                                  name:
+                                    description: Name.
+                                    maxLength: 253
+                                    type: string
+                                  namespace:
+                                    description: Namespace.
+                                    maxLength: 63
+                                    type: string
+                                type: object
+                              spec:
+                                description: Spec of the claim.
+                                properties:
+                                  accessModes:
+                                    description: Ways to mount the volume.
+                                    items:
+                                      type: string
+                                    type: array
+                                  dataSource:
+                                    description: Source of the data.
+                                    properties:
+                                      apiGroup:
+                                        description: API group of the source.
+                                        maxLength: 253
+                                        type: string
+                                      kind:
+                                        description: Kind of the source.
+                                        maxLength: 253
+                                        type: string
+                                      name:
+                                        description: Name of the source.
+                                        maxLength: 253
+                                        type: string
+                                    required:
+                                    - kind
+                                    - name
+                                    type: object
+                                  dataSourceRef:
+                                    description: Source of the data, in any namespace.
+                                    properties:
+                                      apiGroup:
+                                        description: API group of the source.
+                                        maxLength: 253
+                                        type: string
+                                      kind:
+                                        description: Kind of the source.
+                                        maxLength: 253
+                                        type: string
+                                      name:
+                                        description: Name of the source.
+                                        maxLength: 253
+                                        type: string
+                                      namespace:
+                                        description: Namespace of the source.
+                                        maxLength: 253
+                                        type: string
+                                    required:
+                                    - kind
+                                    - name
+                                    type: object
+                                  resources:
+                                    description: Size of the volume.
+                                    properties:
+                                      limits:
+                                        additionalProperties:
+                                          x-kubernetes-int-or-string: true
+                                        description: Maximum resources.
+                                        type: object
+                                      requests:
+                                        additionalProperties:
+                                          x-kubernetes-int-or-string: true
+                                        description: Minimum resources.
+                                        type: object
+                                    type: object
+                                  selector:
+                                    description: Selects volumes.
+                                    properties:
+                                      matchExpressions:
+                                        description: Requirements, all of which must hold.
+                                        items:
+                                          description: A requirement.
+                                          properties:
+                                            key:
+                                              description: Label.
+                                              maxLength: 317
+                                              type: string
+                                            operator:
+                                              description: How the label is compared.
+                                              enum:
+                                              - In
+                                              - NotIn
+                                              - Exists
+                                              - DoesNotExist
+                                              type: string
+                                            values:
+                                              description: Values for In and NotIn.
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        maxItems: 64
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          maxLength: 63
+                                          type: string
+                                        description: Labels with their values.
+                                        maxProperties: 64
+                                        type: object
+                                    type: object
+                                  storageClassName:
+                                    description: Class of the storage.
+                                    maxLength: 253
+                                    type: string
+                                  volumeAttributesClassName:
+                                    description: Class of the volume's attributes.
+                                    maxLength: 253
+                                    type: string
+                                  volumeMode:
+                                    description: Filesystem or Block.
+                                    enum:
+                                    - Filesystem
+                                    - Block
+                                    type: string
+                                  volumeName:
+                                    description: A volume by name.
+                                    maxLength: 253
+                                    type: string
+                                type: object
+                              status:
+                                description: Written empty by Go clients; ignored.
+                                nullable: true
+                                type: object
+                            type: object
+                          maxItems: 64
+                          type: array
+                      required:
+                      - selector
+                      - template
+                      type: object
+                      x-kubernetes-validations:
+                      - message: "selector.matchLabels must match template.metadata.labels: each label of the selector must be in the template with the same value"
+                        rule: "!has(self.selector.matchLabels) || (has(self.template.metadata) && has(self.template.metadata.labels) && self.selector.matchLabels.all(k, k in self.template.metadata.labels && self.template.metadata.labels[k] == self.selector.matchLabels[k]))"
+                      - message: "selector must name at least one label: an empty selector would match every Pod"
+                        rule: >-
+                          (has(self.selector.matchLabels) && size(self.selector.matchLabels) > 0) ||
+                          (has(self.selector.matchExpressions) && size(self.selector.matchExpressions) > 0)
+                    status:
+                      description: Written empty by Go clients; ignored.
+                      properties:
+                        availableReplicas:
+                          description: Ignored.
+                          format: int32
+                          minimum: 0
+                          type: integer
+                        replicas:
+                          description: Ignored.
+                          format: int32
+                          minimum: 0
+                          type: integer
+                      type: object
+                  required:
+                  - spec
+                  type: object
+                unhealthyPods:
+                  default: Report
+                  description: What to do with an unready Pod whose eviction the budget refuses.
+                  enum:
+                  - Report
+                  - Replace
+                  type: string
+                versionLeak:
+                  default: Report
+                  description: What to do about Pods that come back at a revision that no step released.
+                  enum:
+                  - Ignore
+                  - Report
+                  - Pause
+                  - Prevent
+                  type: string
+              required:
+              - statefulset
+              type: object
+            status:
+              description: The observed state of the rollout.
+              nullable: true
+              properties:
+                Pods:
+                  description: >-
+                    The Pods of the StatefulSet. In a large set, entries of settled Pods are
+                    abbreviated.
+                  items:
+                    description: One Pod of the set.
+                    properties:
+                      leaked:
+                        description: Came back at the update revision though no step released it.
+                        type: boolean
+                      name:
+                        description: Name of the Pod.
+                        type: string
+                      node:
+                        description: The Node that the Pod runs on.
+                        type: string
+                      ready:
+                        description: Ready in Kubernetes.
+                        type: boolean
+                      revision:
+                        description: Revision of the Pod.
+                        type: string
+                      serviceDiscoveryReady:
+                        description: Whether the Pod is healthy in service discovery. Unset if that is not checked.
+                        nullable: true
+                        type: boolean
+                      since:
+                        description: When the Pod entered this state.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      state:
+                        description: State of the Pod in the rollout.
+                        type: string
+                      uid:
+                        description: UID of the Pod.
+                        type: string
+                      version:
+                        description: Label app.kubernetes.io/version, else image tag.
+                        type: string
+                    type: object
+                  type: array
+                availableReplicas:
+                  description: Pods of any revision that are available by the set's minReadySeconds.
+                  format: int64
+                  type: integer
+                buildMetadata:
+                  description: Branch, commit, origin and version of the build being rolled out.
+                  properties:
+                    branch:
+                      description: Git branch.
+                      type: string
+                    commit:
+                      description: Git commit.
+                      type: string
+                    origin:
+                      description: Git origin.
+                      type: string
+                    version:
+                      description: Version of the application.
+                      type: string
+                  type: object
+                conditions:
+                  description: Progressing, Available, Blocked, Leaked, NotGated.
+                  items:
+                    description: A status condition.
+                    properties:
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      message:
+                        description: A human-readable message.
+                        type: string
+                      observedGeneration:
+                        description: The generation that this condition describes.
+                        format: int64
+                        type: integer
+                      reason:
+                        description: A machine-readable reason.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      type:
+                        description: Progressing, Available, Blocked, Leaked or NotGated.
+                        type: string
+                    required:
+                    - status
+                    - type
+                    type: object
+                  type: array
+                  x-kubernetes-list-map-keys:
+                  - type
+                  x-kubernetes-list-type: map
+                consulServices:
+                  description: The named Consul services that exist; absent when none does.
+                  items:
+                    type: string
+                  nullable: true
+                  type: array
+                deleted:
+                  description: True when the StatefulSet under management was deleted.
+                  type: boolean
+                evicting:
+                  description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
+                  items:
+                    type: string
+                  type: array
+                history:
+                  description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                  properties:
+                    attempted:
+                      description: The last new revision that was released, whether it finished or not.
+                      type: string
+                    finished:
+                      description: >-
+                        Revisions that reached all Pods and were not rolled back, newest first. The
+                        first is the stable one.
+                      items:
+                        type: string
+                      type: array
+                  type: object
+                lastCallbackStageId:
+                  description: Stage of the last accepted callback.
+                  type: string
+                lastEvictionTime:
+                  description: When the last eviction was requested.
+                  format: date-time
+                  nullable: true
+                  type: string
+                lastProgressTime:
+                  description: When the rollout last made progress.
+                  format: date-time
+                  nullable: true
+                  type: string
+                lastUpdated:
+                  description: When this status was written.
+                  format: date-time
+                  nullable: true
+                  type: string
+                leakedReplicas:
+                  description: Pods that came back at the update revision without a step that released them.
+                  format: int64
+                  type: integer
+                notices:
+                  description: The latest Events, kept so that a restarted operator can write the missing ones.
+                  items:
+                    description: An Event that had not been written yet when this status was.
+                    properties:
+                      action:
+                        description: The Event's action.
+                        type: string
+                      count:
+                        description: Position in the Event's series, from 1.
+                        format: int32
+                        type: integer
+                      event:
+                        description: >-
+                          Name of the Event. It is fixed in advance, so sending the notice twice makes
+                          one Event.
+                        type: string
+                      note:
+                        description: The Event's note.
+                        type: string
+                      reason:
+                        description: The Event's reason.
+                        type: string
+                      time:
+                        description: When it happened.
+                        format: date-time
+                        type: string
+                      warning:
+                        description: Whether the Event's type is Warning.
+                        type: boolean
+                    type: object
+                  type: array
+                observedGeneration:
+                  description: The generation that this status describes.
+                  format: int64
+                  type: integer
+                paused:
+                  description: True while the rollout is paused.
+                  type: boolean
+                pausedSeconds:
+                  description: Seconds since the last progress that do not count towards the deadline.
+                  format: int64
+                  type: integer
+                percentDeployed:
+                  description: >-
+                    The percentage that this status describes; equals spec.percent at the end of a
+                    rollout.
+                  format: int64
+                  nullable: true
+                  type: integer
+                phase:
+                  description: The phase of the rollout.
+                  enum:
+                  - RolloutPending
+                  - RolloutInProgress
+                  - RolloutPaused
+                  - RolloutDone
+                  - RolloutFailed
+                  - null
+                  nullable: true
+                  type: string
+                progress:
+                  description: Updated Pods/target/replicas, for `kubectl get`.
+                  type: string
+                progressedReplicas:
+                  description: The progress, in Pods, at lastProgressTime.
+                  format: int64
+                  type: integer
+                readyReplicas:
+                  description: Pods that Kubernetes shows as ready.
+                  format: int64
+                  type: integer
+                readyReplicasRotor:
+                  description: Pods that service discovery shows as ready.
+                  format: int64
+                  nullable: true
+                  type: integer
+                reason:
+                  description: A human-readable explanation of the phase.
+                  type: string
+                reconcileAfter:
+                  description: When the next reconcile is due, if one is.
+                  format: date-time
+                  nullable: true
+                  type: string
+                replicas:
+                  description: Desired number of Pods.
+                  format: int64
+                  type: integer
+                rolloutIdentity:
+                  description: The rollout identity that this status describes.
+                  type: string
+                selector:
+                  description: Selector of the Pods, for the scale subresource.
+                  type: string
+                slackMessage:
+                  description: The Slack message that is edited as the rollout goes on.
+                  nullable: true
+                  properties:
+                    channel:
+                      description: Channel of the message.
+                      type: string
+                    pages:
+                      description: Ids of further pages in its thread.
+                      items:
+                        type: string
+                      type: array
+                    ts:
+                      description: Slack's id of the message.
+                      type: string
+                  type: object
+                stableRevision:
+                  description: The revision that the set ran before.
+                  type: string
+                statefulsetApplied:
+                  description: The operator's last write to the StatefulSet.
+                  nullable: true
+                  properties:
+                    generation:
+                      description: Generation of the StatefulSet after the write.
+                      format: int64
+                      type: integer
+                    hash:
+                      description: Fingerprint of the document, without the update strategy.
+                      type: string
+                    uid:
+                      description: UID of the StatefulSet.
+                      type: string
+                  type: object
+                statefulsetHash:
+                  description: >-
+                    Hash of the desired StatefulSet that this status describes, whether applied or
+                    not.
+                  type: string
+                statefulsetName:
+                  description: The StatefulSet under management; empty when there is none.
+                  type: string
+                statefulsetSpecCurrent:
+                  description: True when the StatefulSet's spec is the one asked for.
+                  type: boolean
+                stoppedSince:
+                  description: When the deadline's timer was stopped, if it is stopped now.
+                  format: date-time
+                  nullable: true
+                  type: string
+                targetReplicas:
+                  description: Pods that may run the update revision now.
+                  format: int64
+                  type: integer
+                updateRevision:
+                  description: The revision that is rolled out.
+                  type: string
+                updatedReplicas:
+                  description: Pods that run the update revision.
+                  format: int64
+                  type: integer
+              type: object
+          required:
+          - spec
+          title: StatefulsetRollout
+          type: object
+          x-kubernetes-validations:
+          - message: "the StatefulSet's name (spec.statefulset.metadata.name, else metadata.name) may have at most 52 characters: with a revision's hash it becomes a label value of at most 63"
+            rule: "size(has(self.spec.statefulset.metadata) && has(self.spec.statefulset.metadata.name) && self.spec.statefulset.metadata.name != '' ? self.spec.statefulset.metadata.name : self.metadata.name) <= 52"
+      served: true
+      storage: true
+      subresources:
+        scale:
+          labelSelectorPath: .status.selector
+          specReplicasPath: .spec.statefulset.spec.replicas
+          statusReplicasPath: .status.readyReplicas
+        status: {}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    name: rollouts.rollouts.kruise.io
+  spec:
+    conversion:
+      strategy: Webhook
+      webhook:
+        clientConfig:
+          service:
+            name: sluice-webhook
+            namespace: sluice-system
+            path: /convert
+            port: 443
+        conversionReviewVersions:
+        - v1
+    group: rollouts.kruise.io
+    names:
+      kind: Rollout
+      plural: rollouts
+      singular: rollout
+    scope: Namespaced
+    versions:
+    - additionalPrinterColumns:
+      - description: The rollout status phase
+        jsonPath: .status.phase
+        name: STATUS
+        type: string
+      - description: The rollout canary status step
+        jsonPath: .status.currentStepIndex
+        name: CANARY_STEP
+        type: integer
+      - description: The rollout canary status step state
+        jsonPath: .status.currentStepState
+        name: CANARY_STATE
+        type: string
+      - description: The rollout canary status message
+        jsonPath: .status.message
+        name: MESSAGE
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: AGE
+        type: date
+      name: v1beta1
+      schema:
+        openAPIV3Schema:
+          description: Releases each change of a workload in steps
+          properties:
+            spec:
+              description: The workload to release, and the steps.
+              properties:
+                disabled:
+                  default: false
+                  description: |-
+                    If true, changes of the workload are no longer held. During a release, the remaining Pods
+                    are updated.
+                  type: boolean
+                strategy:
+                  description: The release strategy.
+                  properties:
+                    blueGreen:
+                      description: Blue-green release settings. Stored, but not supported.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    canary:
+                      description: Release in batches.
+                      properties:
+                        disableGenerateCanaryService:
+                          description: A traffic routing option. Stored, but has no effect on batches.
+                          type: boolean
+                        enableExtraWorkloadForCanary:
+                          description: >-
+                            Requests a canary Deployment, which is not supported. Ignored for other
+                            workload kinds.
+                          type: boolean
+                        failureThreshold:
+                          description: >-
+                            How many updated Pods of a batch may be unready. Defaults to the workload's
+                            maxUnavailable.
+                          x-kubernetes-int-or-string: true
+                        patchPodTemplateMetadata:
+                          description: >-
+                            Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                            batches.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Annotations for the Pods of a canary Deployment.
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Labels for the Pods of a canary Deployment.
+                              type: object
+                          type: object
+                        steps:
+                          description: The steps, in order. Each gives the total number of updated Pods at its end.
+                          items:
+                            description: One step.
+                            properties:
+                              matches:
+                                description: Requests to route to the new Pods. Stored, but has no effect on batches.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                maxItems: 16
+                                type: array
+                              pause:
+                                description: The pause at the end of this step.
+                                properties:
+                                  duration:
+                                    description: Seconds to wait before the release continues. If unset, it waits for approval.
+                                    format: int32
+                                    minimum: 0
+                                    type: integer
+                                type: object
+                              replicas:
+                                description: Total updated Pods at the end of this step, as a number or a percentage.
+                                x-kubernetes-int-or-string: true
+                              requestHeaderModifier:
+                                description: Header changes for routed requests. Stored, but has no effect on batches.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              traffic:
+                                description: Share of the traffic. Stored, but has no effect on batches.
+                                type: string
+                            type: object
+                            x-kubernetes-validations:
+                            - message: replicas cannot be empty
+                              rule: has(self.replicas)
+                          maxItems: 50
+                          type: array
+                        trafficRoutingRef:
+                          description: Name of a TrafficRouting. Stored, but not supported.
+                          type: string
+                        trafficRoutings:
+                          description: Traffic routing settings. Stored, but not supported.
+                          items:
+                            properties:
+                              gracePeriodSeconds:
+                                default: 3
+                                description: Seconds that a change of routes may take.
+                                format: int32
+                                type: integer
+                              service:
+                                description: Service of the stable Pods.
+                                type: string
+                            required:
+                            - service
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          type: array
+                      type: object
+                      x-kubernetes-validations:
+                      - message: The number of Canary.Steps cannot be empty
+                        rule: has(self.steps) && size(self.steps) > 0
+                    paused:
+                      description: Pauses the release.
+                      type: boolean
+                  type: object
+                  x-kubernetes-validations:
+                  - message: Canary and BlueGreen cannot both be empty
+                    rule: has(self.canary) || has(self.blueGreen)
+                  - message: Canary and BlueGreen cannot both be set
+                    rule: "!has(self.canary) || !has(self.blueGreen)"
+                workloadRef:
+                  description: The workload that is released.
+                  properties:
+                    apiVersion:
+                      description: API group and version of the workload, such as apps/v1.
+                      type: string
+                    kind:
+                      description: Kind of the workload, such as Deployment.
+                      type: string
+                    name:
+                      description: Name of the workload.
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  - name
+                  type: object
+              required:
+              - strategy
+              - workloadRef
+              type: object
+            status:
+              description: The observed state of the release.
+              nullable: true
+              properties:
+                blueGreenStatus:
+                  description: Status of a blue-green release. Stored, but not supported.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                canaryStatus:
+                  description: The current or last release. Unset before the first one.
+                  properties:
+                    canaryReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    canaryReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                    canaryRevision:
+                      description: The revision that is released.
+                      type: string
+                    currentStepIndex:
+                      description: Index of the current step, starting at 1.
+                      format: int32
+                      type: integer
+                    currentStepState:
+                      description: |-
+                        State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                        approve it.
+                      type: string
+                    finalisingStep:
+                      description: The current cleanup step at the end of a release; END when cleanup is done.
+                      type: string
+                    lastUpdateTime:
+                      description: "When the step state last changed: pauses count from it."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    message:
+                      description: The BatchRelease's status message.
+                      type: string
+                    nextStepIndex:
+                      description: Index of the next step, or -1 for none. Set another index to jump to that step.
+                      format: int32
+                      type: integer
+                    observedRolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                    observedWorkloadGeneration:
+                      description: Generation of the workload whose revision is canaryRevision.
+                      format: int64
+                      type: integer
+                    podTemplateHash:
+                      description: The label value that identifies Pods of the new revision.
+                      type: string
+                    rolloutHash:
+                      description: Hash of the plan in effect.
+                      type: string
+                    stableRevision:
+                      description: The revision before this release.
+                      type: string
+                  required:
+                  - canaryReadyReplicas
+                  - canaryReplicas
+                  - canaryRevision
+                  - currentStepState
+                  - finalisingStep
+                  - nextStepIndex
+                  - podTemplateHash
+                  type: object
+                conditions:
+                  description: Conditions such as Progressing, Succeeded and Terminating.
+                  items:
+                    description: A status condition.
+                    properties:
+                      lastTransitionTime:
+                        description: When its status last changed.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      lastUpdateTime:
+                        description: When the condition was last updated.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      message:
+                        description: A human-readable message.
+                        type: string
+                      reason:
+                        description: A machine-readable reason.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      type:
+                        description: Type of the condition.
+                        type: string
+                    required:
+                    - message
+                    - reason
+                    - status
+                    - type
+                    type: object
+                  type: array
+                currentStepIndex:
+                  description: The step of canaryStatus, for `kubectl get`.
+                  format: int32
+                  type: integer
+                currentStepState:
+                  description: The state of canaryStatus, for `kubectl get`.
+                  type: string
+                history:
+                  description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                  properties:
+                    attempted:
+                      description: The last new revision that was released, whether it finished or not.
+                      type: string
+                    finished:
+                      description: >-
+                        Revisions that reached all Pods and were not rolled back, newest first. The
+                        first is the stable one.
+                      items:
+                        type: string
+                      type: array
+                  type: object
+                inheritedReplicas:
+                  description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
+                  format: int32
+                  type: integer
+                message:
+                  description: A human-readable explanation of the phase.
+                  type: string
+                notices:
+                  description: The latest Events, kept so that a restarted operator can write the missing ones.
+                  items:
+                    description: An Event that had not been written yet when this status was.
+                    properties:
+                      action:
+                        description: The Event's action.
+                        type: string
+                      count:
+                        description: Position in the Event's series, from 1.
+                        format: int32
+                        type: integer
+                      event:
+                        description: >-
+                          Name of the Event. It is fixed in advance, so sending the notice twice makes
+                          one Event.
+                        type: string
+                      note:
+                        description: The Event's note.
+                        type: string
+                      reason:
+                        description: The Event's reason.
+                        type: string
+                      time:
+                        description: When it happened.
+                        format: date-time
+                        type: string
+                      warning:
+                        description: Whether the Event's type is Warning.
+                        type: boolean
+                    type: object
+                  type: array
+                observedGeneration:
+                  description: The generation that this status describes.
+                  format: int64
+                  type: integer
+                phase:
+                  description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                  type: string
+              required:
+              - currentStepIndex
+              - currentStepState
+              type: object
+          required:
+          - spec
+          title: Rollout
+          type: object
+          x-kubernetes-validations:
+          - fieldPath: .spec.workloadRef
+            message: Rollout 'ObjectRef' field is immutable
+            rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || !(oldSelf.status.phase in ['Progressing', 'Terminating']) || (self.spec.workloadRef.apiVersion == oldSelf.spec.workloadRef.apiVersion && self.spec.workloadRef.kind == oldSelf.spec.workloadRef.kind && self.spec.workloadRef.name == oldSelf.spec.workloadRef.name)"
+          - fieldPath: .spec.strategy.canary.steps
+            message: Amount of Rollout steps are immutable
+            rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || !(oldSelf.status.phase in ['Progressing', 'Terminating']) || !has(self.spec.strategy.canary) || !has(oldSelf.spec.strategy.canary) || !has(self.spec.strategy.canary.steps) || !has(oldSelf.spec.strategy.canary.steps) || size(self.spec.strategy.canary.steps) == size(oldSelf.spec.strategy.canary.steps)"
+      served: true
+      storage: true
+      subresources:
+        status: {}
+    - additionalPrinterColumns:
+      - description: The rollout status phase
+        jsonPath: .status.phase
+        name: STATUS
+        type: string
+      - description: The rollout canary status step
+        jsonPath: .status.canaryStatus.currentStepIndex
+        name: CANARY_STEP
+        type: integer
+      - description: The rollout canary status step state
+        jsonPath: .status.canaryStatus.currentStepState
+        name: CANARY_STATE
+        type: string
+      - description: The rollout canary status message
+        jsonPath: .status.message
+        name: MESSAGE
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: AGE
+        type: date
+      name: v1alpha1
+      schema:
+        openAPIV3Schema:
+          description: Releases each change of a workload in steps
+          properties:
+            spec:
+              description: The workload to release, and the steps.
+              properties:
+                disabled:
+                  default: false
+                  description: |-
+                    If true, changes of the workload are no longer held. During a release, the remaining Pods
+                    are updated.
+                  type: boolean
+                objectRef:
+                  description: A reference to the workload.
+                  properties:
+                    workloadRef:
+                      description: The workload that is released.
+                      properties:
+                        apiVersion:
+                          description: API group and version of the workload, such as apps/v1.
+                          type: string
+                        kind:
+                          description: Kind of the workload, such as Deployment.
+                          type: string
+                        name:
+                          description: Name of the workload.
+                          type: string
+                      required:
+                      - apiVersion
+                      - kind
+                      - name
+                      type: object
+                  type: object
+                rolloutID:
+                  description: >-
+                    Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the
+                    workload instead.
+                  type: string
+                strategy:
+                  description: The release strategy.
+                  properties:
+                    blueGreen:
+                      description: Blue-green release settings. Stored, but not supported.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    canary:
+                      description: Release in batches.
+                      properties:
+                        disableGenerateCanaryService:
+                          description: A traffic routing option. Stored, but has no effect on batches.
+                          type: boolean
+                        failureThreshold:
+                          description: >-
+                            How many updated Pods of a batch may be unready. Defaults to the workload's
+                            maxUnavailable.
+                          x-kubernetes-int-or-string: true
+                        patchPodTemplateMetadata:
+                          description: >-
+                            Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                            batches.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Annotations for the Pods of a canary Deployment.
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Labels for the Pods of a canary Deployment.
+                              type: object
+                          type: object
+                        steps:
+                          description: The steps, in order. Each gives the total number of updated Pods at its end.
+                          items:
+                            description: One step.
+                            properties:
+                              matches:
+                                description: Requests to route to the new Pods. Stored, but has no effect on batches.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                maxItems: 16
+                                type: array
+                              pause:
+                                description: The pause at the end of this step.
+                                properties:
+                                  duration:
+                                    description: Seconds to wait before the release continues. If unset, it waits for approval.
+                                    format: int32
+                                    minimum: 0
+                                    type: integer
+                                type: object
+                              replicas:
+                                description: Total updated Pods at the end of this step, as a number or a percentage.
+                                x-kubernetes-int-or-string: true
+                              requestHeaderModifier:
+                                description: Header changes for routed requests. Stored, but has no effect on batches.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              weight:
+                                description: Percent of the traffic; without replicas, percent of the Pods.
+                                format: int32
+                                type: integer
+                            type: object
+                            x-kubernetes-validations:
+                            - message: weight and replicas cannot be empty at the same time
+                              rule: has(self.replicas) || has(self.weight)
+                          type: array
+                        trafficRoutings:
+                          description: Traffic routing settings. Stored, but not supported.
+                          items:
+                            properties:
+                              gracePeriodSeconds:
+                                default: 3
+                                description: Seconds that a change of routes may take.
+                                format: int32
+                                type: integer
+                              service:
+                                description: Service of the stable Pods.
+                                type: string
+                            required:
+                            - service
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          type: array
+                      type: object
+                      x-kubernetes-validations:
+                      - message: The number of Canary.Steps cannot be empty
+                        rule: has(self.steps) && size(self.steps) > 0
+                    paused:
+                      description: Pauses the release.
+                      type: boolean
+                  type: object
+                  x-kubernetes-validations:
+                  - message: Canary and BlueGreen cannot both be empty
+                    rule: has(self.canary) || has(self.blueGreen)
+                  - message: Canary and BlueGreen cannot both be set
+                    rule: "!has(self.canary) || !has(self.blueGreen)"
+              required:
+              - objectRef
+              - strategy
+              type: object
+            status:
+              description: The observed state of the release.
+              nullable: true
+              properties:
+                blueGreenStatus:
+                  description: Status of a blue-green release. Stored, but not supported.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                canaryStatus:
+                  description: The current or last release. Unset before the first one.
+                  properties:
+                    canaryReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    canaryReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                    canaryRevision:
+                      description: The revision that is released.
+                      type: string
+                    currentStepIndex:
+                      description: Index of the current step, starting at 1.
+                      format: int32
+                      type: integer
+                    currentStepState:
+                      description: |-
+                        State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                        approve it.
+                      type: string
+                    finalisingStep:
+                      description: The current cleanup step at the end of a release; END when cleanup is done.
+                      type: string
+                    lastUpdateTime:
+                      description: "When the step state last changed: pauses count from it."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    message:
+                      description: The BatchRelease's status message.
+                      type: string
+                    nextStepIndex:
+                      description: Index of the next step, or -1 for none. Set another index to jump to that step.
+                      format: int32
+                      type: integer
+                    observedRolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                    observedWorkloadGeneration:
+                      description: Generation of the workload whose revision is canaryRevision.
+                      format: int64
+                      type: integer
+                    podTemplateHash:
+                      description: The label value that identifies Pods of the new revision.
+                      type: string
+                    rolloutHash:
+                      description: Hash of the plan in effect.
+                      type: string
+                    stableRevision:
+                      description: The revision before this release.
+                      type: string
+                  required:
+                  - canaryReadyReplicas
+                  - canaryReplicas
+                  - canaryRevision
+                  - currentStepState
+                  - finalisingStep
+                  - nextStepIndex
+                  - podTemplateHash
+                  type: object
+                conditions:
+                  description: Conditions such as Progressing, Succeeded and Terminating.
+                  items:
+                    description: A status condition.
+                    properties:
+                      lastTransitionTime:
+                        description: When its status last changed.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      lastUpdateTime:
+                        description: When the condition was last updated.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      message:
+                        description: A human-readable message.
+                        type: string
+                      reason:
+                        description: A machine-readable reason.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      type:
+                        description: Type of the condition.
+                        type: string
+                    required:
+                    - message
+                    - reason
+                    - status
+                    - type
+                    type: object
+                  type: array
+                history:
+                  description: The revisions that finished rolling out; `sluice undo` chooses among them.
+                  properties:
+                    attempted:
+                      description: The last new revision that was released, whether it finished or not.
+                      type: string
+                    finished:
+                      description: >-
+                        Revisions that reached all Pods and were not rolled back, newest first. The
+                        first is the stable one.
+                      items:
+                        type: string
+                      type: array
+                  type: object
+                inheritedReplicas:
+                  description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
+                  format: int32
+                  type: integer
+                message:
+                  description: A human-readable explanation of the phase.
+                  type: string
+                notices:
+                  description: The latest Events, kept so that a restarted operator can write the missing ones.
+                  items:
+                    description: An Event that had not been written yet when this status was.
+                    properties:
+                      action:
+                        description: The Event's action.
+                        type: string
+                      count:
+                        description: Position in the Event's series, from 1.
+                        format: int32
+                        type: integer
+                      event:
+                        description: >-
+                          Name of the Event. It is fixed in advance, so sending the notice twice makes
+                          one Event.
+                        type: string
+                      note:
+                        description: The Event's note.
+                        type: string
+                      reason:
+                        description: The Event's reason.
+                        type: string
+                      time:
+                        description: When it happened.
+                        format: date-time
+                        type: string
+                      warning:
+                        description: Whether the Event's type is Warning.
+                        type: boolean
+                    type: object
+                  type: array
+                observedGeneration:
+                  description: The generation that this status describes.
+                  format: int64
+                  type: integer
+                phase:
+                  description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                  type: string
+              type: object
+          required:
+          - spec
+          title: Rollout
+          type: object
+          x-kubernetes-validations:
+          - fieldPath: .spec.objectRef
+            message: Rollout 'ObjectRef' field is immutable
+            rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || !(oldSelf.status.phase in ['Progressing', 'Terminating']) || !has(oldSelf.spec.objectRef.workloadRef) || (has(self.spec.objectRef.workloadRef) && self.spec.objectRef.workloadRef.apiVersion == oldSelf.spec.objectRef.workloadRef.apiVersion && self.spec.objectRef.workloadRef.kind == oldSelf.spec.objectRef.workloadRef.kind && self.spec.objectRef.workloadRef.name == oldSelf.spec.objectRef.workloadRef.name)"
+      served: true
+      storage: false
+      subresources:
+        status: {}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    name: batchreleases.rollouts.kruise.io
+  spec:
+    conversion:
+      strategy: Webhook
+      webhook:
+        clientConfig:
+          service:
+            name: sluice-webhook
+            namespace: sluice-system
+            path: /convert
+            port: 443
+        conversionReviewVersions:
+        - v1
+    group: rollouts.kruise.io
+    names:
+      kind: BatchRelease
+      plural: batchreleases
+      singular: batchrelease
+    scope: Namespaced
+    versions:
+    - additionalPrinterColumns:
+      - jsonPath: .spec.workloadRef.kind
+        name: KIND
+        type: string
+      - jsonPath: .status.phase
+        name: PHASE
+        type: string
+      - jsonPath: .status.canaryStatus.currentBatch
+        name: BATCH
+        type: integer
+      - jsonPath: .status.canaryStatus.batchState
+        name: BATCH-STATE
+        type: string
+      - jsonPath: .spec.workloadRef.apiVersion
+        name: APIVERSION
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: AGE
+        type: date
+      name: v1beta1
+      schema:
+        openAPIV3Schema:
+          description: Updates a workload batch by batch
+          properties:
+            spec:
+              description: The workload to release, and how far the release may go.
+              properties:
+                releasePlan:
+                  description: The batches.
+                  properties:
+                    batchPartition:
+                      description: >-
+                        Zero-based index of the last batch that may start. If unset, the release is
+                        finalized.
+                      format: int32
+                      type: integer
+                    batches:
+                      description: The batches, in order. Each gives the total number of updated Pods at its end.
+                      items:
+                        description: One batch.
+                        properties:
+                          canaryReplicas:
+                            description: Total updated Pods at the end of this batch, as a number or a percentage.
+                            x-kubernetes-int-or-string: true
+                        required:
+                        - canaryReplicas
+                        type: object
+                      type: array
+                    enableExtraWorkloadForCanary:
+                      description: >-
+                        Requests a canary Deployment, which is not supported. Ignored for other
+                        workload kinds.
+                      type: boolean
+                    failureThreshold:
+                      description: >-
+                        How many updated Pods of a batch may be unready. Defaults to the workload's
+                        maxUnavailable.
+                      x-kubernetes-int-or-string: true
+                    finalizingPolicy:
+                      description: WaitResume after a success, else Immediate.
+                      type: string
+                    patchPodTemplateMetadata:
+                      description: >-
+                        Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                        batches.
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations for the Pods of a canary Deployment.
+                          type: object
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels for the Pods of a canary Deployment.
+                          type: object
+                      type: object
+                    rollingStyle:
+                      description: Must be Partition; Canary and BlueGreen are not supported.
+                      type: string
+                    rolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                  type: object
+                workloadRef:
+                  description: The workload that is updated.
+                  properties:
+                    apiVersion:
+                      description: API group and version of the workload, such as apps/v1.
+                      type: string
+                    kind:
+                      description: Kind of the workload, such as Deployment.
+                      type: string
+                    name:
+                      description: Name of the workload.
+                      type: string
+                  required:
+                  - apiVersion
+                  - kind
+                  - name
+                  type: object
+              required:
+              - releasePlan
+              type: object
+            status:
+              description: The observed state of the release.
+              nullable: true
+              properties:
+                approvedReplicas:
+                  description: >-
+                    The largest batch allowed so far. Updated Pods beyond it go back to the stable
+                    revision.
+                  x-kubernetes-int-or-string: true
+                canaryStatus:
+                  description: The current batch.
+                  properties:
+                    batchReadyTime:
+                      description: When the batch became ready.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    batchState:
+                      description: Upgrading, Verifying or Ready.
+                      type: string
+                    currentBatch:
+                      description: Zero-based index of the batch.
+                      format: int32
+                      type: integer
+                    noNeedUpdateReplicas:
+                      description: In a rollback in batches, the Pods that already ran the target revision.
+                      format: int32
+                      type: integer
+                    updatedReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    updatedReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                  required:
+                  - currentBatch
+                  type: object
+                collisionCount:
+                  description: Used to name canary Deployments. Stored, but has no effect.
+                  format: int32
+                  type: integer
+                conditions:
+                  description: Conditions that report progress and problems.
+                  items:
+                    description: A status condition.
+                    properties:
+                      lastTransitionTime:
+                        description: When its status last changed.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      lastUpdateTime:
+                        description: When the condition was last updated.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      message:
+                        description: A human-readable message.
+                        type: string
+                      reason:
+                        description: A machine-readable reason.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      type:
+                        description: Type of the condition.
+                        type: string
+                    required:
+                    - message
+                    - reason
+                    - status
+                    - type
+                    type: object
+                  type: array
+                evicting:
+                  description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
+                  items:
+                    type: string
+                  type: array
+                initialReplicas:
+                  description: The workload's replicas when the release began.
+                  format: int32
+                  type: integer
+                lastEvictionTime:
+                  description: When a Pod was last evicted.
+                  format: date-time
+                  nullable: true
+                  type: string
+                lastProgressTime:
+                  description: When the batch last made progress. Unset while it is not waiting for Pods.
+                  format: date-time
+                  nullable: true
+                  type: string
+                message:
+                  description: A human-readable description of what the release is waiting for.
+                  type: string
+                notices:
+                  description: The latest Events, kept so that a restarted operator can write the missing ones.
+                  items:
+                    description: An Event that had not been written yet when this status was.
+                    properties:
+                      action:
+                        description: The Event's action.
+                        type: string
+                      count:
+                        description: Position in the Event's series, from 1.
+                        format: int32
+                        type: integer
+                      event:
+                        description: >-
+                          Name of the Event. It is fixed in advance, so sending the notice twice makes
+                          one Event.
+                        type: string
+                      note:
+                        description: The Event's note.
+                        type: string
+                      reason:
+                        description: The Event's reason.
+                        type: string
+                      time:
+                        description: When it happened.
+                        format: date-time
+                        type: string
+                      warning:
+                        description: Whether the Event's type is Warning.
+                        type: boolean
+                    type: object
+                  type: array
+                observedGeneration:
+                  description: The generation that this status describes.
+                  format: int64
+                  type: integer
+                observedReleasePlanHash:
+                  description: Hash of the plan in effect.
+                  type: string
+                observedRolloutID:
+                  description: The rolloutID that this status describes.
+                  type: string
+                observedWorkloadReplicas:
+                  description: The workload's replicas when the batch size was last computed; -1 before that.
+                  format: int32
+                  type: integer
+                phase:
+                  description: Preparing, Progressing, Finalizing or Completed.
+                  type: string
+                progressedReplicas:
+                  description: The progress, in Pods, at lastProgressTime.
+                  format: int32
+                  type: integer
+                revertsToStable:
+                  description: >-
+                    Whether stableRevision is known well enough to send surplus and superseded Pods
+                    back to it.
+                  type: boolean
+                stableRevision:
+                  description: The revision before this release.
+                  type: string
+                updateRevision:
+                  description: The revision that is released.
+                  type: string
+              type: object
+          required:
+          - spec
+          title: BatchRelease
+          type: object
+          x-kubernetes-validations:
+          - fieldPath: .spec.workloadRef
+            message: workloadRef is immutable until the BatchRelease is Completed
+            rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase == 'Completed' || !has(oldSelf.spec.workloadRef) || (has(self.spec.workloadRef) && self.spec.workloadRef.apiVersion == oldSelf.spec.workloadRef.apiVersion && self.spec.workloadRef.kind == oldSelf.spec.workloadRef.kind && self.spec.workloadRef.name == oldSelf.spec.workloadRef.name)"
+      served: true
+      storage: true
+      subresources:
+        status: {}
+    - additionalPrinterColumns:
+      - jsonPath: .spec.targetReference.workloadRef.kind
+        name: KIND
+        type: string
+      - jsonPath: .status.phase
+        name: PHASE
+        type: string
+      - jsonPath: .status.canaryStatus.currentBatch
+        name: BATCH
+        type: integer
+      - jsonPath: .status.canaryStatus.batchState
+        name: BATCH-STATE
+        type: string
+      - jsonPath: .spec.targetReference.workloadRef.apiVersion
+        name: APIVERSION
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: AGE
+        type: date
+      name: v1alpha1
+      schema:
+        openAPIV3Schema:
+          description: Updates a workload batch by batch
+          properties:
+            spec:
+              description: The workload to release, and how far the release may go.
+              properties:
+                releasePlan:
+                  description: The batches.
+                  properties:
+                    batchPartition:
+                      description: >-
+                        Zero-based index of the last batch that may start. If unset, the release is
+                        finalized.
+                      format: int32
+                      type: integer
+                    batches:
+                      description: The batches, in order. Each gives the total number of updated Pods at its end.
+                      items:
+                        description: One batch.
+                        properties:
+                          canaryReplicas:
+                            description: Total updated Pods at the end of this batch, as a number or a percentage.
+                            x-kubernetes-int-or-string: true
+                        required:
+                        - canaryReplicas
+                        type: object
+                      type: array
+                    enableExtraWorkloadForCanary:
+                      description: >-
+                        Requests a canary Deployment, which is not supported. Ignored for other
+                        workload kinds.
+                      type: boolean
+                    failureThreshold:
+                      description: >-
+                        How many updated Pods of a batch may be unready. Defaults to the workload's
+                        maxUnavailable.
+                      x-kubernetes-int-or-string: true
+                    finalizingPolicy:
+                      description: WaitResume after a success, else Immediate.
+                      type: string
+                    patchPodTemplateMetadata:
+                      description: >-
+                        Metadata for the Pods of a canary Deployment. Stored, but has no effect on
+                        batches.
+                      properties:
+                        annotations:
+                          additionalProperties:
+                            type: string
+                          description: Annotations for the Pods of a canary Deployment.
+                          type: object
+                        labels:
+                          additionalProperties:
+                            type: string
+                          description: Labels for the Pods of a canary Deployment.
+                          type: object
+                      type: object
+                    rollingStyle:
+                      description: Must be Partition; Canary and BlueGreen are not supported.
+                      type: string
+                    rolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                  type: object
+                targetReference:
+                  description: A reference to the workload.
+                  properties:
+                    workloadRef:
+                      description: The workload that is released.
+                      properties:
+                        apiVersion:
+                          description: API group and version of the workload, such as apps/v1.
+                          type: string
+                        kind:
+                          description: Kind of the workload, such as Deployment.
+                          type: string
+                        name:
+                          description: Name of the workload.
+                          type: string
+                      required:
+                      - apiVersion
+                      - kind
+                      - name
+                      type: object
+                  type: object
+              required:
+              - releasePlan
+              - targetReference
+              type: object
+            status:
+              description: The observed state of the release.
+              nullable: true
+              properties:
+                approvedReplicas:
+                  description: >-
+                    The largest batch allowed so far. Updated Pods beyond it go back to the stable
+                    revision.
+                  x-kubernetes-int-or-string: true
+                canaryStatus:
+                  description: The current batch.
+                  properties:
+                    batchReadyTime:
+                      description: When the batch became ready.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    batchState:
+                      description: Upgrading, Verifying or Ready.
+                      type: string
+                    currentBatch:
+                      description: Zero-based index of the batch.
+                      format: int32
+                      type: integer
+                    noNeedUpdateReplicas:
+                      description: In a rollback in batches, the Pods that already ran the target revision.
+                      format: int32
+                      type: integer
+                    updatedReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    updatedReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                  required:
+                  - currentBatch
+                  type: object
+                collisionCount:
+                  description: Used to name canary Deployments. Stored, but has no effect.
+                  format: int32
+                  type: integer
+                conditions:
+                  description: Conditions that report progress and problems.
+                  items:
+                    description: A status condition.
+                    properties:
+                      lastTransitionTime:
+                        description: When its status last changed.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      lastUpdateTime:
+                        description: When the condition was last updated.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      message:
+                        description: A human-readable message.
+                        type: string
+                      reason:
+                        description: A machine-readable reason.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      type:
+                        description: Type of the condition.
+                        type: string
+                    required:
+                    - message
+                    - reason
+                    - status
+                    - type
+                    type: object
+                  type: array
+                evicting:
+                  description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
+                  items:
+                    type: string
+                  type: array
+                initialReplicas:
+                  description: The workload's replicas when the release began.
+                  format: int32
+                  type: integer
+                lastEvictionTime:
+                  description: When a Pod was last evicted.
+                  format: date-time
+                  nullable: true
+                  type: string
+                lastProgressTime:
+                  description: When the batch last made progress. Unset while it is not waiting for Pods.
+                  format: date-time
+                  nullable: true
+                  type: string
+                message:
+                  description: A human-readable description of what the release is waiting for.
+                  type: string
+                notices:
+                  description: The latest Events, kept so that a restarted operator can write the missing ones.
+                  items:
+                    description: An Event that had not been written yet when this status was.
+                    properties:
+                      action:
+                        description: The Event's action.
+                        type: string
+                      count:
+                        description: Position in the Event's series, from 1.
+                        format: int32
+                        type: integer
+                      event:
+                        description: >-
+                          Name of the Event. It is fixed in advance, so sending the notice twice makes
+                          one Event.
+                        type: string
+                      note:
+                        description: The Event's note.
+                        type: string
+                      reason:
+                        description: The Event's reason.
+                        type: string
+                      time:
+                        description: When it happened.
+                        format: date-time
+                        type: string
+                      warning:
+                        description: Whether the Event's type is Warning.
+                        type: boolean
+                    type: object
+                  type: array
+                observedGeneration:
+                  description: The generation that this status describes.
+                  format: int64
+                  type: integer
+                observedReleasePlanHash:
+                  description: Hash of the plan in effect.
+                  type: string
+                observedRolloutID:
+                  description: The rolloutID that this status describes.
+                  type: string
+                observedWorkloadReplicas:
+                  description: The workload's replicas when the batch size was last computed; -1 before that.
+                  format: int32
+                  type: integer
+                phase:
+                  description: Preparing, Progressing, Finalizing or Completed.
+                  type: string
+                progressedReplicas:
+                  description: The progress, in Pods, at lastProgressTime.
+                  format: int32
+                  type: integer
+                revertsToStable:
+                  description: >-
+                    Whether stableRevision is known well enough to send surplus and superseded Pods
+                    back to it.
+                  type: boolean
+                stableRevision:
+                  description: The revision before this release.
+                  type: string
+                updateRevision:
+                  description: The revision that is released.
+                  type: string
+              type: object
+          required:
+          - spec
+          title: BatchRelease
+          type: object
+          x-kubernetes-validations:
+          - fieldPath: .spec.targetReference
+            message: workloadRef is immutable until the BatchRelease is Completed
+            rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase == 'Completed' || !has(oldSelf.spec.targetReference.workloadRef) || (has(self.spec.targetReference.workloadRef) && self.spec.targetReference.workloadRef.apiVersion == oldSelf.spec.targetReference.workloadRef.apiVersion && self.spec.targetReference.workloadRef.kind == oldSelf.spec.targetReference.workloadRef.kind && self.spec.targetReference.workloadRef.name == oldSelf.spec.targetReference.workloadRef.name)"
+      served: true
+      storage: false
+      subresources:
+        status: {}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    name: rollouthistories.rollouts.kruise.io
+  spec:
+    group: rollouts.kruise.io
+    names:
+      kind: RolloutHistory
+      plural: rollouthistories
+      singular: rollouthistory
+    scope: Namespaced
+    versions:
+    - name: v1alpha1
+      schema:
+        openAPIV3Schema:
+          description: The record of one release of a Rollout
+          properties:
+            spec:
+              description: Snapshots from the start of the release.
+              properties:
+                rollout:
+                  description: The Rollout.
+                  properties:
+                    data:
+                      description: The spec at the start of the release.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    name:
+                      description: Name of the Rollout.
+                      type: string
+                    rolloutID:
+                      description: Id of the release.
+                      type: string
+                  required:
+                  - name
+                  - rolloutID
+                  type: object
+                service:
+                  description: The Service, where traffic was routed.
+                  properties:
+                    data:
+                      description: The spec at the start of the release.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    name:
+                      description: Name of the object.
+                      type: string
+                  required:
+                  - name
+                  type: object
+                trafficRouting:
+                  description: The objects that routed the traffic.
+                  properties:
+                    httpRoute:
+                      description: An HTTPRoute.
+                      properties:
+                        data:
+                          description: The spec at the start of the release.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        name:
+                          description: Name of the object.
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    ingress:
+                      description: An Ingress.
+                      properties:
+                        data:
+                          description: The spec at the start of the release.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        name:
+                          description: Name of the object.
+                          type: string
+                      required:
+                      - name
+                      type: object
+                  type: object
+                workload:
+                  description: The workload.
+                  properties:
+                    apiVersion:
+                      description: API group and version of the workload, such as apps/v1.
+                      type: string
+                    data:
+                      description: The spec at the start of the release.
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    kind:
+                      description: Kind of the workload, such as Deployment.
+                      type: string
+                    name:
+                      description: Name of the workload.
+                      type: string
+                  required:
+                  - name
+                  type: object
+              type: object
+            status:
+              description: How the release ended.
+              nullable: true
+              properties:
+                canarySteps:
+                  description: The Pods of each step.
+                  items:
+                    description: One step of the release.
+                    properties:
+                      canaryStepIndex:
+                        description: Index of the step, starting at 1.
+                        format: int32
+                        type: integer
+                      pods:
+                        description: The Pods that the step updated.
+                        items:
+                          description: One Pod.
+                          properties:
+                            ip:
+                              description: IP address of the Pod.
+                              type: string
+                            name:
+                              description: Name of the Pod.
+                              type: string
+                            nodeName:
+                              description: The Node that the Pod ran on.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
+                  type: array
+                phase:
+                  description: Empty or completed.
+                  type: string
+              type: object
+          required:
+          - spec
+          title: RolloutHistory
+          type: object
+      served: true
+      storage: true
+      subresources:
+        status: {}

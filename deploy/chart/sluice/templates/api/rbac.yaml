@@ -1,0 +1,32 @@
+{{- if .Values.api.enabled }}
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "sluice.metadata" (list $ "api" "sluice-api") | nindent 2 }}
+automountServiceAccountToken: false
+{{- if not .Values.api.kubeconfigSecret }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sluice-api
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+rules:
+- {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts/status], verbs: [patch]}
+- {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [apps], resources: [statefulsets, replicasets, controllerrevisions], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: sluice-api
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sluice-api}
+subjects:
+- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote .Release.Namespace }}}
+{{- end }}
+{{- end }}

@@ -1,0 +1,89 @@
+{{- $allow := .Values.callback.allow | default list }}
+{{- if .Values.api.enabled }}
+{{- $allow = append $allow (include "sluice.callbackUrl" . | urlParse).host }}
+{{- end }}
+{{- $env := dict
+  "SLUICE_WEBHOOK_BIND_ADDRESS" (print ":" .Values.webhook.port)
+  "SLUICE_WEBHOOK_OWNER" "sluice"
+  "SLUICE_LOG_LEVEL" .Values.log.level
+  "SLUICE_LOG_FORMAT" .Values.log.format
+  "SLUICE_CLUSTER_NAME" .Values.clusterName
+  "SLUICE_SLACK_EDITS_PER_MINUTE" (and .Values.slack.existingSecret .Values.slack.editsPerMinute)
+  "SLUICE_CONSUL_HTTP_ADDR" .Values.consul.address
+  "SLUICE_BAPI_ALLOW" (join "," $allow)
+}}
+{{- /* Secrets are files, so that the operator sees them change. */}}
+{{- $files := list }}
+{{- range list
+  (dict "secret" .Values.slack.existingSecret "key" "token" "path" "slack-token" "env" "SLUICE_SLACK_TOKEN_FILE")
+  (dict "secret" .Values.consul.existingSecret "key" "token" "path" "consul-token" "env" "SLUICE_CONSUL_TOKEN_FILE")
+  (dict "secret" .Values.consul.caSecret "key" "ca.crt" "path" "consul-ca.crt" "env" "SLUICE_CONSUL_CA_FILE")
+  (dict "secret" .Values.callback.existingSecret "key" "secret" "path" "callback-secret" "env" "SLUICE_BEDROCK_SECRET_FILE")
+}}
+{{- if .secret }}
+{{- $files = append $files (dict "secret" (dict "name" .secret "items" (list (pick . "key" "path")))) }}
+{{- $_ := set $env .env (print "/etc/sluice/secrets/" .path) }}
+{{- end }}
+{{- end }}
+{{- if and $allow (not .Values.callback.existingSecret) }}
+{{- $files = append $files (dict "serviceAccountToken" (dict "audience" "sluice-api" "path" "callback-token")) }}
+{{- $_ := set $env "SLUICE_BEDROCK_TOKEN_FILE" "/etc/sluice/secrets/callback-token" }}
+{{- end }}
+{{- $volumes := .Values.extraVolumes | default list }}
+{{- $mounts := .Values.extraVolumeMounts | default list }}
+{{- if $files }}
+{{- $volumes = append $volumes (dict "name" "secrets" "projected" (dict "sources" $files)) }}
+{{- $mounts = append $mounts (dict "name" "secrets" "mountPath" "/etc/sluice/secrets" "readOnly" true) }}
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "sluice.metadata" (list $ "operator" (include "sluice.fullname" .)) | nindent 2 }}
+spec:
+  replicas: {{ .Values.replicaCount }}
+  selector:
+    matchLabels: {{- include "sluice.selector" "operator" | nindent 6 }}
+  strategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  template:
+    metadata:
+      labels: {{- include "sluice.labels" (list $ "operator" .Values.podLabels) | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      serviceAccountName: sluice
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- include "sluice.pod" . | nindent 6 }}
+      {{- range $field, $value := pick .Values "priorityClassName" "affinity" "topologySpreadConstraints" }}
+      {{- with $value }}
+      {{ $field }}: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      {{- with $volumes }}
+      volumes: {{- toYaml . | nindent 6 }}
+      {{- end }}
+      containers:
+      - name: operator
+        {{- include "sluice.container" . | nindent 8 }}
+        command: [/sluice, operator]
+        # Guides for OpenKruise Rollouts replace one of these five by its index. So the gates are at
+        # index 1, the others repeat defaults, and all settings come from the environment.
+        args:
+        - --leader-elect
+        - --feature-gates={{ include "sluice.featureGates" . }}
+        - --health-probe-bind-address=:8081
+        - --metrics-bind-address=:8080
+        - --shutdown-timeout=20s
+        {{- with .Values.extraArgs }}{{ toYaml . | nindent 8 }}{{ end }}
+        env:
+        {{- include "sluice.env" $env | trim | nindent 8 }}
+        {{- with .Values.extraEnv }}{{ toYaml . | nindent 8 }}{{ end }}
+        ports:
+        - {name: metrics, containerPort: 8080, protocol: TCP}
+        - {name: health, containerPort: 8081, protocol: TCP}
+        - {name: webhook, containerPort: {{ .Values.webhook.port }}, protocol: TCP}
+        resources: {{- toYaml .Values.resources | nindent 10 }}
+        {{- with $mounts }}
+        volumeMounts: {{- toYaml . | nindent 8 }}
+        {{- end }}

@@ -1,0 +1,203 @@
+# Made by `cargo xtask generate`; do not edit.
+
+image:
+  # No image is published: build one with `cargo xtask image`.
+  repository: sluice
+  # Defaults to the chart's appVersion.
+  tag: ""
+  # Always, IfNotPresent or Never.
+  pullPolicy: IfNotPresent
+
+# Secrets for pulling the image, as `- name: NAME`.
+imagePullSecrets: []
+
+# The name of the operator's Deployment. Other names are fixed: a cluster has one Sluice.
+fullnameOverride: ""
+
+# One replica leads; all answer the webhook.
+replicaCount: 2
+
+rollout:
+  # As in AdvancedDeployment=true,MinReadySecondsStrategy=true.
+  featureGates: ""
+
+# This cluster's name in Slack, callbacks and bedrock.yaml.
+clusterName: ""
+
+log:
+  # error, warn, info, debug or trace.
+  level: info
+  # text or json.
+  format: text
+
+webhook:
+  # Use 10250 on private GKE clusters, whose firewall blocks other ports.
+  port: 9443
+
+crds:
+  # Install and upgrade the CRDs.
+  enabled: true
+  # Keep the CRDs at uninstall. Deleting them deletes every rollout.
+  keep: true
+
+slack:
+  # A Secret whose key `token` is the bot token. Turns Slack on.
+  existingSecret: ""
+  # This cluster's share of the Slack app's 50 edits a minute.
+  editsPerMinute: 50
+
+consul:
+  # As in https://consul.example.org:8501. Turns Consul on.
+  address: ""
+  # A Secret whose key `token` is the ACL token.
+  existingSecret: ""
+  # A Secret whose key `ca.crt` verifies Consul's certificate.
+  caSecret: ""
+
+callback:
+  # The hosts that callbacks may go to. This chart's release API is added.
+  allow: []
+  # A Secret whose key `secret` signs callbacks. Without it they carry a ServiceAccount token.
+  existingSecret: ""
+
+serviceAccount:
+  # Annotations of the operator's ServiceAccount.
+  annotations: {}
+
+# Labels of all objects except the CRDs.
+commonLabels: {}
+
+# Labels of all Pods.
+podLabels: {}
+
+# Annotations of all Pods.
+podAnnotations: {}
+
+# Meets the Pod Security Standard `restricted`.
+podSecurityContext:
+  runAsGroup: 65532
+  runAsNonRoot: true
+  runAsUser: 65532
+  seccompProfile:
+    type: RuntimeDefault
+
+# The same, for containers.
+securityContext:
+  allowPrivilegeEscalation: false
+  capabilities:
+    drop:
+    - ALL
+  readOnlyRootFilesystem: true
+
+# No CPU limit: a throttled operator renews its Lease too late.
+resources:
+  limits:
+    memory: 512Mi
+  requests:
+    cpu: 50m
+    memory: 64Mi
+
+# While the operator is down, managed workloads cannot be changed.
+priorityClassName: system-cluster-critical
+
+# For all Pods.
+nodeSelector: {}
+
+# For all Pods.
+tolerations: []
+
+# For the operator's Pods.
+affinity: {}
+
+# For the operator's Pods.
+topologySpreadConstraints:
+- labelSelector:
+    matchLabels:
+      app.kubernetes.io/component: operator
+      app.kubernetes.io/name: sluice
+  maxSkew: 1
+  topologyKey: kubernetes.io/hostname
+  whenUnsatisfiable: ScheduleAnyway
+
+# More flags of `sluice operator`.
+extraArgs: []
+
+# More environment variables of the operator.
+extraEnv: []
+
+# More volumes of the operator.
+extraVolumes: []
+
+# Where to mount them.
+extraVolumeMounts: []
+
+podDisruptionBudget:
+  # Let a drain take one replica at a time.
+  enabled: true
+
+networkPolicy:
+  # Close all ports that Sluice does not serve, and limit who may use the others.
+  enabled: false
+  # The peers that may scrape metrics; empty allows all.
+  metricsFrom: []
+  # The peers that may use the release API, besides the operator; empty allows all.
+  apiFrom: []
+
+serviceMonitor:
+  # Needs the Prometheus Operator.
+  enabled: false
+  # Time between scrapes.
+  interval: 30s
+  # Labels that your Prometheus selects.
+  additionalLabels: {}
+
+podMonitor:
+  # An alternative to serviceMonitor.
+  enabled: false
+  # Time between scrapes.
+  interval: 30s
+  # Labels that your Prometheus selects.
+  additionalLabels: {}
+
+prometheusRule:
+  # Install monitoring/alerts.yaml.
+  enabled: false
+  # Labels that your Prometheus selects.
+  additionalLabels: {}
+
+dashboard:
+  # Install monitoring/dashboard.json as a ConfigMap for Grafana's sidecar.
+  enabled: false
+
+api:
+  # Install the release API and page.
+  enabled: false
+  # More than one needs PostgreSQL.
+  replicaCount: 1
+  # The address that people use, as in https://releases.example.org.
+  url: ""
+  # The settings file: stages, clusters and access. `access` is required.
+  settings: {}
+  # A Secret for the files that the settings name, mounted at /etc/sluice/secrets.
+  existingSecret: ""
+  # A Secret with one kubeconfig per cluster. Without it the API releases to this cluster.
+  kubeconfigSecret: ""
+  postgres:
+    # A Secret whose key `url` is a postgres:// URL. Without it the API uses SQLite.
+    existingSecret: ""
+  persistence:
+    # Of the SQLite volume, which is kept at uninstall.
+    size: 1Gi
+    # Block storage: SQLite is unsafe on a network file system.
+    storageClass: ""
+  # Of the release API.
+  resources:
+    limits:
+      memory: 512Mi
+    requests:
+      cpu: 50m
+      memory: 64Mi
+  # More flags of `sluice api`.
+  extraArgs: []
+  # More environment variables of the release API.
+  extraEnv: []
