@@ -1,4 +1,4 @@
-//! The tasks of a developer: test, floors, generate, simulate, cluster.
+//! The tasks of a developer: test, floors, generate, simulate, cluster, image, dist.
 
 mod check;
 mod controlplane;
@@ -7,6 +7,7 @@ mod floors;
 mod go;
 mod guard;
 mod interrupt;
+mod package;
 mod real;
 mod run;
 mod stage;
@@ -20,18 +21,18 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask TASK
   test [--skip STAGE] [--only STAGE] [--faults] [--all]
-                       everything that must hold: format, floors, clippy, tests, doc tests, and on a real
-                       control plane, where Go is: facts, scenarios (`real`), faults, and the embedded
-                       cluster beside the real one (`differential`); --skip leaves a stage out, as in
-                       `--skip real`, and --only all others, both by the beginning of a name and as often
-                       as you like; --faults plays all faults; --all does so too, and runs
-                       `differential` even if the test clusters are unchanged since it last passed
+                       run every check (docs/testing.md lists the stages); --skip and --only take the start
+                       of a stage's name and can be repeated; --faults plays all faults; --all also runs the
+                       slow tests, the oldest Kubernetes, and `differential` even if nothing changed
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md
   generate             write the files that are made from code (CRDs, manifests); tests compare them
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags
   cluster up [ARGS...] a real control plane in target/controlplane/dev, for kubectl; ARGS as in `up -h` of
                        tests/controlplane
-  cluster down         ends it";
+  cluster down         ends it
+  image                an OCI image layout in target/image
+  dist --url URL       the release files in target/dist, to be published at URL; needs Helm
+                       both take --target TRIPLE (dist: several), --out DIR, and --binary FILE to skip the build";
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
@@ -58,6 +59,7 @@ fn run(arguments: &[OsString]) -> anyhow::Result<ExitCode> {
         ["simulate", rest @ ..] => return stage::forward(&["simulation"], rest),
         ["cluster", "up", flags @ ..] => controlplane::up(flags)?,
         ["cluster", "down"] => controlplane::down()?,
+        [task @ ("image" | "dist"), flags @ ..] => package::run(task, flags)?,
         ["floors"] => {
             floors::check()?;
             println!("the floors hold");
