@@ -52,11 +52,14 @@ const STAGES: &[(&str, Work)] = &[
     ("facts", Work::With(go::facts)),
     ("real", Work::With(real::stage)),
     ("faults", Work::With(suite::faults)),
+    ("packaging", Work::With(suite::packaging)),
+    ("oldest", Work::With(real::oldest)),
     ("differential", Work::With(differential::stage)),
 ];
 
 /// Those that begin with a program in Go, which is built beside whatever comes first.
-const ON_CONTROL_PLANE: &[&str] = &["build", "go", "facts", "real", "faults", "differential"];
+const ON_CONTROL_PLANE: &[&str] =
+    &["build", "go", "facts", "real", "faults", "packaging", "oldest", "differential"];
 
 /// Everything is built before anything is run, so that tests have the machine to themselves.
 fn build(run: &mut Run) -> Result<Ending, String> {
@@ -121,6 +124,7 @@ pub(crate) fn chosen(flags: &[&str]) -> anyhow::Result<ExitCode> {
     interrupt::listen()?;
     let digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
     let mut run = Run::new(choice.all_faults, choice.forces("differential"), digest);
+    run.all = choice.all;
     let code = stages(&choice, &mut run);
     run.stop();
     let Run { tally, .. } = run;
@@ -177,7 +181,7 @@ fn one(work: &Work, run: &mut Run) -> Result<Ending, String> {
     match work {
         Work::Own(check) => check().map_err(words)?,
         Work::Cargo(arguments) => {
-            let outcome = stage::run(stage::cargo().args(*arguments), Output::Held);
+            let outcome = stage::run(stage::cargo().args(*arguments).envs(run.env()), Output::Held);
             let Outcome { success, output, tally } = outcome.map_err(words)?;
             run.tally.passed += tally.passed;
             run.tally.failed += tally.failed;
@@ -212,6 +216,8 @@ mod tests {
             "facts",
             "real",
             "faults",
+            "packaging",
+            "oldest",
             "differential",
         ];
         check(&[], &all);

@@ -19,6 +19,8 @@ pub(crate) struct Run {
     pub(crate) tally: Tally,
     /// Whether every play of faults is asked for.
     pub(crate) all_faults: bool,
+    /// Whether the slow tests run too.
+    pub(crate) all: bool,
     /// Whether 'differential' runs even if nothing has changed.
     pub(crate) force_differential: bool,
     /// Of the test clusters' sources, taken before anything is built from them.
@@ -32,6 +34,11 @@ pub(crate) struct Run {
 impl Run {
     pub(crate) fn new(all_faults: bool, force_differential: bool, digest: String) -> Self {
         Self { all_faults, force_differential, digest, ..Self::default() }
+    }
+
+    /// The environment of every test.
+    pub(crate) fn env(&self) -> Option<(&'static str, &'static str)> {
+        self.all.then_some(("SLUICE_TEST_ALL", "1"))
     }
 
     /// Begins to build the control plane's program, beside whatever comes first.

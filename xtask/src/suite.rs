@@ -26,6 +26,16 @@ pub(crate) fn faults(run: &mut Run) -> Result<Ending, String> {
     })
 }
 
+/// The stage 'packaging': the chart is installed, upgraded and removed.
+pub(crate) fn packaging(run: &mut Run) -> Result<Ending, String> {
+    on_control_plane(run, "packaging", |run, program, _| {
+        let mut test = at_home(&run.built()?.packaging, "crates/cli");
+        // They mostly wait.
+        test.args(["lifecycle::", "--test-threads=4"]).env("SLUICE_CONTROLPLANE", program);
+        Ok((test, Output::Held))
+    })
+}
+
 /// A program of tests as cargo runs it.
 pub(crate) fn at_home(program: &Path, package: &str) -> Command {
     let mut command = Command::new(program);
@@ -45,7 +55,9 @@ pub(crate) fn on_control_plane(
     };
     run.built()?;
     let directory = run.directory(name)?;
-    let (command, shown) = command(run, &program, &directory)?;
+    let (mut command, shown) = command(run, &program, &directory)?;
+    // The API server's CPU bounds these stages: trade memory for fewer garbage collections.
+    command.envs(run.env()).env("GOGC", "400");
     let outcome = stage::run(&command, shown).map_err(|error| format!("{error:#}"))?;
     let Outcome { success, output, tally } = outcome;
     run.tally.passed += tally.passed;

@@ -16,6 +16,8 @@ pub(crate) struct Built {
     pub(crate) scenarios: PathBuf,
     /// Faults on a real control plane.
     pub(crate) faults: PathBuf,
+    /// The chart on a real control plane.
+    pub(crate) packaging: PathBuf,
     /// The embedded cluster beside a real one: requests, workloads, sessions of `kubectl`.
     pub(crate) beside: [PathBuf; 3],
 }
@@ -71,6 +73,7 @@ fn found(messages: &str) -> anyhow::Result<Built> {
         sluice: binary.context("cargo built no binary `sluice`")?,
         scenarios: test("tests/scenarios/tests/real.rs")?,
         faults: test("tests/scenarios/tests/faults/main.rs")?,
+        packaging: test("crates/cli/tests/packaging/main.rs")?,
         beside: [
             test("tests/differential/tests/live.rs")?,
             test("tests/differential/tests/workloads.rs")?,
@@ -96,12 +99,14 @@ mod tests {
             r#"{"target":{"kind":["test"],"name":"kubectl","src_path":"/w/tests/differential/tests/kubectl.rs"},"profile":{"test":true},"executable":"/t/kubectl-6"}"#,
             r#"{"target":{"kind":["test"],"name":"faults","src_path":"/w/crates/simcluster/tests/faults.rs"},"profile":{"test":true},"executable":"/t/faults-6"}"#,
             r#"{"target":{"kind":["test"],"name":"wire","src_path":"/w/crates/cluster/tests/wire/main.rs"},"profile":{"test":true},"executable":"/t/wire-5"}"#,
+            r#"{"target":{"kind":["test"],"name":"packaging","src_path":"/w/crates/cli/tests/packaging/main.rs"},"profile":{"test":true},"executable":"/t/packaging-7"}"#,
             r#"{"reason":"build-finished","success":true}"#,
         ];
         let expect = Built {
             sluice: "/t/sluice".into(),
             scenarios: "/t/real-2".into(),
             faults: "/t/faults-3".into(),
+            packaging: "/t/packaging-7".into(),
             beside: ["/t/live-4".into(), "/t/workloads-5".into(), "/t/kubectl-6".into()],
         };
         assert_eq!(found(&messages.join("\n")).unwrap(), expect);

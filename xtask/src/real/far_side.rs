@@ -78,6 +78,8 @@ impl Plane {
         let log = directory.join("up.log");
         let process = controlplane::command(program, "up", &run)
             .args(["--until-eof", "--audit"])
+            // One file, so that the check of the roles sees every request.
+            .arg("--arg=kube-apiserver:--audit-log-maxsize=10000")
             .args(flags)
             .stdin(Stdio::piped())
             .stdout(File::create(&log)?)

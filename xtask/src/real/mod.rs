@@ -31,10 +31,25 @@ pub(crate) const TASK: &str = "on-a-real-control-plane";
 
 /// Runs the stage.
 pub(crate) fn stage(run: &mut Run) -> Result<Ending, String> {
-    crate::suite::on_control_plane(run, "real", |run, program, directory| {
+    on_release(run, "real", None)
+}
+
+/// The stage 'oldest': the same on the oldest supported Kubernetes.
+pub(crate) fn oldest(run: &mut Run) -> Result<Ending, String> {
+    match std::env::var_os("SLUICE_OLDEST_KUBERNETES") {
+        _ if !run.all => Ok(Ending::LeftOut("it needs --all".to_owned())),
+        None => Ok(Ending::LeftOut(r#"run `eval "$(.ci/tools --all)"` first"#.to_owned())),
+        assets => on_release(run, "oldest", assets),
+    }
+}
+
+/// `assets` is a directory with the components of another Kubernetes release.
+fn on_release(run: &mut Run, name: &str, assets: Option<OsString>) -> Result<Ending, String> {
+    crate::suite::on_control_plane(run, name, |run, program, directory| {
         let built = run.built()?.clone();
         let this = guard::this_program().map_err(|error| format!("{error:#}"))?;
         let mut task = Command::new(this);
+        task.envs(assets.map(|directory| ("KUBEBUILDER_ASSETS", directory)));
         task.arg(TASK).arg(program).arg(directory).arg(built.sluice).arg(built.scenarios);
         Ok((task, Output::Shown))
     })

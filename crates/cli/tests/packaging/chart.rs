@@ -1,0 +1,131 @@
+//! What the chart renders.
+
+use crate::shell::{Shell, items, text};
+use clap::{CommandFactory, Parser};
+use operator::manifests::{IMAGE, Install};
+use serde_json::{Value, json};
+
+const TEMPLATE: &str = "helm template sluice deploy/chart/sluice -n ops";
+const API: &str = "--set api.enabled=true,api.url=https://releases.example.org,clusterName=eu \
+                   --set api.settings.access.contact=oncall";
+
+#[derive(Parser)]
+struct Operator {
+    #[command(flatten)]
+    flags: operator::Flags,
+}
+
+fn render(shell: &Shell, flags: &str) -> Vec<Value> {
+    let yaml = shell.run(&format!("{TEMPLATE} {flags}"));
+    yaml.split("\n---\n").map(|document| serde_saphyr::from_str(document).unwrap()).collect()
+}
+
+fn find<'a>(objects: &'a [Value], kind: &str, name: &str) -> &'a Value {
+    let found = objects.iter().find(|it| it["kind"] == kind && it["metadata"]["name"] == name);
+    found.unwrap_or_else(|| panic!("no {kind} {name}"))
+}
+
+fn container(objects: &[Value]) -> &Value {
+    &find(objects, "Deployment", "sluice")["spec"]["template"]["spec"]["containers"][0]
+}
+
+fn parse(args: &Value) -> operator::Flags {
+    let args = std::iter::once("operator").chain(items(args).iter().map(text));
+    Operator::try_parse_from(args).unwrap().flags
+}
+
+#[test]
+fn the_chart_installs_what_sluice_install_does() {
+    let Some(shell) = Shell::with("helm") else { return };
+    shell.run("helm lint --strict deploy/chart/sluice");
+    let chart = render(&shell, "--set crds.keep=false,priorityClassName=");
+    let install = Install { namespace: "ops".into(), only: None, image: IMAGE.into(), crds: true };
+    let mut manifests = install.manifests();
+    manifests.retain(|object| object["kind"] != "Namespace");
+    assert_eq!(chart.len(), manifests.len());
+    for mut expected in manifests {
+        let found = find(&chart, text(&expected["kind"]), text(&expected["metadata"]["name"]));
+        let mut found = found.clone();
+        if let Some(expected) = expected.pointer_mut("/spec/template/spec/containers/0") {
+            for field in ["command", "args", "env", "imagePullPolicy"] {
+                expected[field] = container(&chart)[field].clone();
+            }
+        }
+        if found["kind"] == "ClusterRole" {
+            let rules = found["rules"].as_array_mut().unwrap();
+            rules.truncate(rules.len() - operator::permissions::OWNERSHIP.len());
+        }
+        assert_eq!(api::to_yaml(&found), api::to_yaml(&expected));
+    }
+}
+
+#[test]
+fn gates_survive_the_comma_in_set() {
+    let Some(shell) = Shell::with("helm") else { return };
+    let both = "AdvancedDeployment=true,MinReadySecondsStrategy=true";
+    for (set, gates) in [
+        (both, both),
+        (r"AdvancedDeployment=true\,MinReadySecondsStrategy=true", both),
+        // The second is what --reuse-values keeps of an earlier --set.
+        ("RolloutHistory=false,RolloutHistory=true", "RolloutHistory=false"),
+    ] {
+        let chart = render(&shell, &format!("--set rollout.featureGates='{set}'"));
+        assert_eq!(container(&chart)["args"][1], format!("--feature-gates={gates}"));
+    }
+}
+
+#[test]
+fn replacing_any_argument_with_gates_changes_only_the_gates() {
+    let Some(shell) = Shell::with("helm") else { return };
+    let args = container(&render(&shell, ""))["args"].clone();
+    let rest = |mut flags: operator::Flags| {
+        flags.feature_gates.clear();
+        format!("{flags:?}")
+    };
+    for index in 0..5 {
+        let mut patched = args.clone();
+        patched[index] = json!("--feature-gates=MinReadySecondsStrategy=true");
+        assert!(parse(&patched).gates().min_ready_seconds_strategy);
+        assert_eq!(rest(parse(&patched)), rest(parse(&args)));
+    }
+}
+
+#[test]
+fn every_option_renders_and_sets_variables_that_the_operator_reads() {
+    let Some(shell) = Shell::with("helm") else { return };
+    let flags = "--set slack.existingSecret=a,callback.existingSecret=b,networkPolicy.enabled=true \
+        --set consul.address=consul:8500,consul.existingSecret=c,consul.caSecret=d \
+        --set serviceMonitor.enabled=true,serviceMonitor.additionalLabels.release=prometheus \
+        --set prometheusRule.enabled=true,dashboard.enabled=true --kube-version 1.33.1-gke.1 \
+        --set api.postgres.existingSecret=e,api.replicaCount=2,api.kubeconfigSecret=f";
+    let chart = render(&shell, &format!("{API} {flags}"));
+    let command = Operator::command();
+    let known: Vec<_> = command.get_arguments().filter_map(|it| it.get_env()?.to_str()).collect();
+    for variable in items(&container(&chart)["env"]) {
+        assert!(known.contains(&text(&variable["name"])), "{variable}");
+    }
+    let monitor = find(&chart, "ServiceMonitor", "sluice");
+    assert_eq!(monitor["metadata"]["labels"]["release"], "prometheus");
+    assert!(find(&chart, "PrometheusRule", "sluice")["spec"]["groups"].is_array());
+    find(&chart, "ResourceQuota", "sluice-critical-pods");
+    find(&chart, "NetworkPolicy", "sluice-api");
+    assert!(chart.iter().all(|object| object["kind"] != "PersistentVolumeClaim"));
+}
+
+#[test]
+fn bad_values_are_refused_by_name() {
+    let Some(shell) = Shell::with("helm") else { return };
+    for (flags, message) in [
+        ("--set replicas=3", "replicas"),
+        ("--set rollout.webhook.port=9876", "webhook"),
+        ("--set replicaCount=two", "replicaCount"),
+        ("--set rollout.featureGates=MinReady=true", "MinReadySecondsStrategy"),
+        ("--set rollout.featureGates=RolloutHistory=true,Typo=true", "Typo"),
+        ("--set api.enabled=true", "api.settings.access"),
+        (&format!("{API} --set api.replicaCount=2"), "api.postgres.existingSecret"),
+        ("--kube-version 1.25.3", ">=1.29.0"),
+    ] {
+        let error = shell.try_run(&format!("{TEMPLATE} {flags}")).expect_err(flags);
+        assert!(error.contains(message), "{flags}: {error}");
+    }
+}

@@ -1,0 +1,93 @@
+//! A real control plane whose Service network leads to the operator's webhook on loopback.
+
+use crate::kubelet::Kubelet;
+use crate::shell::{Shell, free_address};
+use serde_json::json;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::process::{Child, Stdio};
+use std::thread;
+
+pub(crate) struct Cluster {
+    pub(crate) shell: Shell,
+    control_plane: Child,
+    kubelet: Option<Kubelet>,
+    /// Stands in for Slack and Consul, and never answers.
+    _silent: TcpListener,
+}
+
+impl Cluster {
+    /// `None` without `$SLUICE_CONTROLPLANE`.
+    pub(crate) fn start() -> Option<Self> {
+        let Some(program) = std::env::var_os("SLUICE_CONTROLPLANE") else {
+            eprintln!("skipped: SLUICE_CONTROLPLANE is not set");
+            return None;
+        };
+        let mut shell = Shell::with("helm")?;
+        shell.link("controlplane", program.as_ref());
+        shell.link("kubectl", program.as_ref());
+        for name in ["WEBHOOK", "HEALTH", "METRICS", "API"] {
+            shell.env.insert(name, free_address());
+        }
+        let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+        shell.env.insert("SILENT", format!("http://{}", silent.local_addr().unwrap()));
+        route_services(&shell);
+        let up = "exec controlplane up --dir $WORK/run --until-eof --start-up 300ms \
+            --arg kube-apiserver:--egress-selector-config-file=$WORK/egress.json \
+            --arg kube-apiserver:--service-cluster-ip-range=127.96.0.0/24 \
+            --arg kube-apiserver:--enable-admission-plugins=OwnerReferencesPermissionEnforcement \
+            >$WORK/up.log 2>&1";
+        let control_plane = shell.command(up).stdin(Stdio::piped()).spawn().unwrap();
+        let mut cluster = Self { shell, control_plane, kubelet: None, _silent: silent };
+        cluster.shell.eventually(r#"grep -E '"ready": ?true' $WORK/run/state.json"#);
+        cluster.kubelet = Some(Kubelet::start(cluster.shell.clone()));
+        Some(cluster)
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        if thread::panicking() {
+            eprintln!("{}", self.shell.try_run("tail -n 25 $WORK/*.log").unwrap_or_default());
+        }
+        drop(self.kubelet.take());
+        // Closes its input, which ends it.
+        let _ = self.control_plane.wait();
+    }
+}
+
+/// Serves the proxy through which the API server reaches Services.
+fn route_services(shell: &Shell) {
+    let socket = shell.path("egress");
+    let config = json!({
+        "apiVersion": "apiserver.k8s.io/v1beta1",
+        "kind": "EgressSelectorConfiguration",
+        "egressSelections": [{
+            "name": "cluster",
+            "connection": {"proxyProtocol": "HTTPConnect", "transport": {"uds": {"udsName": socket}}},
+        }],
+    });
+    std::fs::write(shell.path("egress.json"), config.to_string()).unwrap();
+    let (listener, webhook) = (UnixListener::bind(socket).unwrap(), shell.env["WEBHOOK"].clone());
+    thread::spawn(move || {
+        for client in listener.incoming().flatten() {
+            let webhook = webhook.clone();
+            thread::spawn(move || tunnel(&client, &webhook));
+        }
+    });
+}
+
+fn tunnel(mut client: &UnixStream, to: &str) -> io::Result<()> {
+    BufReader::new(client).lines().map_while(Result::ok).find(String::is_empty);
+    let server = TcpStream::connect(to)?;
+    client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            let _ = io::copy(&mut &*client, &mut &server);
+            server.shutdown(Shutdown::Both)
+        });
+        let _ = io::copy(&mut &server, &mut &*client);
+        client.shutdown(Shutdown::Both)
+    })
+}

@@ -1,0 +1,199 @@
+//! Install, upgrade, take-over and uninstall, as the docs have them, each in mid-release.
+
+use crate::cluster::Cluster;
+use crate::kubelet::Process;
+use crate::shell::{ROOT, Shell, free_address};
+
+const FIXTURES: &str = "crates/cli/tests/packaging/fixtures";
+const NO_WEBHOOKS: &str = "found=$(kubectl get mutatingwebhookconfigurations,\
+                           validatingwebhookconfigurations -o name); test -z \"$found\"";
+
+/// Waits until the current generation of the operator's Deployment leads.
+#[track_caller]
+fn operator_leads(shell: &Shell) {
+    shell.eventually(
+        r#"test "$(cat $WORK/operator.generation)" = "$(kubectl get deployments -A \
+            -l app.kubernetes.io/component=operator \
+            -o jsonpath='{.items[0].metadata.uid} {.items[0].metadata.generation}')"
+        curl -sS --fail-with-body $HEALTH/readyz
+        curl -sS $METRICS/metrics | grep 'sluice_leading 1'"#,
+    );
+}
+
+/// Brings the example to its first step.
+#[track_caller]
+fn begin_release(shell: &Shell) {
+    operator_leads(shell);
+    shell.eventually("kubectl apply -f examples/rollout-deployment.yaml");
+    shell.run(
+        "kubectl rollout status deployment/web --timeout=3m
+        kubectl wait rollout/web --for=jsonpath={.status.phase}=Healthy --timeout=3m
+        kubectl set image deployment/web web=web:v2",
+    );
+    waits_at(shell, 1);
+}
+
+#[track_caller]
+fn waits_at(shell: &Shell, step: u32) {
+    shell.eventually(&format!(
+        "kubectl get rollout web -o jsonpath='{{.status.currentStepIndex}} {{.status.currentStepState}}' \
+         | grep -x '{step} StepPaused'"
+    ));
+}
+
+/// The names of the Pods that run the new version.
+fn updated(shell: &Shell) -> Vec<String> {
+    let pods = shell.run("kubectl get pods -o custom-columns=:.metadata.name,:.spec..image");
+    pods.lines().filter_map(|line| Some(line.strip_suffix("web:v2")?.trim().to_owned())).collect()
+}
+
+#[track_caller]
+fn approve_first_step(shell: &Shell) {
+    shell.run("sluice approve rollout/web");
+    waits_at(shell, 2);
+    assert_eq!(updated(shell).len(), 5);
+}
+
+#[test]
+fn a_release_survives_upgrade_uninstall_and_migration_in_both_directions() {
+    let Some(mut cluster) = Cluster::start() else { return };
+    cluster.shell.env.insert("KRUISE_CHART", format!("{FIXTURES}/kruise-rollout"));
+    let shell = &cluster.shell;
+    shell.follow("install", "With Helm");
+    begin_release(shell);
+    let identity = || shell.run("kubectl get rollout web -o jsonpath={.metadata.uid}");
+    let (rollout, canary) = (identity(), updated(shell));
+    assert_eq!(canary.len(), 1);
+    shell.eventually("curl -sS $METRICS/metrics | grep 'sluice_steps_awaiting_approval 1'");
+    shell.follow("install", "Upgrading");
+
+    shell.run("helm uninstall sluice -n sluice-system");
+    shell.eventually(NO_WEBHOOKS);
+    shell.run("kubectl annotate deployment/web still=writable");
+
+    // The release now belongs to OpenKruise Rollouts, whose manager outlives its scale-down.
+    shell.run("helm install kruise-rollout $KRUISE_CHART --take-ownership --force-conflicts");
+    let renew = "while :; do kubectl apply --server-side -f - >/dev/null <<EOF
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: 71ddec2c.kruise.io, namespace: kruise-rollout}
+spec: {holderIdentity: manager, leaseDurationSeconds: 15, renewTime: '$(date -u +%FT%T.%6NZ)'}
+EOF
+sleep 2; done";
+    let manager = Process(shell.command(renew).spawn().unwrap());
+    shell.follow("migration", "Switching the manager");
+    operator_leads(shell);
+    shell.eventually("kubectl get rollout web -o yaml | grep OtherManager");
+    assert!(shell.try_run("helm uninstall kruise-rollout").unwrap_err().contains("not found"));
+    assert_eq!(updated(shell), canary);
+    drop(manager);
+    shell.eventually("! kubectl get rollout web -o yaml | grep OtherManager");
+    // Conversion reaches the new webhook.
+    shell.eventually("kubectl get rollouts.v1alpha1.rollouts.kruise.io web");
+    approve_first_step(shell);
+
+    shell.run("sluice abort rollout/web");
+    shell.eventually("sluice install --uninstall-plan");
+    shell.follow("migration", "Switching back");
+    assert_eq!(identity(), rollout);
+}
+
+#[test]
+fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
+    let Some(cluster) = Cluster::start() else { return };
+    let shell = &cluster.shell;
+    shell.run(&format!("kubectl apply -f {FIXTURES}/install-c3b40d5.json"));
+    // The release is started under today's roles, which this binary needs.
+    shell.run(
+        r#"sluice install -o json | grep '"kind":"ClusterRole","metadata"' | kubectl apply -f -"#,
+    );
+    begin_release(shell);
+    let canary = updated(shell);
+    shell.follow("install", "From manifests to Helm");
+    operator_leads(shell);
+    assert_eq!(updated(shell), canary);
+    shell.run("kubectl get crd rollouts.rollouts.kruise.io -o jsonpath={.spec} | grep notices");
+    approve_first_step(shell);
+    shell.run("sluice approve rollout/web");
+    shell.eventually("sluice install --uninstall-plan");
+    shell.follow("install", "Uninstalling");
+    shell.eventually(NO_WEBHOOKS);
+
+    shell.follow("install", "Without Helm");
+    operator_leads(shell);
+    shell.follow("install", "Removing the manifests");
+    shell.run("kubectl create namespace shop");
+    shell.follow("install", "One namespace, without an administrator");
+    operator_leads(shell);
+}
+
+const USES_MIN_READY: &str = "kubectl get deployment web -o yaml | grep original-min-ready-seconds";
+
+#[test]
+fn the_published_patch_turns_the_gate_on() {
+    let Some(cluster) = Cluster::start() else { return };
+    let shell = &cluster.shell;
+    shell.follow("install", "Under the names of OpenKruise Rollouts");
+    begin_release(shell);
+    shell.run(USES_MIN_READY);
+}
+
+#[test]
+fn gates_integrations_and_the_release_api_work_under_the_charts_roles() {
+    let Some(mut cluster) = Cluster::start() else { return };
+    let env = &mut cluster.shell.env;
+    env.insert("CONSUL_ADDRESS", env["SILENT"].clone());
+    env.insert("SLACK_TOKEN", "xoxb-test".to_owned());
+    env.insert("SLUICE_TOKEN", "not-a-secret-".repeat(3));
+    env.insert("SLUICE_SERVER", format!("http://{}", env["API"]));
+    let shell = &cluster.shell;
+    for heading in ["With Helm", "Feature gates", "Slack and Consul", "The release API"] {
+        shell.follow("install", heading);
+    }
+    begin_release(shell);
+    shell.run(USES_MIN_READY);
+
+    shell.eventually("sluice releases");
+    for (service, kind) in [("set", "StatefulSet"), ("app", "Deployment")] {
+        let bedrock = format!(
+            "images: {{main: {{dockerfile: Dockerfile}}}}
+services:
+  {service}:
+    kind: {kind}
+    containers: [{{image: main}}]
+    stages:
+      dev: {{clusters: [playground], replicas: 2, orchestration: {{phases: [50, 100]}}}}\n"
+        );
+        std::fs::write(shell.path("bedrock.yaml"), bedrock).unwrap();
+        shell.run(&format!(
+            "launch() {{ sluice launch -f $WORK/bedrock.yaml --service {service} --stage dev \
+                --yes --wait --timeout 3m --image $1; }}
+            launch main:v1
+            id=$(launch main:v2 | grep -oE '[0-9a-f-]{{36}}' | tail -1)
+            sluice releases promote $id --from-phase 50 --wait --timeout 3m"
+        ));
+    }
+    // The API accepted the operator's token.
+    shell.eventually(
+        "kubectl get statefulsetrollout set-dev -o jsonpath={.status.lastCallbackStageId} | grep .",
+    );
+}
+
+#[test]
+fn the_program_and_the_image_are_built_as_documented() {
+    // Two release builds.
+    if ["SLUICE_TEST_ALL", "SLUICE_CONTROLPLANE"].iter().any(|it| std::env::var_os(it).is_none()) {
+        return;
+    }
+    let Some(mut shell) = Shell::with("crane") else { return };
+    shell.link("kubectl", std::env::var("SLUICE_CONTROLPLANE").unwrap().as_ref());
+    shell.env.insert("REPOSITORY", format!("file://{ROOT}"));
+    shell.env.insert("CARGO_INSTALL_ROOT", shell.env["WORK"].clone());
+    shell.env.insert("REGISTRY", free_address());
+    let serve = "exec crane registry serve --address $REGISTRY 2>/dev/null";
+    let _registry = Process(shell.command(serve).spawn().unwrap());
+    shell.follow("install", "The program");
+    shell.run("cd $WORK; kubectl sluice demo --once");
+    shell.follow("install", "The image");
+    shell.run("mkdir $WORK/image; cd $WORK/image; crane export $REGISTRY/sluice:0.1.0 | tar x; ./sluice demo --once");
+}

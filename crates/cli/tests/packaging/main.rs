@@ -1,0 +1,14 @@
+//! The chart, its monitoring files, and the commands of the pages on installation and migration.
+//!
+//! The tests in `lifecycle` need a real control plane: `cargo xtask test --only packaging`.
+
+#![cfg(target_os = "linux")]
+// Real processes run in real time.
+#![allow(clippy::disallowed_methods, clippy::unwrap_used)]
+
+mod chart;
+mod cluster;
+mod kubelet;
+mod lifecycle;
+mod monitoring;
+mod shell;

@@ -1,0 +1,113 @@
+//! A user's shell in the repository, with `sluice` on its PATH.
+
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+#[derive(Clone)]
+pub(crate) struct Shell {
+    directory: Arc<tempfile::TempDir>,
+    pub(crate) env: BTreeMap<&'static str, String>,
+}
+
+impl Shell {
+    /// `None` if `program` is missing, which is an error in CI.
+    pub(crate) fn with(program: &str) -> Option<Self> {
+        if Command::new(program).arg("--help").output().is_err() {
+            assert!(std::env::var_os("CI").is_none(), "{program} is required in CI");
+            eprintln!("skipped: {program} is not on PATH");
+            return None;
+        }
+        // Short, because it will hold a socket.
+        let directory = Arc::new(tempfile::tempdir_in("/tmp").unwrap());
+        let work = directory.path().display();
+        let env = BTreeMap::from([
+            ("WORK", work.to_string()),
+            ("PATH", format!("{work}/bin:{work}:{}", std::env::var("PATH").unwrap())),
+            ("KUBECONFIG", format!("{work}/run/kubeconfig")),
+            ("KUBECACHEDIR", format!("{work}/cache")),
+            ("REGISTRY", "registry.example.org".to_owned()),
+        ]);
+        let shell = Self { directory, env };
+        shell.link("sluice", Path::new(env!("CARGO_BIN_EXE_sluice")));
+        Some(shell)
+    }
+
+    /// A path in `$WORK`.
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.directory.path().join(name)
+    }
+
+    /// Puts a program on the PATH.
+    pub(crate) fn link(&self, name: &str, program: &Path) {
+        std::os::unix::fs::symlink(program, self.path(name)).unwrap();
+    }
+
+    pub(crate) fn command(&self, script: &str) -> Command {
+        let mut bash = Command::new("bash");
+        bash.args(["-euo", "pipefail", "-c", script]).envs(&self.env).current_dir(ROOT);
+        bash
+    }
+
+    /// The script's standard output, or all of its output if it fails.
+    pub(crate) fn try_run(&self, script: &str) -> Result<String, String> {
+        let output = self.command(script).output().unwrap();
+        let stdout = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+        match output.status.success() {
+            true => Ok(stdout),
+            false => Err(format!("{stdout}\n{}", String::from_utf8_lossy(&output.stderr))),
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn run(&self, script: &str) -> String {
+        match self.try_run(script) {
+            Ok(output) => output,
+            Err(output) => panic!("{script}\n{output}"),
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn json(&self, script: &str) -> Value {
+        serde_json::from_str(&self.run(script)).unwrap()
+    }
+
+    /// Repeats the script until it succeeds.
+    #[track_caller]
+    pub(crate) fn eventually(&self, script: &str) {
+        let deadline = Instant::now() + Duration::from_secs(180);
+        while let Err(output) = self.try_run(script) {
+            assert!(Instant::now() < deadline, "{script}\n{output}");
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+
+    /// Runs the `sh` blocks under a heading of a page in `docs/`, as written.
+    #[track_caller]
+    pub(crate) fn follow(&self, page: &str, heading: &str) -> String {
+        let text = std::fs::read_to_string(format!("{ROOT}/docs/{page}.md")).unwrap();
+        let (_, rest) = text.split_once(&format!("## {heading}\n")).expect(heading);
+        let blocks = rest.split("\n##").next().unwrap().split("```sh\n").skip(1);
+        let script: String = blocks.filter_map(|block| block.split("```").next()).collect();
+        assert!(!script.is_empty(), "{heading} has no commands");
+        self.run(&script)
+    }
+}
+
+pub(crate) fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+pub(crate) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// A loopback address that nobody listens on.
+pub(crate) fn free_address() -> String {
+    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+}
