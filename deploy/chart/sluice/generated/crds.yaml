@@ -656,8 +656,72 @@ items:
                       description: Version of the application.
                       type: string
                   type: object
+                callbacks:
+                  description: The callbacks that are still to be sent, and the newest one.
+                  items:
+                    description: One result and its delivery.
+                    properties:
+                      bapiUrl:
+                        description: The receiver.
+                        type: string
+                      error:
+                        description: Why the last attempt failed.
+                        type: string
+                      report:
+                        description: The status when the rollout ended.
+                        properties:
+                          percent:
+                            description: The requested percentage.
+                            format: int64
+                            type: integer
+                          phase:
+                            description: RolloutDone or RolloutFailed.
+                            enum:
+                            - RolloutPending
+                            - RolloutInProgress
+                            - RolloutPaused
+                            - RolloutDone
+                            - RolloutFailed
+                            - null
+                            nullable: true
+                            type: string
+                          reason:
+                            description: The explanation of the phase.
+                            type: string
+                          replicas:
+                            description: Desired number of Pods.
+                            format: int64
+                            type: integer
+                          rolloutIdentity:
+                            description: The rollout's identity.
+                            type: string
+                          updateRevision:
+                            description: The revision that was rolled out.
+                            type: string
+                          updatedReplicas:
+                            description: Pods that ran the update revision.
+                            format: int64
+                            type: integer
+                        type: object
+                      stageId:
+                        description: The stage that the result belongs to.
+                        type: string
+                      state:
+                        description: Pending, Delivered or Abandoned.
+                        enum:
+                        - Pending
+                        - Delivered
+                        - Abandoned
+                        type: string
+                      time:
+                        description: When the callback was queued.
+                        format: date-time
+                        nullable: true
+                        type: string
+                    type: object
+                  type: array
                 conditions:
-                  description: Progressing, Available, Blocked, Leaked, NotGated.
+                  description: Progressing, Available, Blocked, Leaked, NotGated, NotCalledBack.
                   items:
                     description: A status condition.
                     properties:
@@ -680,7 +744,7 @@ items:
                         description: True, False or Unknown.
                         type: string
                       type:
-                        description: Progressing, Available, Blocked, Leaked or NotGated.
+                        description: The type of the condition.
                         type: string
                     required:
                     - status
