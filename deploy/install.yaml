@@ -1,5 +1,6 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.1.0 from deploy/Dockerfile, or name yours with --image.
+# No image is published: build sluice:0.1.0 with `cargo xtask image`, or name yours with --image.
+# Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
 kind: Namespace
@@ -38,6 +39,7 @@ rules:
   verbs:
   - list
   - watch
+  - patch
 - apiGroups:
   - bedrock.operator.slack.com
   resources:
@@ -114,6 +116,7 @@ rules:
   resources:
   - replicasets
   verbs:
+  - get
   - list
   - watch
   - create
@@ -132,6 +135,7 @@ rules:
   resources:
   - controllerrevisions
   verbs:
+  - get
   - list
   - watch
 - apiGroups:
@@ -227,6 +231,13 @@ rules:
   verbs:
   - create
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resourceNames:

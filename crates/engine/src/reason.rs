@@ -34,6 +34,8 @@ names!(
         Completed,
         /// No progress for `progressDeadlineSeconds`.
         ProgressDeadlineExceeded,
+        /// `onFailure: RollBack` has restored the stable revision.
+        RolledBack,
         /// Somebody deleted the StatefulSet.
         StatefulSetDeleted,
         /// The API server refuses the StatefulSet.
@@ -56,6 +58,8 @@ names!(
         EvictionRefused,
         /// The API server is overloaded.
         ApiServerBusy,
+        /// Service discovery has not answered the first query yet.
+        WaitingForDiscovery,
         /// Service discovery cannot be reached.
         DiscoveryUnreachable,
         /// A service that was seen in this rollout is gone from service discovery.
@@ -155,6 +159,20 @@ impl Reason {
     /// Whether a block usually clears by itself, and so may come and go with every Pod.
     pub(crate) fn is_transient(self) -> bool {
         matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
+    }
+
+    /// Whether a block lasts until somebody changes an object, so that waiting is pointless.
+    pub fn needs_person(self) -> bool {
+        matches!(
+            self,
+            Self::BudgetNeverAllows
+                | Self::AmbiguousBudget
+                | Self::OwnedByAnother
+                | Self::CannotHold
+                | Self::HoldLost
+                | Self::LeakFound
+                | Self::WorkloadPaused
+        )
     }
 
     /// Whether Pods are due for an update and something outside the rollout prevents it.

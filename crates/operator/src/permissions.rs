@@ -32,9 +32,9 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "bedrock.operator.slack.com",
         resource: "statefulsetrollouts",
-        verbs: &["list", "watch"],
+        verbs: &["list", "watch", "patch"],
         name: None,
-        why: "read the spec, which the operator never writes",
+        why: "read the spec; with `onFailure: RollBack`, restore the stable template",
     },
     Rule {
         group: "bedrock.operator.slack.com",
@@ -112,9 +112,9 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "apps",
         resource: "replicasets",
-        verbs: &["list", "watch", "create", "patch"],
+        verbs: &["get", "list", "watch", "create", "patch"],
         name: None,
-        why: "track a Deployment's progress and scale it batch by batch",
+        why: "track a Deployment's progress and scale it batch by batch; read the stable template",
     },
     Rule {
         group: "apps",
@@ -126,10 +126,10 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "apps",
         resource: "controllerrevisions",
-        verbs: &["list", "watch"],
+        verbs: &["get", "list", "watch"],
         name: None,
         why: "find a DaemonSet's revisions, which its status omits; check that a stable revision \
-              still exists",
+              still exists, and read its template",
     },
     Rule {
         group: "apps",
@@ -217,6 +217,13 @@ pub const SERVED: &[Rule] = &[
         verbs: &["create", "patch"],
         name: None,
         why: "write Events and count their repeats",
+    },
+    Rule {
+        group: "",
+        resource: "events",
+        verbs: &["list", "watch"],
+        name: None,
+        why: "quote warnings: a failing probe or mount, a Pod that cannot be created",
     },
 ];
 
@@ -309,6 +316,31 @@ pub const REGISTRATION: &[Rule] = &[
     },
 ];
 
+/// Cluster-scoped rules for `--webhook-owner`, which the chart sets.
+pub const OWNERSHIP: &[Rule] = &[
+    Rule {
+        group: "rbac.authorization.k8s.io",
+        resource: "clusterroles",
+        verbs: &["get"],
+        name: Some(crate::manifests::NAME),
+        why: "make it the owner of the webhook configurations, so that they go at uninstall",
+    },
+    Rule {
+        group: "admissionregistration.k8s.io",
+        resource: "validatingwebhookconfigurations",
+        verbs: &["delete"],
+        name: Some(registration::NAME),
+        why: "set its owner where OwnerReferencesPermissionEnforcement is on",
+    },
+    Rule {
+        group: "admissionregistration.k8s.io",
+        resource: "mutatingwebhookconfigurations",
+        verbs: &["delete"],
+        name: Some(registration::NAME),
+        why: "the same",
+    },
+];
+
 impl Rule {
     /// An item of `rules` of a Role or ClusterRole.
     pub(crate) fn written(&self) -> Value {
@@ -331,7 +363,7 @@ mod tests {
     #[test]
     fn every_rule_has_a_line_in_the_docs() {
         let docs = include_str!("../../../docs/install.md");
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION].concat() {
+        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let resource = match rule.group {
                 "" => rule.resource.to_owned(),
                 group => format!("{} ({group})", rule.resource),
@@ -344,7 +376,7 @@ mod tests {
 
     #[test]
     fn no_rule_holds_for_everything() {
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION].concat() {
+        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");
             assert!(!rule.verbs.iter().any(|verb| all(verb)), "{rule:?}");

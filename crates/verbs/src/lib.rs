@@ -7,13 +7,17 @@
 //! | --- | --- |
 //! | resolve `web` or `deployment/web` | [`name`], [`find`] |
 //! | read rollouts | [`list`], [`view`], [`history`] |
+//! | find the cause and the way out | [`diagnosis`], [`commands`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
 //!
 //! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
 //! BatchRelease that no Rollout owns.
 
+pub mod activity;
 pub mod change;
+pub mod commands;
+pub mod diagnosis;
 mod error;
 pub mod facts;
 pub mod find;

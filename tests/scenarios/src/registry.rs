@@ -160,6 +160,14 @@ macro_rules! with_scenarios {
                 a_channel_without_a_token_is_told_nothing_and_this_is_said,
                 a_rollout_that_names_nothing_is_told_nothing,
             }
+            consul {
+                a_pod_counts_once_it_passes_in_every_service_that_exists,
+                a_missing_permission_holds_the_rollout,
+            }
+            callback {
+                each_result_is_called_back,
+                a_failing_receiver_is_retried_and_delays_nothing,
+            }
             status {
                 the_status_has_the_published_names,
                 each_pod_has_a_row,
@@ -204,6 +212,13 @@ macro_rules! with_scenarios {
                 a_label_that_keeps_being_removed_is_reported_and_changes_are_held,
                 ending_a_release_early_is_warned_of,
                 deleting_a_hand_written_batch_release_is_warned_of,
+            }
+            causes {
+                a_stuck_rollout_says_why_pods_cannot_be_created,
+                a_statefulset_rollout_says_why_pods_cannot_be_created,
+                a_failing_probe_is_quoted,
+                a_stuck_release_rolls_back_by_itself,
+                a_failed_rollout_rolls_back_by_itself_and_stays_failed,
             }
             abort {
                 only_a_complete_abort_skips_the_webhook,
@@ -391,7 +406,7 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" | "protection" | "abort" | "kruise_versions" => &[true],
+            "admission" | "protection" | "abort" | "causes" | "kruise_versions" => &[true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" => &[false, true],
@@ -406,6 +421,7 @@ impl Scenario {
             "scaled"
                 | "surplus"
                 | "abort"
+                | "causes"
                 | "standstill"
                 | "shapes"
                 | "health"
@@ -418,6 +434,15 @@ impl Scenario {
                 | "changes"
                 | "kruise"
         )
+    }
+
+    /// Whether the operator must be connected to the fake services, or must not be. `None` if either works.
+    pub fn needs_services(&self) -> Option<bool> {
+        match self.theme {
+            "consul" | "callback" => Some(true),
+            "discovery" if self.name.contains("_without_") => Some(false),
+            _ => None,
+        }
     }
 
     /// Whether the cluster must call the admission webhook for the claim to hold.

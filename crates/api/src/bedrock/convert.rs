@@ -41,16 +41,12 @@ pub fn engine_rollout(
         identity: spec.rollout_identity().to_owned(),
         min_eviction_interval: SignedDuration::from_secs(spec.min_pod_eviction_interval_seconds()),
         progress_deadline: SignedDuration::from_secs(spec.progress_deadline_seconds()),
+        on_failure: spec.on_failure.unwrap_or_default().into(),
         unhealthy_pods: match spec.unhealthy_pods.unwrap_or_default() {
             UnhealthyPodPolicy::Report => engine::world::UnhealthyPods::Report,
             UnhealthyPodPolicy::Replace => engine::world::UnhealthyPods::Replace,
         },
-        version_leak: match spec.version_leak.unwrap_or_default() {
-            VersionLeakPolicy::Ignore => engine::front::statefulset_rollout::VersionLeak::Ignore,
-            VersionLeakPolicy::Report => engine::front::statefulset_rollout::VersionLeak::Report,
-            VersionLeakPolicy::Pause => engine::front::statefulset_rollout::VersionLeak::Pause,
-            VersionLeakPolicy::Prevent => engine::front::statefulset_rollout::VersionLeak::Prevent,
-        },
+        version_leak: spec.version_leak.unwrap_or_default().into(),
         desired_hash: desired.hash().to_owned(),
         replicas: spec.statefulset.replicas().map(narrow),
         channel: spec.channel().map(str::to_owned),
@@ -155,6 +151,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         reconcile_after: status.reconcile_after,
         last_updated: status.last_updated,
         last_callback_stage_id: status.last_callback_stage.clone(),
+        callbacks: before.map(|before| before.callbacks.clone()).unwrap_or_default(),
         build_metadata: BuildMetadata {
             branch: status.build.branch.clone(),
             commit: status.build.commit.clone(),
@@ -320,6 +317,17 @@ pub fn selector(selector: Option<&Value>) -> String {
 /// Clamps a Pod count to the range of `u32`.
 fn narrow(number: i64) -> u32 {
     u32::try_from(number.max(0)).unwrap_or(u32::MAX)
+}
+
+impl From<VersionLeakPolicy> for engine::front::statefulset_rollout::VersionLeak {
+    fn from(policy: VersionLeakPolicy) -> Self {
+        match policy {
+            VersionLeakPolicy::Ignore => Self::Ignore,
+            VersionLeakPolicy::Report => Self::Report,
+            VersionLeakPolicy::Pause => Self::Pause,
+            VersionLeakPolicy::Prevent => Self::Prevent,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use kube::CustomResourceExt;
 use serde_json::Value;
 
+mod callback;
 pub mod convert;
 pub mod desired;
 pub mod matches;
@@ -17,14 +18,15 @@ pub mod status;
 pub mod validate;
 pub mod version;
 
+pub use callback::{Callback, CallbackReport, CallbackState, queue_callback};
 pub use convert::{engine_rollout, engine_status, status};
 pub use desired::{Desired, DesiredError, OWNER_ANNOTATION, desired, update_strategy};
 pub use matches::{drift, matches};
 pub use quantity::amount;
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use spec::{
-    Bapi, NotifyLevel, ServiceDiscovery, StatefulsetRollout, StatefulsetRolloutSpec,
-    UnhealthyPodPolicy, VersionLeakPolicy,
+    Bapi, NotifyLevel, PROGRESS_DEADLINE_SECONDS, ServiceDiscovery, StatefulsetRollout,
+    StatefulsetRolloutSpec, UnhealthyPodPolicy, VersionLeakPolicy,
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{

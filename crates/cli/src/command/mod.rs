@@ -2,10 +2,12 @@
 //! and a line in [`CommandLine::run`].
 
 mod abort;
+mod adopt;
 mod api;
 mod approve;
 mod change;
 mod cluster;
+mod completion;
 mod crds;
 mod demo;
 mod describe;
@@ -24,6 +26,7 @@ mod resume;
 mod retry;
 mod status;
 mod undo;
+mod version;
 
 use clap::{Parser, Subcommand};
 
@@ -32,7 +35,7 @@ use crate::out::Out;
 
 /// How a rollout is named, as `sluice --help` shows it.
 const NAMES: &str = "\
-A rollout is named by NAME, or by TYPE/NAME if that is ambiguous:
+A rollout is named by NAME, or by TYPE/NAME or TYPE NAME if that is ambiguous:
   statefulsetrollout/NAME (ssr)            by percent
   rollout/NAME (ro)                        by steps
   deployment/NAME, statefulset/NAME, daemonset/NAME (deploy, sts, ds)
@@ -54,9 +57,11 @@ enum Command {
     List(list::ListArgs),
     Status(status::StatusArgs),
     Describe(describe::DescribeArgs),
+    #[command(visible_alias = "promote")]
     Approve(approve::ApproveArgs),
     Pause(pause::PauseArgs),
     Resume(resume::ResumeArgs),
+    #[command(visible_alias = "rollback")]
     Undo(undo::UndoArgs),
     Abort(abort::AbortArgs),
     Restart(restart::RestartArgs),
@@ -64,6 +69,7 @@ enum Command {
     History(history::HistoryArgs),
     Plan(plan::PlanArgs),
     Lint(lint::LintArgs),
+    Adopt(adopt::AdoptArgs),
     Launch(Box<launch::LaunchArgs>),
     Releases(Box<releases::ReleasesArgs>),
     Crds(crds::CrdsArgs),
@@ -73,6 +79,8 @@ enum Command {
     Api(Box<api::ApiArgs>),
     Cluster(cluster::ClusterArgs),
     Demo(demo::DemoArgs),
+    Completion(completion::CompletionArgs),
+    Version(version::VersionArgs),
 }
 
 impl CommandLine {
@@ -93,6 +101,7 @@ impl CommandLine {
             Command::History(flags) => history::run(&flags, out).await,
             Command::Plan(flags) => plan::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
+            Command::Adopt(flags) => adopt::run(&flags, out).await,
             Command::Launch(flags) => launch::run(&flags, out).await,
             Command::Releases(flags) => releases::run(&flags, out).await,
             Command::Crds(flags) => crds::run(&flags, out),
@@ -101,6 +110,8 @@ impl CommandLine {
             Command::Api(flags) => api::run(&flags, out).await,
             Command::Cluster(flags) => cluster::run(&flags, out).await,
             Command::Demo(flags) => demo::run(&flags, out).await,
+            Command::Completion(flags) => completion::run(&flags, out),
+            Command::Version(flags) => version::run(&flags, out),
         }
     }
 }
@@ -138,6 +149,9 @@ mod tests {
         for command in
             CommandLine::command().get_subcommands().filter(|one| one.get_name() != "operator")
         {
+            if command.get_name() == "completion" {
+                continue;
+            }
             let output = command.get_arguments().find(|flag| flag.get_id() == "output").unwrap();
             let values = output.get_possible_values();
             assert!(
@@ -172,7 +186,11 @@ mod tests {
         check("--help", Some(0));
         check("--version", Some(0));
         check("", Some(2));
-        check("promote tester", Some(2));
+        check("promote tester --percent 50%", None);
+        check("approve tester --percent 101", Some(2));
+        check("approve tester --percent 5 --step 1", Some(2));
+        check("rollback tester", None);
+        check("launder tester", Some(2));
         check("get", Some(2));
         check("get Bad_Name", Some(2));
         check("get pod/web", Some(2));

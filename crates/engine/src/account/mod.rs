@@ -11,10 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use crate::explain::ObjectName;
+use crate::explain::{ObjectName, PodProblem};
 use crate::inputs::{Facts, Inputs};
 use crate::world::{
-    Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
+    CreateFailure, Discovery, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid,
+    Workload,
 };
 use place::Place;
 pub use row::{PodRow, PodState};
@@ -30,6 +31,7 @@ pub struct Account<'a> {
     ordered: bool,
     /// The workload, as explanations name it.
     pub(crate) workload: ObjectName,
+    create_failure: Option<&'a CreateFailure>,
 }
 
 /// The position of one desired Pod.
@@ -131,7 +133,13 @@ impl<'a> Account<'a> {
             slot.leaked = !inputs.limits.all && leaked(inputs, slot, row);
         }
         let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
-        Self { slots, target: inputs.limits.target, ordered, workload: inputs.facts.object() }
+        Self {
+            slots,
+            target: inputs.limits.target,
+            ordered,
+            workload: inputs.facts.object(),
+            create_failure: inputs.facts.workload.create_failure.as_ref(),
+        }
     }
 
     /// How many slots match.
@@ -207,6 +215,23 @@ impl<'a> Account<'a> {
         })
     }
 
+    /// Why the Pods that the rollout waits for are not available.
+    pub(crate) fn problem(&self) -> Option<Box<PodProblem>> {
+        let worst = PodProblem::of_slot(self.worst()?);
+        if worst.is_error() {
+            return Some(worst);
+        }
+        let missing = self.slots.iter().any(|slot| slot.pod.is_none());
+        let refused = self.create_failure.filter(|_| missing).map(PodProblem::not_created);
+        // An ordered set creates no Pod above one whose probe fails, so a missing Pod is not the cause.
+        let failing = || {
+            PodProblem::worst(self.slots.iter().filter_map(Slot::updated))
+                .filter(|it| it.is_error())
+        };
+        let stuck_terminating = self.worst()?.overdue;
+        refused.or_else(failing).filter(|_| !stuck_terminating).or(Some(worst))
+    }
+
     /// The old-revision Pod that blocks the worst one: an ordered set creates no Pod until all lower ones are
     /// ready.
     pub fn locked_out_by(&self) -> Option<&Slot<'a>> {
@@ -259,7 +284,7 @@ fn slot<'a>(
     let Facts { workload, outcome, .. } = inputs.facts;
     let Place { number: ordinal, name, pod } = place;
     let available = pod.is_some_and(|pod| is_available(pod, workload, now));
-    let discovered = pod.and_then(|pod| discovered(inputs.facts.discovery, pod));
+    let discovered = pod.and_then(|pod| discovered(&inputs.facts, pod, row));
     let good = available && discovered != Some(false);
     let state = state(context, pod, row, available, good);
     let announced = pod.is_some_and(|pod| {
@@ -354,9 +379,15 @@ pub fn is_available(pod: &Pod, workload: &Workload, now: Timestamp) -> bool {
         && pod.ready_since.is_some_and(|since| now.duration_since(since) >= workload.min_ready)
 }
 
-fn discovered(discovery: &Discovery, pod: &Pod) -> Option<bool> {
-    match discovery {
-        Discovery::NotAsked | Discovery::NotConfigured | Discovery::Unreachable { .. } => None,
+/// Without a reading, a Pod keeps its recorded health, and an outage lets no new Pod count as updated.
+fn discovered(facts: &Facts<'_>, pod: &Pod, row: Option<&PodRow>) -> Option<bool> {
+    let recorded = row.filter(|row| row.uid == pod.uid).and_then(|row| row.discovery_ready);
+    match facts.discovery {
+        Discovery::NotAsked | Discovery::NotConfigured => None,
+        Discovery::Unread => recorded,
+        Discovery::Unreachable { .. } => {
+            recorded.or((pod.revision == facts.workload.update_revision).then_some(false))
+        }
         Discovery::Read { services, .. } if services.is_empty() => None,
         Discovery::Read { passing, .. } => Some(passing.contains(&pod.name)),
     }

@@ -76,8 +76,9 @@ causes! {
         object.name;
 
     // Service discovery
+    DiscoveryUnread => Reason::WaitingForDiscovery, "waiting for service discovery to answer";
     DiscoveryUnreachable { error: String } => Reason::DiscoveryUnreachable,
-        "no more Pods are updated while service discovery cannot be reached: {error}";
+        "no more Pods are updated while service discovery cannot be read: {error}";
     ServiceVanished { service: String } => Reason::ServiceVanished,
         "service {service} has disappeared from service discovery, so no more Pods are updated";
 }
@@ -112,8 +113,7 @@ impl fmt::Display for Pacing {
         f.write_str(match self {
             Self::NoBudget => "no PodDisruptionBudget selects the Pods, so they are updated one at a time; create one to \
                  go faster",
-            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time; with Parallel, the budget \
-                 sets the pace",
+            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time",
         })
     }
 }

@@ -40,6 +40,17 @@ pub enum BudgetLimit {
     Unset,
 }
 
+impl BudgetLimit {
+    /// How many of `expected` Pods must stay healthy. Kubernetes rounds both percentages up.
+    pub fn needed(self, expected: u32) -> u32 {
+        match self {
+            Self::MaxUnavailable(limit) => expected - limit.of(expected),
+            Self::MinAvailable(limit) => limit.of(expected),
+            Self::Unset => expected,
+        }
+    }
+}
+
 impl std::fmt::Display for BudgetLimit {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -58,6 +69,8 @@ pub enum Discovery {
     /// The rollout names services, but the operator has no service discovery. This is reported and blocks
     /// nothing.
     NotConfigured,
+    /// There is no reading, because the rollout is idle or its first query is still running.
+    Unread,
     /// A reading.
     Read {
         /// When it was taken.
@@ -77,6 +90,11 @@ pub enum Discovery {
 }
 
 impl Discovery {
+    /// Whether the rollout depends on services whose current health is unknown.
+    pub(crate) fn is_unknown(&self) -> bool {
+        matches!(self, Self::Unread | Self::Unreachable { .. })
+    }
+
     /// The replacement for a reading older than `max_age`: a source that hangs must not keep the gate open.
     pub(crate) fn expired(&self, max_age: SignedDuration, now: Timestamp) -> Option<Self> {
         let Self::Read { at, .. } = *self else { return None };

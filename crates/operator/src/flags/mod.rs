@@ -1,7 +1,9 @@
 //! The flags of `sluice operator`. Each can also be set by a `SLUICE_*` environment variable.
 
 mod address;
-mod gates;
+mod callback;
+mod consul;
+pub(crate) mod gates;
 pub mod go;
 mod kruise;
 
@@ -12,6 +14,8 @@ use std::time::Duration;
 
 /// All flags of `sluice operator`.
 #[derive(Debug, Clone, Args)]
+// As in Go, the last of a repeated flag wins.
+#[command(args_override_self = true)]
 pub struct Flags {
     /// Kubeconfig of the cluster; without it KUBECONFIG, else the account of the Pod it runs in
     #[arg(long, env = "SLUICE_KUBECONFIG", value_name = "FILE", value_parser = path)]
@@ -116,6 +120,10 @@ pub struct Flags {
     )]
     pub webhook_service: String,
 
+    /// A ClusterRole to own the webhook configurations, so that they are deleted with it
+    #[arg(long, env = "SLUICE_WEBHOOK_OWNER", value_name = "NAME")]
+    pub webhook_owner: Option<String>,
+
     /// Feature gates, as in AdvancedDeployment=true,RolloutHistory=true
     #[arg(
         long,
@@ -132,6 +140,12 @@ pub struct Flags {
 
     #[command(flatten)]
     pub(crate) ignored: kruise::Ignored,
+
+    #[command(flatten)]
+    consul: consul::ConsulFlags,
+
+    #[command(flatten)]
+    callback: callback::CallbackFlags,
 
     /// Time limit for a shutdown, which finishes current work and releases the Lease
     #[arg(
@@ -192,6 +206,14 @@ impl Flags {
         }
     }
 
+    /// The clients for the systems outside the cluster.
+    pub(crate) fn integrations(&self) -> Result<controller::Integrations, crate::Error> {
+        Ok(controller::Integrations {
+            consul: self.consul.consul(|name| std::env::var(name).ok())?,
+            callbacks: Some(self.callback.callbacks()?),
+        })
+    }
+
     /// A warning for each given flag or gate that has no effect.
     pub(crate) fn remarks(&self) -> Vec<String> {
         let (_, mut remarks) = gates::gates(&self.feature_gates);
@@ -206,6 +228,7 @@ impl Flags {
         self.namespace = self.namespace.filter(|name| !name.is_empty());
         self.operator_namespace = self.operator_namespace.filter(|name| !name.is_empty());
         self.webhook_url = self.webhook_url.filter(|url| !url.is_empty());
+        self.webhook_owner = self.webhook_owner.filter(|name| !name.is_empty());
         let lease = self.leader_elect_lease_duration;
         let renew = self.leader_elect_renew_deadline;
         let retry = self.leader_elect_retry_period;
@@ -233,7 +256,7 @@ mod tests {
         flags: Flags,
     }
 
-    fn parsed(arguments: &[&str]) -> Flags {
+    pub(super) fn parsed(arguments: &[&str]) -> Flags {
         Line::try_parse_from([&["operator"], arguments].concat()).unwrap().flags
     }
 

@@ -8,8 +8,10 @@ use super::Edit;
 use crate::facts::decoded;
 use crate::facts::steps::{canary, plan};
 use crate::find::FoundRollout;
+use crate::observe::Observation;
 use crate::state::RolloutState;
-use crate::{RefusalReason, VerbError, patch};
+use crate::wait::{Goal, WaitState};
+use crate::{RefusalReason, Session, VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     match found.front {
@@ -17,8 +19,10 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
         Front::BatchRelease => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
-            "has no steps to approve: raise spec.percent, or, if it \
-             is paused, use `sluice resume`",
+            &format!(
+                "has no steps to approve: raise spec.percent with\n  {} --percent NUMBER",
+                found.command("approve")
+            ),
         ),
     }
 }
@@ -26,7 +30,7 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
 fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
     let state = RolloutState::of(&rollout, None);
-    let name = found.argument();
+
     let count = plan(&rollout).map_or(0, |plan| plan.steps.len());
     let waits = canary(&rollout).is_some_and(|it| it.current_step_state == "StepPaused")
         && rollout.status.as_ref().is_some_and(|status| status.phase == "Progressing");
@@ -34,7 +38,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         canary(&rollout).map_or((0, 0), |it| (it.current_step_index, it.next_step_index));
     let later = match state {
         RolloutState::Paused(_) => {
-            format!("; it is paused, and continues after `sluice resume {name}`")
+            format!("; it is paused, and continues after:\n  {}", found.command("resume"))
         }
         _ => String::new(),
     };
@@ -70,7 +74,10 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         ));
     }
     if !waits {
-        let remedy = state.remedy(&name).map_or(String::new(), |remedy| format!("; {remedy}"));
+        let remedy = match state {
+            RolloutState::Paused(_) => format!(". To continue:\n  {}", found.command("resume")),
+            _ => format!(". For details:\n  {}", found.command("get")),
+        };
         return found.refuse(
             RefusalReason::WrongState,
             &format!(
@@ -139,4 +146,16 @@ fn batches(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         "spec": {"releasePlan": {"batchPartition": partition}},
     });
     Ok(Edit::by(patch::merge(found, body), words))
+}
+
+pub(super) async fn unless_idle(
+    session: &Session,
+    found: &FoundRollout,
+) -> Result<Edit, VerbError> {
+    let verdict = Observation::at(session, found, &[Goal::Done]).await?.verdict;
+    // A StatefulsetRollout is also done at a partial percentage.
+    if found.front != Front::StatefulsetRollout && matches!(verdict, WaitState::Reached(_)) {
+        return Ok(Edit::none("has nothing to approve: every Pod is up to date"));
+    }
+    decide(found, None)
 }

@@ -2,11 +2,13 @@
 
 use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus, StatusCondition};
 use cluster::Front;
+use engine::front::statefulset_rollout::plan::guard;
 use jiff::Timestamp;
 use serde::Serialize;
 
 use super::Blocked;
 use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
+use crate::diagnosis::Diagnosis;
 use crate::facts::PercentFacts;
 use crate::warning::Warning;
 
@@ -53,7 +55,12 @@ pub struct PercentSummary {
 pub struct PercentView {
     #[serde(flatten)]
     pub summary: PercentSummary,
+    #[serde(flatten)]
+    pub diagnosis: Diagnosis,
     pub version_leak: String,
+    /// That policy with its effect.
+    #[serde(skip)]
+    pub leak_guard: String,
     /// Name of the StatefulSet; absent while there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statefulset: Option<String>,
@@ -124,7 +131,9 @@ impl PercentView {
         let workload = facts.workload.as_ref();
         Self {
             summary: PercentSummary::of(&facts.rollout),
+            diagnosis: Diagnosis::default(),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
+            leak_guard: guard(facts.rollout.spec.version_leak.unwrap_or_default().into()),
             statefulset: workload.map(|set| set.name.clone()),
             budgets: workload.map(budgets).unwrap_or_default(),
             revisions: workload

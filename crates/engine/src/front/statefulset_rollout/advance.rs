@@ -6,7 +6,7 @@ use super::{Assessment, Phase, Status, VersionLeak, World};
 use crate::account::Account;
 use crate::action::Action;
 use crate::budget;
-use crate::explain::{Explanation, Pacing, Remedy};
+use crate::explain::{Explanation, Pacing, PodProblem, Remedy};
 use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::reason::Reason;
 use crate::world::Workload;
@@ -52,15 +52,24 @@ pub(super) fn advance(
     }
     // The pace matters only while Pods are left to update.
     let pacing = budget::room(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
-    let held = match mover.advance(context) {
+    let next = mover.advance(context);
+    // Without a reading no Pod is replaced, ready or not. Raising the partition is still safe.
+    if world.discovery.is_unknown()
+        && !matches!(next, Move::Act(Action::SetStrategy { .. }))
+        && let Some(why) = budget::unseen(inputs)
+    {
+        return Assessment::new(Phase::InProgress, why.into());
+    }
+    let held = match next {
         Move::Act(action) => {
             return Assessment::act(world.explain(acting(context, &action, pacing)), action);
         }
         Move::Wait(held) => held,
         Move::Rest => budget::waiting(account),
     };
-    let pacing = pacing.filter(|_| !held.reason().blocks());
-    Assessment::new(Phase::InProgress, held.map(|cause| PhaseCause::Held { cause, pacing }))
+    let failing = held.reason().blocks() || held.cause.pod().is_some_and(PodProblem::is_error);
+    let remedy = held.remedy.or(pacing.filter(|_| !failing).map(Remedy::Pace));
+    Assessment::new(Phase::InProgress, held.remedy(remedy).into())
 }
 
 fn opened(account: &Account<'_>) -> bool {
