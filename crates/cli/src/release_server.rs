@@ -7,6 +7,7 @@ use release::ErrorCode;
 use release::access::secure_url;
 use release::client::{ClientError, ReleaseClient};
 use release::http::printable;
+use verbs::commands::quoted;
 
 use crate::exit::Failure;
 use crate::out::print_error;
@@ -62,15 +63,14 @@ impl ReleaseServer {
 
     /// A `sluice releases` command to copy, with the flags that the environment does not cover.
     pub(crate) fn command(&self, arguments: &str) -> String {
-        let mut command = format!("sluice releases {arguments}");
+        let mut command = format!("{} releases {arguments}", crate::invocation::program());
         if self.server != std::env::var("SLUICE_SERVER").as_deref().unwrap_or(DEFAULT_URL) {
             command += &format!(" --server {}", self.server);
         }
         if let Some(file) = &self.token_file
             && std::env::var_os("SLUICE_TOKEN_FILE").is_none_or(|known| known != file.as_os_str())
         {
-            command +=
-                &format!(" --token-file '{}'", file.to_string_lossy().replace('\'', "'\\''"));
+            command += &format!(" --token-file {}", quoted(&file.to_string_lossy()));
         }
         printable(&command)
     }

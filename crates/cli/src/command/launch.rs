@@ -206,8 +206,7 @@ impl BuildFlags {
 
 fn read_bedrock(path: &Path) -> Result<(String, Bedrock), Failure> {
     let file = path.display();
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| Failure::NotFound(format!("cannot read {file}: {error}")))?;
+    let text = crate::manifests::read(path)?;
     let parsed = bedrock::parse(&text).map_err(|errors| {
         let lines = errors
             .iter()
