@@ -19,7 +19,7 @@ fn the_index_leads_to_every_page() {
     for entry in fs::read_dir(root().join("docs")).expect("the pages") {
         let entry = entry.expect("an entry");
         let name = entry.file_name().to_string_lossy().into_owned();
-        let written = entry.metadata().is_ok_and(|file| file.len() > 0);
+        let written = entry.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
         if written && name != "README.md" && !index.contains(&format!("]({name})")) {
             missing.push(name);
         }

@@ -46,7 +46,7 @@ pub(crate) struct EmbeddedArgs {
 }
 
 /// What the one context is called, and its cluster and its user.
-const CONTEXT: &str = "sluice";
+pub(crate) const CONTEXT: &str = "sluice";
 
 fn loopback(text: &str) -> Result<SocketAddr, String> {
     let text = text.replacen("localhost:", "127.0.0.1:", 1);

@@ -9,6 +9,7 @@ mod driver;
 mod fleet;
 mod ids;
 pub mod model;
+mod page;
 pub mod problem;
 mod record;
 mod service;

@@ -9,6 +9,7 @@ use tokio::sync::oneshot;
 use verbs::Session;
 
 use crate::connection::Connection;
+use crate::demo::page::DemoPage;
 use crate::demo::{batches, install, operator, percent};
 use crate::embedded;
 use crate::embedded::Embedded;
@@ -53,6 +54,8 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
         namespace: Some("default".to_owned()),
         ..Connection::default()
     };
+    let with_page = flags.output == PlainFormat::Text && !flags.once;
+    let page = if with_page { Some(DemoPage::open(out).await?) } else { None };
     if flags.output == PlainFormat::Text {
         let (url, file) = (&cluster.url, kubeconfig.display());
         out.line(&format!("embedded cluster at {url}, kubeconfig in {file}"))?;
@@ -71,7 +74,8 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
             let _ = stop.send(());
             exit
         };
-        let (operated, played) = tokio::join!(operating, playing);
+        let both = async { tokio::join!(operating, playing) };
+        let (operated, played) = DemoPage::beside(page, &session, both).await?;
         played.and_then(|exit| operated.map(|()| exit))
     };
     let outcome = tokio::select! { biased;
@@ -163,7 +167,7 @@ fn hints(story: Demo, kubeconfig: &Path) -> String {
     let sluice = std::env::current_exe().unwrap_or_else(|_| "sluice".into());
     let commands = story.commands(&sluice.display().to_string());
     format!(
-        "\nThe cluster and the operator stay until Ctrl-C. In another terminal:\n\n  \
+        "\nThe release page, the cluster and the operator stay until Ctrl-C. In another terminal:\n\n  \
          export KUBECONFIG={kubeconfig}\n  \
          {commands}\n\
          An image with `broken` or `crash` in its name shows how a rollout fails.\n"

@@ -1,6 +1,7 @@
 //! `sluice api`, `sluice launch` and `sluice releases` together.
 #![allow(clippy::unwrap_used, reason = "helpers of tests may panic too")]
 
+mod demo;
 mod roles;
 mod stack;
 

@@ -283,9 +283,9 @@ impl Renderer<'_> {
     fn rollout(&self) -> Value {
         let steps = self.input.phases.iter().map(|phase| json!({"replicas": format!("{phase}%")}));
         let mut metadata = self.versioned_metadata();
-        annotate(&mut metadata, "sluice.dev/slack-channel", self.service.channel());
+        annotate(&mut metadata, "notify.sluice.dev/slack-channel", self.service.channel());
         if let Some(level) = self.service.notify_settings.launch.level {
-            metadata["annotations"]["sluice.dev/notify-level"] = json!(level);
+            metadata["annotations"]["notify.sluice.dev/level"] = json!(level);
         }
         json!({
             "apiVersion": "rollouts.kruise.io/v1beta1",

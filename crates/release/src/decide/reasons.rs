@@ -223,7 +223,7 @@ pub(super) fn or_roll_back(remedy: &str, to: Option<&str>) -> String {
     to.map_or(format!("{remedy}."), |to| format!("{remedy}, or roll back to {to}."))
 }
 
-fn shell_word(word: &str) -> String {
+pub(crate) fn shell_word(word: &str) -> String {
     let plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:@".contains(c));
     if plain && !word.is_empty() {
         word.to_owned()

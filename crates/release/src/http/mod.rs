@@ -29,6 +29,7 @@ use http::StatusCode;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
+pub(crate) use extract::RequestId;
 pub(crate) use query::Filters;
 pub use text::{printable, summary};
 
@@ -93,10 +94,16 @@ impl Server {
         self.access.provider().map(|(_, label)| label)
     }
 
+    /// Whom to ask for a role.
+    pub(crate) fn contact(&self) -> Option<&str> {
+        self.access.settings.contact.as_deref()
+    }
+
     /// The API and the page.
     pub fn router(&self) -> Router {
         routes::router()
             .merge(sign_in::router())
+            .merge(crate::page::router())
             .fallback(errors::not_found)
             .method_not_allowed_fallback(errors::method_not_allowed)
             .layer(axum::middleware::from_fn_with_state(self.clone(), middleware::handle))

@@ -80,6 +80,10 @@ impl Syntax {
                 let number = text.parse::<i64>().ok().filter(|number| *number >= minimum);
                 json!(number.ok_or_else(|| format!("a whole number from {minimum}"))?)
             }
+            // The page's date field sends a day alone.
+            Self::Time if text.len() == "2026-01-31".len() => {
+                self.parse(&format!("{text}T00:00:00Z"))?
+            }
             Self::Time => {
                 json!(typed::<Moment>(json!(text)).map_err(|_| "a time like 2026-01-31T12:00:00Z")?)
             }

@@ -8,5 +8,6 @@ mod clusters;
 mod crash;
 mod database;
 mod launches;
+mod page;
 mod phases;
 mod server;

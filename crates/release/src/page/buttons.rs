@@ -1,0 +1,100 @@
+//! Which verbs a release shows as buttons.
+
+use super::fields::PageUrl;
+use crate::ErrorCode;
+use crate::model::{ReleaseState, ReleaseVerb, ReleaseView, VerbOffer, VerbRequest};
+
+use ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
+
+pub(super) struct VerbButton {
+    pub(super) verb: ReleaseVerb,
+    pub(super) label: String,
+    pub(super) url: PageUrl,
+    pub(super) primary: bool,
+    /// Whether it asks before it acts.
+    pub(super) confirms: bool,
+    /// Why it is off.
+    pub(super) refusal: Option<String>,
+}
+
+impl ReleaseView {
+    fn offer(&self, verb: ReleaseVerb) -> Option<&VerbOffer> {
+        Some(self.verbs.as_ref()?.get(verb))
+    }
+
+    pub(super) fn allowed(&self, verb: ReleaseVerb) -> Option<&VerbOffer> {
+        self.offer(verb).filter(|offer| offer.allowed)
+    }
+
+    /// Verbs that move on carry the phase on screen. The others don't, so an old page can stop.
+    fn request(&self, verb: ReleaseVerb) -> VerbRequest {
+        VerbRequest {
+            from_phase: matches!(verb, Promote | Retry).then_some(self.phase),
+            to_version: self.offer(verb).and_then(|offer| offer.to_version.clone()),
+            ..VerbRequest::default()
+        }
+    }
+
+    pub(super) fn verb_url(&self, verb: ReleaseVerb) -> PageUrl {
+        PageUrl { path: format!("{}/{verb}", self.path()), query: self.request(verb).fields() }
+    }
+
+    pub(super) fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
+        match (verb, request.to_version.as_ref().or(self.from.as_ref())) {
+            (Promote, _) => {
+                format!("Promote to {}%", request.to_phase.or(self.next_phase()).unwrap_or(100))
+            }
+            (Rollback, Some(version)) => format!("Roll back to {version}"),
+            (Rollback, None) => "Roll back".to_owned(),
+            (Pause, _) => "Pause".to_owned(),
+            (Resume, _) => "Resume".to_owned(),
+            (Retry, _) => "Retry".to_owned(),
+            (Cancel, _) => "Cancel release".to_owned(),
+        }
+    }
+
+    /// The way on, the way back, the rest.
+    pub(super) fn buttons(&self) -> Vec<VerbButton> {
+        let main = match self.state {
+            ReleaseState::Waiting => Some(Promote),
+            ReleaseState::Paused => Some(Resume),
+            ReleaseState::Failed => Some(Rollback),
+            ReleaseState::Running if self.reason.code.is_pod_trouble() => Some(Rollback),
+            _ => None,
+        };
+        let button = |verb| {
+            let offer = self.offer(verb)?;
+            let message = offer.message.as_deref().unwrap_or_default();
+            let refusal = match offer.code {
+                _ if offer.allowed => None,
+                _ if !self.expects(verb) => return None,
+                Some(ErrorCode::RoleMissing) => Some(message.to_owned()),
+                // It keeps its place, so that no other verb slides under the pointer.
+                _ if verb == Promote => Some(format!("Promote is off. {message}")),
+                _ => return None,
+            };
+            Some(VerbButton {
+                verb,
+                label: self.verb_label(verb, &self.request(verb)),
+                url: self.verb_url(verb),
+                primary: main == Some(verb),
+                confirms: self.production && matches!(verb, Promote | Rollback | Cancel),
+                refusal,
+            })
+        };
+        [Resume, Promote, Rollback, Retry, Pause, Cancel].into_iter().filter_map(button).collect()
+    }
+
+    /// Whether a person would look for this verb now.
+    fn expects(&self, verb: ReleaseVerb) -> bool {
+        let active = !matches!(self.state, ReleaseState::Paused | ReleaseState::Done);
+        match verb {
+            Promote => active && !self.rolling_back && self.next_phase().is_some(),
+            Pause => active,
+            Resume => self.state == ReleaseState::Paused,
+            Rollback => self.from.is_some() && !self.rolling_back,
+            Retry => self.state == ReleaseState::Failed,
+            Cancel => self.state != ReleaseState::Done,
+        }
+    }
+}

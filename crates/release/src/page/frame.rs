@@ -1,0 +1,71 @@
+//! What every screen knows about its request.
+
+use askama::Template;
+use axum::extract::FromRequestParts;
+use axum::response::{Html, IntoResponse, Response};
+use http::header::CACHE_CONTROL;
+use http::request::Parts;
+
+use super::fields::{Fields, PageUrl};
+use crate::decide::reasons::shell_word;
+use crate::http::Server;
+use crate::ids::random_hex;
+use crate::model::{Moment, TargetView};
+use crate::{Caller, ErrorCode, Problem, Releases};
+
+pub(super) struct Frame {
+    pub(super) server: Server,
+    pub(super) caller: Caller,
+    pub(super) url: PageUrl,
+    pub(super) now: Moment,
+    /// Tells the forms of this page from those of the next reload.
+    pub(super) form_key: String,
+}
+
+impl FromRequestParts<Server> for Frame {
+    type Rejection = Problem;
+
+    async fn from_request_parts(request: &mut Parts, server: &Server) -> Result<Self, Problem> {
+        Ok(Self {
+            server: server.clone(),
+            caller: Caller::from_request_parts(request, server).await?,
+            url: PageUrl::of(&request.uri),
+            now: server.releases.now(),
+            form_key: random_hex(16),
+        })
+    }
+}
+
+impl Frame {
+    pub(super) fn releases(&self) -> &Releases {
+        &self.server.releases
+    }
+
+    pub(super) fn account(&self) -> Option<&str> {
+        self.server.requires_sign_in().then_some(&self.caller.name)
+    }
+
+    /// A `sluice` command for this server, quoted for a shell.
+    pub(super) fn command(&self, words: &[&str], flags: Fields) -> String {
+        let flags = flags.and("--server", [&self.releases().settings().public_url]);
+        let flags = flags.pairs().iter().flat_map(|(name, value)| [name.as_str(), value]);
+        let words: Vec<_> = words.iter().copied().chain(flags).map(shell_word).collect();
+        format!("sluice {}", words.join(" "))
+    }
+
+    /// The `kubectl` command for a Pod of a target, without the Pod's name.
+    pub(super) fn describe_pod(&self, target: &TargetView) -> String {
+        let caches = self.releases().fleet().caches();
+        let context = caches.get(&target.cluster).map_or(&target.cluster, |cache| &cache.context);
+        ["kubectl", "--context", context, "-n", &target.namespace, "describe", "pod"]
+            .map(shell_word)
+            .join(" ")
+    }
+}
+
+pub(super) fn render(screen: &impl Template) -> Result<Response, Problem> {
+    let html = screen.render().map_err(|error| {
+        Problem::new(ErrorCode::Internal, format!("The page can't be drawn: {error}."))
+    })?;
+    Ok(([(CACHE_CONTROL, "no-store")], Html(html)).into_response())
+}

@@ -1,0 +1,175 @@
+//! The launch form and its plan.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::response::{IntoResponse, Redirect, Response};
+use http::StatusCode;
+
+use super::choice::LaunchChoice;
+use super::fields::{Fields, PageUrl};
+use super::frame::{Frame, render};
+use super::text::{self, Figure};
+use crate::model::{LaunchPlan, PlannedTarget, StateReason, VersionView};
+use crate::{Call, FieldError, Problem};
+
+#[derive(Template)]
+#[template(path = "launch.html")]
+struct LaunchScreen<'a> {
+    frame: &'a Frame,
+    form: &'a Fields,
+    choice: LaunchChoice,
+    plan: Result<LaunchPlan, Problem>,
+    /// Why the last press launched nothing.
+    refusal: Option<Problem>,
+}
+
+pub(super) async fn show(frame: Frame) -> Result<Response, Problem> {
+    plan(&frame, &frame.url.query, None).await
+}
+
+pub(super) async fn submit(frame: Frame, call: Call, form: Fields) -> Result<Response, Problem> {
+    if form.get("validateOnly") == "true" {
+        return plan(&frame, &form, None).await;
+    }
+    let launch = async {
+        let mut choice = LaunchChoice::default();
+        choice.fill(&frame, &form).await?;
+        frame.releases().launch(&form.keyed(call, &frame.url.path), &choice.request).await
+    };
+    match launch.await {
+        Ok(release) => Ok(Redirect::to(&release.path()).into_response()),
+        Err(problem) if problem.status >= 500 => Err(problem),
+        Err(refusal) => {
+            let status = StatusCode::from_u16(refusal.status).unwrap_or(StatusCode::CONFLICT);
+            Ok((status, plan(&frame, &form, Some(refusal)).await?).into_response())
+        }
+    }
+}
+
+async fn plan(frame: &Frame, form: &Fields, refusal: Option<Problem>) -> Result<Response, Problem> {
+    let mut choice = LaunchChoice::default();
+    let plan = async {
+        choice.fill(frame, form).await?;
+        frame.releases().plan(&frame.caller, &choice.request).await
+    };
+    match plan.await {
+        Err(problem) if problem.status >= 500 => Err(problem),
+        plan => render(&LaunchScreen { frame, form, choice, plan, refusal }),
+    }
+}
+
+impl LaunchScreen<'_> {
+    /// Every mistake in a pasted file with the text of its line, or else the problem itself.
+    fn mistakes(&self, problem: &Problem) -> Vec<(String, &str)> {
+        let pasted = self.choice.request.bedrock.as_deref().unwrap_or_default();
+        let located = |error: &FieldError| {
+            let (line, column, remedy) = (error.line?, error.column?, error.remedy.as_ref()?);
+            let source = pasted.lines().nth(line.saturating_sub(1) as usize).unwrap_or_default();
+            Some((format!("Line {line}, column {column}: {}. {remedy}", error.message), source))
+        };
+        let located: Vec<_> = problem.errors.iter().filter_map(located).collect();
+        if located.is_empty() { vec![(problem.to_string(), "")] } else { located }
+    }
+
+    fn version(&self) -> &str {
+        self.choice.request.version.as_deref().unwrap_or_default()
+    }
+
+    fn planned(&self, cluster: &str) -> Option<&PlannedTarget> {
+        self.plan.as_ref().ok()?.targets.iter().find(|target| target.cluster == cluster)
+    }
+
+    fn older_versions(&self) -> PageUrl {
+        let request = &self.choice.request;
+        self.frame
+            .url
+            .with("service", &request.service)
+            .with("stage", &request.stage)
+            .with("older", "true")
+    }
+
+    fn hidden_fields(&self) -> Fields {
+        Fields::default()
+            .and("shownService", [&self.choice.request.service])
+            .and("shownStage", [&self.choice.request.stage])
+            .and("idempotencyKey", [&self.frame.form_key])
+            .and("older", self.form.filled("older"))
+            .and("plan", self.plan.iter().map(|plan| &plan.hash))
+    }
+
+    /// Why the button is off.
+    fn obstacle(&self) -> Option<String> {
+        let Ok(plan) = &self.plan else { return Some("There is no plan yet.".to_owned()) };
+        if let Err(problem) =
+            self.frame.caller.permissions.may_release(&plan.service, Some(&plan.stage))
+        {
+            return Some(problem.to_string());
+        }
+        (!plan.in_the_way.is_empty() && !self.choice.request.supersede)
+            .then(|| "Finish the release that is in the way, or supersede it.".to_owned())
+    }
+
+    fn command(&self) -> String {
+        let request = &self.choice.request;
+        let phases: Vec<_> = request.phases.iter().map(u8::to_string).collect();
+        let some_clusters = request.clusters != self.choice.clusters;
+        let mut flags = Fields::default()
+            .and("--stage", [&request.stage])
+            .and("--cluster", request.clusters.iter().filter(|_| some_clusters))
+            .and("--phases", (!phases.is_empty()).then(|| phases.join(",")))
+            .and("--image", request.images.iter().map(|(name, image)| format!("{name}={image}")));
+        let mut words = vec!["launch"];
+        if request.bedrock.is_some() {
+            words.extend(["-f", "bedrock.yaml", "--service", &request.service]);
+            flags = flags.and("--version", &request.version);
+        } else {
+            words.extend([&request.service, self.version()]);
+        }
+        words.extend(request.supersede.then_some("--supersede"));
+        self.frame.command(&words, flags)
+    }
+}
+
+impl LaunchPlan {
+    /// The first few; the list of clusters has them all.
+    fn obstacles(&self) -> impl Iterator<Item = (&str, &StateReason)> {
+        self.targets
+            .iter()
+            .filter_map(|it| Some((it.cluster.as_str(), it.reason.as_ref()?)))
+            .take(3)
+    }
+
+    fn changes_in_words(&self) -> String {
+        let mut words = BTreeSet::new();
+        for change in &self.changes {
+            let named = |part: &&str| ["image", "env", "resources", "replicas"].contains(part);
+            words.insert(match change.path.split('/').find(named) {
+                _ if change.path.is_empty() => "new objects",
+                Some(field) => field,
+                None if change.object.kind == "PodDisruptionBudget" => "budget",
+                None if change.path.contains("/metadata/") => "metadata",
+                None => "settings",
+            });
+        }
+        if words.is_empty() { "none".to_owned() } else { Vec::from_iter(words).join(", ") }
+    }
+}
+
+impl VersionView {
+    fn whereabouts(&self) -> String {
+        let stages = |runs| {
+            let stages = self.stages.iter().filter(|stage| stage.runs == runs);
+            stages.map(|stage| stage.stage.as_str()).collect::<Vec<_>>().join(", ")
+        };
+        let words = match (stages(true).as_str(), stages(false).as_str()) {
+            ("", "") => "never launched".to_owned(),
+            ("", ran) => format!("ran in {ran}"),
+            (runs, _) => format!("runs in {runs}"),
+        };
+        self.git
+            .commit
+            .iter()
+            .fold(words, |words, commit| words + " · " + text::short_commit(commit))
+    }
+}

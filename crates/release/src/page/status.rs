@@ -1,0 +1,174 @@
+//! A release in words: its headline, its phases and its troubled clusters.
+
+use super::fields::PageUrl;
+use super::text::Figure;
+use crate::model::{PhaseView, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView, TargetView};
+
+pub(super) struct PhaseBar {
+    pub(super) percent: u8,
+    /// In percent of the bar.
+    pub(super) filled: u64,
+    pub(super) current: bool,
+    pub(super) words: String,
+    pub(super) href: Option<PageUrl>,
+}
+
+/// A cluster in trouble, and how many others have the same kind.
+pub(super) struct SharedTrouble<'a> {
+    pub(super) target: &'a TargetView,
+    pub(super) others: usize,
+}
+
+impl TargetView {
+    pub(super) fn is_troubled(&self) -> bool {
+        matches!(
+            self.drawn_state(),
+            ReleaseState::Failed | ReleaseState::Blocked | ReleaseState::Silent
+        )
+    }
+}
+
+impl PhaseView {
+    fn took(&self) -> Option<String> {
+        Some(self.reached_at?.since(self.asked_at?).as_secs().duration())
+    }
+}
+
+impl ReleaseView {
+    pub(super) fn path(&self) -> String {
+        format!("/releases/{}", self.id)
+    }
+
+    pub(super) fn class(&self) -> &'static str {
+        self.state.given(&self.reason).class()
+    }
+
+    pub(super) fn versions(&self) -> String {
+        match &self.from {
+            Some(from) => format!("{from} → {}", self.version),
+            None => self.version.clone(),
+        }
+    }
+
+    pub(super) fn next_phase(&self) -> Option<u8> {
+        self.phases.iter().map(|phase| phase.percent).find(|percent| *percent > self.phase)
+    }
+
+    pub(super) fn headline(&self) -> String {
+        match (self.state, self.next_phase()) {
+            (ReleaseState::Waiting, Some(next)) if self.allowed(ReleaseVerb::Promote).is_some() => {
+                format!("Waits for you: promote to {next}%?")
+            }
+            (ReleaseState::Waiting, Some(next)) => format!("Waits for promotion to {next}%"),
+            (ReleaseState::Failed, _) => format!("Failed: {}", self.reason.label),
+            _ if self.outcome == Some(ReleaseOutcome::Succeeded) => {
+                format!("Released {}", self.version)
+            }
+            _ => {
+                let mut label = self.reason.label.clone();
+                // The names of Pods stay as they are written.
+                if !label.starts_with(&format!("{}-", self.service))
+                    && let Some(first) = label.get_mut(..1)
+                {
+                    first.make_ascii_uppercase();
+                }
+                label
+            }
+        }
+    }
+
+    pub(super) fn explanation(&self) -> String {
+        let sum = |count: fn(&TargetView) -> u32| self.targets.iter().map(count).sum::<u32>();
+        let mut sentences = vec![self.reason.message.clone()];
+        if self.state == ReleaseState::Done {
+            let took = self.since.since(self.launched.at).as_secs().duration();
+            sentences.push(format!("It ended {took} after the launch."));
+            sentences.extend(self.phases.iter().skip(1).filter_map(|phase| {
+                Some(format!("{} promoted to {}%.", phase.asked_by.as_ref()?, phase.percent))
+            }));
+        } else {
+            let (ready, all) = (sum(|it| it.ready_replicas), sum(|it| it.replicas));
+            let silent = self.targets.iter().any(|target| target.last_seen.is_some());
+            let when = if silent { " when last seen" } else { "" };
+            sentences.push(format!("{} of {} ready{when}.", ready.grouped(), all.counted("Pod")));
+        }
+        match (self.state, sum(|target| target.restarts)) {
+            (ReleaseState::Waiting, 0) => sentences.push("No new Pod has restarted.".to_owned()),
+            (ReleaseState::Waiting, restarts) => {
+                sentences.push(format!("New Pods have restarted {}.", restarts.counted("time")));
+            }
+            // The buttons say the same as the remedy.
+            (ReleaseState::Paused, _) => {}
+            _ => sentences.extend(self.reason.remedy.clone()),
+        }
+        let asked = &self.asked;
+        if asked.seen_by < asked.of && self.state != ReleaseState::Done {
+            sentences.push(format!(
+                "The {} by {} at {} has arrived in {} of {}.",
+                asked.verb,
+                asked.by,
+                asked.at.format("%R"),
+                asked.seen_by,
+                asked.of.counted("cluster"),
+            ));
+        }
+        sentences.join(" ")
+    }
+
+    /// Each kind of trouble that the headline is not about.
+    pub(super) fn troubles(&self) -> Vec<SharedTrouble<'_>> {
+        let mut troubles: Vec<SharedTrouble<'_>> = Vec::new();
+        for target in
+            self.targets.iter().filter(|it| it.is_troubled() && it.reason.code != self.reason.code)
+        {
+            match troubles.iter_mut().find(|known| known.target.reason.code == target.reason.code) {
+                Some(known) => known.others += 1,
+                None => troubles.push(SharedTrouble { target, others: 0 }),
+            }
+        }
+        troubles
+    }
+
+    pub(super) fn way_back(&self) -> Option<String> {
+        let offer = self.allowed(ReleaseVerb::Rollback)?;
+        Some(format!("{}, about {}", offer.to_version.as_ref()?, offer.seconds?.duration()))
+    }
+
+    pub(super) fn phase_bars(&self) -> Vec<PhaseBar> {
+        self.phases.iter().map(|phase| self.phase_bar(phase)).collect()
+    }
+
+    fn phase_bar(&self, phase: &PhaseView) -> PhaseBar {
+        let percent = phase.percent;
+        let undone = self.rolling_back || self.outcome == Some(ReleaseOutcome::RolledBack);
+        let advancing = self.state != ReleaseState::Done && !undone;
+        let next = advancing && self.next_phase() == Some(percent);
+        let skippable =
+            percent > self.phase && !next && self.allowed(ReleaseVerb::Promote).is_some();
+        let words = match (phase.took(), phase.asked_at) {
+            (Some(took), _) => took,
+            (None, Some(_)) => {
+                format!(
+                    "{} of {}",
+                    phase.reached_by.unwrap_or(0),
+                    self.targets.len().counted("cluster")
+                )
+            }
+            _ if percent < self.phase => "skipped".to_owned(),
+            _ if next => "next".to_owned(),
+            _ if skippable => "skip to here…".to_owned(),
+            _ => String::new(),
+        };
+        let filled = match (phase.updated_replicas, phase.target_replicas) {
+            _ if undone => 0,
+            _ if phase.reached_at.is_some() => 100,
+            (Some(updated), Some(target @ 1..)) => {
+                u64::from(updated.min(target)) * 100 / u64::from(target)
+            }
+            _ => 0,
+        };
+        let href = skippable
+            .then(|| self.verb_url(ReleaseVerb::Promote).with("toPhase", &percent.to_string()));
+        PhaseBar { percent, filled, current: advancing && percent == self.phase, words, href }
+    }
+}

@@ -1,0 +1,137 @@
+//! How the screens write numbers, times and states.
+
+use std::fmt::Display;
+
+use super::frame::Frame;
+use crate::model::{
+    Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason, TargetView, Through,
+};
+
+/// How many clusters a screen shows before it sums them up.
+pub(super) const FEW_CLUSTERS: usize = 6;
+
+/// Numbers as methods, which templates can call on values and references alike.
+pub(super) trait Figure: Display + Copy + TryInto<u64> {
+    /// `1,000`.
+    fn grouped(self) -> String {
+        let mut digits = self.to_string();
+        for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
+            digits.insert(at, ',');
+        }
+        digits
+    }
+
+    /// `1 Pod`, `1,000 Pods`.
+    fn counted(self, noun: &str) -> String {
+        let number = self.grouped();
+        format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
+    }
+
+    /// Seconds as `14 min`.
+    fn duration(self) -> String {
+        match self.try_into().unwrap_or(u64::MAX) {
+            seconds @ ..60 => format!("{seconds} s"),
+            seconds @ ..7_200 => format!("{} min", seconds / 60),
+            seconds @ ..172_800 => format!("{} h", seconds / 3_600),
+            seconds => format!("{} days", seconds / 86_400),
+        }
+    }
+}
+
+impl Figure for u32 {}
+impl Figure for u64 {}
+impl Figure for usize {}
+
+impl Moment {
+    pub(super) fn format(self, pattern: &str) -> String {
+        self.timestamp().strftime(pattern).to_string()
+    }
+
+    /// Never in seconds, which would be wrong as soon as they are read.
+    pub(super) fn age(self, frame: &Frame) -> String {
+        match frame.now.since(self).as_secs() {
+            ..60 => "<1 min".to_owned(),
+            seconds => seconds.duration(),
+        }
+    }
+}
+
+impl ReleaseState {
+    /// New Pods that don't come up are drawn as trouble at once, not only after the deadline.
+    pub(super) fn given(self, reason: &StateReason) -> Self {
+        if self == Self::Running && reason.code.is_pod_trouble() { Self::Blocked } else { self }
+    }
+
+    pub(super) fn class(self) -> &'static str {
+        match self {
+            Self::Failed => "s-failed",
+            Self::Blocked => "s-blocked",
+            Self::Silent => "s-silent",
+            Self::Waiting => "s-waits",
+            Self::Paused => "s-paused",
+            Self::Running => "s-runs",
+            Self::Held => "s-held",
+            Self::Done => "s-done",
+        }
+    }
+}
+
+impl TargetView {
+    /// A cluster that has reached the phase has done its part.
+    pub(super) fn drawn_state(&self) -> ReleaseState {
+        if self.state == ReleaseState::Waiting {
+            ReleaseState::Done
+        } else {
+            self.state.given(&self.reason)
+        }
+    }
+
+    /// Whether its numbers count the Pods that are back on the earlier version.
+    pub(super) fn goes_back(&self) -> bool {
+        self.rolling_back || self.outcome == Some(ReleaseOutcome::RolledBack)
+    }
+}
+
+impl StateReason {
+    /// The label, for places where the version stands beside it already.
+    pub(super) fn caption(&self) -> &str {
+        if self.code == ReasonCode::Succeeded { "done" } else { &self.label }
+    }
+
+    pub(super) fn with_advice(&self) -> String {
+        self.remedy.iter().fold(self.message.clone(), |text, remedy| text + " " + remedy)
+    }
+}
+
+impl Through {
+    pub(super) fn words(self) -> &'static str {
+        match self {
+            Self::Api => "API",
+            Self::Cli => "command line",
+            Self::Ci => "CI",
+            other => other.name(),
+        }
+    }
+}
+
+/// The names of a few clusters, or the number of many.
+pub(super) fn clusters(names: &[String], separator: &str) -> String {
+    if names.len() > FEW_CLUSTERS { names.len().counted("cluster") } else { names.join(separator) }
+}
+
+pub(super) fn short_commit(commit: &str) -> &str {
+    commit.get(..7).unwrap_or(commit)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_written_for_people() {
+        let numbers = [0_u32, 999, 1_000, 123_456, 1_234_567].map(Figure::grouped);
+        assert_eq!(numbers, ["0", "999", "1,000", "123,456", "1,234,567"]);
+        let times = [59_u32, 60, 7_200, 172_800].map(Figure::duration);
+        assert_eq!(times, ["59 s", "1 min", "2 h", "2 days"]);
+    }
+}

@@ -1,0 +1,133 @@
+//! Confirming a verb, and carrying it out.
+
+use askama::Template;
+use axum::extract::Path;
+use axum::response::{Redirect, Response};
+
+use super::fields::Fields;
+use super::frame::{Frame, render};
+use super::text::{self, Figure};
+use crate::model::{ClusterResult, ReleaseVerb, ReleaseView, TakesEffect, VerbRequest};
+use crate::{Call, ErrorCode, Problem};
+
+#[derive(Template)]
+#[template(path = "confirm.html")]
+struct ConfirmScreen {
+    frame: Frame,
+    release: ReleaseView,
+    verb: ReleaseVerb,
+    request: VerbRequest,
+    results: Vec<ClusterResult>,
+}
+
+pub(super) async fn confirm(
+    frame: Frame,
+    call: Call,
+    Path((id, verb)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let (verb, request) = read(&verb, &frame.url.query)?;
+    // Skipping a phase needs a note, which this screen is about to ask for.
+    let trial = VerbRequest { validate_only: true, note: Some("trial".into()), ..request.clone() };
+    let results = frame.releases().verb(&call, &id, verb, &trial).await?.results;
+    let release = frame.releases().release(&frame.caller, &id).await?;
+    render(&ConfirmScreen { frame, release, verb, request, results })
+}
+
+pub(super) async fn submit(
+    frame: Frame,
+    call: Call,
+    Path((id, verb)): Path<(String, String)>,
+    form: Fields,
+) -> Result<Redirect, Problem> {
+    let (verb, request) = read(&verb, &form)?;
+    let call = form.keyed(call, &frame.url.path);
+    let response = frame.releases().verb(&call, &id, verb, &request).await?;
+    Ok(Redirect::to(&response.release.path()))
+}
+
+fn read(verb: &str, fields: &Fields) -> Result<(ReleaseVerb, VerbRequest), Problem> {
+    let verb = ReleaseVerb::from_name(verb)
+        .ok_or_else(|| Problem::new(ErrorCode::NotFound, format!("There is no verb {verb:?}.")))?;
+    let request = VerbRequest {
+        from_phase: fields.percentages("fromPhase")?.pop(),
+        to_phase: fields.percentages("toPhase")?.pop(),
+        to_version: fields.filled("toVersion"),
+        clusters: fields.all("clusters"),
+        note: fields.filled("note"),
+        validate_only: fields.get("validateOnly") == "true",
+    };
+    Ok((verb, request))
+}
+
+impl VerbRequest {
+    pub(super) fn fields(&self) -> Fields {
+        Fields::default()
+            .and("fromPhase", self.from_phase)
+            .and("toPhase", self.to_phase)
+            .and("toVersion", &self.to_version)
+            .and("clusters", &self.clusters)
+    }
+}
+
+impl ConfirmScreen {
+    fn answer(&self) -> String {
+        self.release.verb_label(self.verb, &self.request)
+    }
+
+    fn question(&self) -> String {
+        format!("{}: {}?", self.release.service, self.answer())
+    }
+
+    fn skips(&self) -> bool {
+        self.request.to_phase > self.release.next_phase()
+    }
+
+    fn facts(&self) -> Vec<(&'static str, String)> {
+        let Self { release, request, .. } = self;
+        let back = request.to_version.as_ref().map(|to| format!("{} → {to}", release.version));
+        let mut facts = vec![("Version", back.unwrap_or_else(|| release.versions()))];
+        for (name, when) in [
+            ("Now", TakesEffect::Now),
+            ("Later", TakesEffect::Later),
+            ("Not in", TakesEffect::Never),
+        ] {
+            facts.extend(self.clusters(when).map(|clusters| (name, clusters)));
+        }
+        // The estimate is for the plain verb, in all clusters.
+        if request.clusters.is_empty()
+            && !self.skips()
+            && let Some(seconds) = release.allowed(self.verb).and_then(|offer| offer.seconds)
+        {
+            facts.push(("Takes", format!("about {}", seconds.duration())));
+        }
+        if self.verb == ReleaseVerb::Cancel {
+            facts
+                .push(("Pods", "stay as they are, old and new; nothing is rolled back".to_owned()));
+        }
+        facts
+    }
+
+    fn clusters(&self, when: TakesEffect) -> Option<String> {
+        let results: Vec<_> = self.results.iter().filter(|result| result.when == when).collect();
+        let name = |result: &&ClusterResult| match &result.reason {
+            Some(reason) => format!("{} ({})", result.cluster, reason.label),
+            None => result.cluster.clone(),
+        };
+        let names = text::clusters(&results.iter().map(name).collect::<Vec<_>>(), ", ");
+        match results.iter().map(|result| result.pods).sum::<u32>() {
+            _ if results.is_empty() => None,
+            0 => Some(names),
+            pods => Some(format!("{names}: {}", pods.counted("Pod"))),
+        }
+    }
+
+    fn command(&self) -> String {
+        let flags = Fields::default()
+            .and("--from-phase", self.request.from_phase)
+            .and("--to-phase", self.request.to_phase)
+            .and("--to-version", &self.request.to_version)
+            .and("--cluster", &self.request.clusters)
+            .and("--note", self.skips().then_some("REASON"));
+        self.frame.command(&["releases", self.verb.name(), &self.release.id], flags)
+    }
+}

@@ -1,0 +1,75 @@
+//! Forms that come twice, late, or when the database is down.
+
+use axum::body::{Body, to_bytes};
+use http::Request;
+use release::http::Server;
+use release::model::{LaunchRequest, ReasonCode};
+use tower::ServiceExt;
+
+use crate::harness::{Rig, request};
+
+/// Posts the form, or gets the page without one, and checks the answer.
+async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
+    let request = if form.is_empty() { Request::get(path) } else { Request::post(path) };
+    let request = request.header("host", "127.0.0.1").header("sec-fetch-site", "same-origin");
+    let request = request.body(Body::from(form.to_owned())).unwrap();
+    let response = Server::new(rig.releases.clone()).router().oneshot(request).await.unwrap();
+    let found = response.status();
+    let html = String::from_utf8(to_bytes(response.into_body(), usize::MAX).await.unwrap().into())
+        .unwrap();
+    assert!(found == status && html.contains(text), "{path} {form}: {found}\n{html}");
+    html
+}
+
+#[tokio::test]
+async fn a_press_acts_once_and_an_old_page_can_only_stop() {
+    let mut rig = Rig::start(&["lab"]).await;
+    rig.install(request("db", "v1", &["lab"])).await;
+    let noted = LaunchRequest { note: Some("<b>bold".into()), ..request("db", "v2", &["lab"]) };
+    let id = rig.launch(noted).await.id;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+    let at = |rest: &str| format!("/releases/{id}{rest}");
+
+    // Outside production nothing asks back.
+    let html = check(&rig, &at(""), "", 200, ">Promote to 50%</button>").await;
+    assert!(html.contains("bold") && !html.contains("<b>bold"));
+    check(&rig, "/?service=db", "", 200, "Latest releases").await;
+    check(&rig, &at("/promote?fromPhase=1&toPhase=100"), "", 200, "Why skip a phase?").await;
+    check(&rig, &at("/promote"), "fromPhase=1&toPhase=100", 422, "Say why in a note").await;
+    check(&rig, &at("/promote"), "fromPhase=one", 422, "is not a percentage").await;
+    for _ in 0..2 {
+        check(&rig, &at("/promote"), "fromPhase=1&idempotencyKey=a", 303, "").await;
+    }
+    assert_eq!(rig.until_all(&id, ReasonCode::PhaseReached).await.phase, 50);
+    check(&rig, &at("/promote"), "fromPhase=1&idempotencyKey=b", 409, "as it is now").await;
+    check(&rig, &at("/pause"), "idempotencyKey=b", 303, "").await;
+    check(&rig, "/releases/unknown", "", 404, "Go to the overview").await;
+
+    rig.kill().await;
+    let html = check(&rig, &at("/resume"), "idempotencyKey=c", 503, "<b>not</b> saved").await;
+    assert!(html.contains(r#"name="idempotencyKey" value="c""#));
+}
+
+#[tokio::test]
+async fn only_the_plan_on_screen_is_launched() {
+    let rig = Rig::start(&["a", "b"]).await;
+    rig.install(request("db", "v1", &["a", "b"])).await;
+    let id = rig.launch(request("db", "v2", &["a", "b"])).await.id;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+    let post = async |fields: &str, status, text| {
+        let form =
+            format!("service=db&shownService=db&stage=dev&shownStage=dev&version=v1&{fields}");
+        check(&rig, "/launch", &form, status, text).await
+    };
+
+    post("validateOnly=true&clusters=a", 200, "or supersede it").await;
+    let command = "sluice launch db v1 --supersede --stage dev --cluster a --server";
+    let html = post("validateOnly=true&clusters=a&supersede=true", 200, command).await;
+    let hash = html.split(r#"name="plan" value=""#).nth(1).unwrap().split('"').next().unwrap();
+    let launch = |clusters| format!("supersede=true&idempotencyKey=k&plan={hash}&{clusters}");
+    post(&launch(""), 422, "Choose at least one cluster").await;
+    post(&launch("clusters=a&clusters=b"), 409, "Not launched").await;
+    post(&launch("clusters=a"), 303, "").await;
+    post(&launch("clusters=a"), 303, "").await;
+    assert_eq!(rig.events().await.iter().filter(|it| it.kind == "release.launched").count(), 3);
+}

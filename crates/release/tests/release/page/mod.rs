@@ -1,0 +1,106 @@
+//! The release page: its forms over plain HTTP, and its screens in Chromium.
+
+mod browser;
+mod forms;
+mod journey;
+mod states;
+
+use std::panic::AssertUnwindSafe;
+use std::path::PathBuf;
+use std::process::Command;
+
+use futures::FutureExt;
+use release::ReleaseSettings;
+use release::http::Server;
+use tokio::sync::oneshot;
+
+use crate::harness::Rig;
+use browser::Browser;
+use journey::Input;
+
+/// One browser for everything, because it is expensive to start.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_page_works_in_chromium() {
+    let Some(browser) = Browser::start().await else { return };
+    let visit = async {
+        let mut site = Site::start(|_| {}).await;
+        journey::first_launch(&browser, &site).await;
+        for input in [Input::Mouse, Input::Keyboard, Input::NoScript] {
+            journey::launch_promote_pause_roll_back(&browser, &site, input).await;
+        }
+        let id = states::stuck(&browser, &site).await;
+        states::overview_and_audit(&browser, &site, &id).await;
+        states::cut_stream(&browser, &mut site, &id).await;
+        states::not_allowed_and_server_error(&browser, site).await;
+        states::silent_cluster(&browser).await;
+    };
+    let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
+    browser.quit().await;
+    outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+}
+
+#[test]
+fn the_script_has_no_type_errors() {
+    let Some(tsc) = program("tsc") else { return };
+    let output = Command::new(tsc)
+        .args(["--checkJs", "--noEmit", "--strict", "--skipLibCheck", "--target", "es2022"])
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/sluice.js"))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}
+
+fn program(name: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let found = std::env::split_paths(&path).map(|it| it.join(name)).find(|it| it.is_file());
+    required(found, &format!("{name} on PATH"))
+}
+
+/// What is missing skips a test, except in CI.
+fn required<T>(found: Option<T>, what: &str) -> Option<T> {
+    if found.is_none() {
+        assert!(std::env::var_os("CI").is_none(), "CI needs {what}");
+        eprintln!("skipped: needs {what}");
+    }
+    found
+}
+
+/// A server that keeps its port while it is stopped.
+struct Site {
+    rig: Rig,
+    url: String,
+    port: std::net::TcpListener,
+    running: Option<oneshot::Sender<()>>,
+}
+
+impl Site {
+    const CLUSTERS: [&str; 2] = ["playground", "eu-1"];
+
+    async fn start(change: impl FnOnce(&mut ReleaseSettings)) -> Self {
+        let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        port.set_nonblocking(true).unwrap();
+        let url = format!("http://{}", port.local_addr().unwrap());
+        let rig = Rig::with(&Self::CLUSTERS, |settings| {
+            settings.public_url.clone_from(&url);
+            settings.timings.tick = ReleaseSettings::new(&url).timings.tick;
+            // So that the published file's only stage asks for confirmation.
+            settings.stages[0].production = true;
+            change(settings);
+        })
+        .await;
+        let mut site = Self { rig, url, port, running: None };
+        site.serve(Server::new(site.rig.releases.clone()));
+        site
+    }
+
+    fn serve(&mut self, server: Server) {
+        let (running, stopped) = oneshot::channel();
+        self.running = Some(running);
+        let listener = tokio::net::TcpListener::from_std(self.port.try_clone().unwrap()).unwrap();
+        tokio::spawn(async move { server.serve(listener, stopped.map(drop)).await });
+    }
+
+    fn stop(&mut self) {
+        self.running = None;
+    }
+}
