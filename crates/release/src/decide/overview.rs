@@ -256,7 +256,14 @@ impl<'a> Survey<'a> {
                     && services.iter().any(|row| row.name == it.service)
             })
             .collect();
-        urgent.sort_by_cached_key(|it| (it.state(), !settings.is_production(&it.stage)));
+        urgent.sort_by_cached_key(|it| {
+            // A running release only needs a person when it is stuck.
+            let state = match it.state() {
+                ReleaseState::Running => ReleaseState::Blocked,
+                state => state,
+            };
+            (state, !settings.is_production(&it.stage))
+        });
         let counts = OverviewCounts {
             all: narrow(services.len()),
             needs_you: narrow(urgent.len()),

@@ -78,6 +78,13 @@ impl OverviewScreen {
         self.frame.command(&["launch", "-f", "bedrock.yaml"], flags)
     }
 
+    /// The same mark as in "Needs you", if the cell's release is there.
+    fn cell_class(&self, cell: &OverviewCell) -> Option<&'static str> {
+        let urgent =
+            self.overview.needs_you.iter().find(|it| cell.release.as_ref() == Some(&it.id));
+        cell.unsettled().map(|state| urgent.map_or(state, |it| state.given(&it.reason)).class())
+    }
+
     fn has_open_cell(&self, row: &OverviewRow) -> bool {
         open_cell(&self.frame).is_some_and(|(service, _)| service == row.name)
     }
@@ -92,6 +99,12 @@ impl OverviewScreen {
         let cell = format!("{}.{}", row.name, stage.name);
         let toggled = url.with("open", if self.is_open(row, stage) { "" } else { &cell });
         format!("{}#service-{}", toggled.with("pageToken", url.query.get("pageToken")), row.name)
+    }
+}
+
+impl WorkloadView {
+    fn class(&self) -> &'static str {
+        self.reason.as_ref().map_or(self.state, |reason| self.state.given(reason)).class()
     }
 }
 

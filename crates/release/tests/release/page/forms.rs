@@ -1,4 +1,4 @@
-//! Forms that come twice, late, or when the database is down.
+//! The page without a browser, above all forms that come twice, late, or when the database is down.
 
 use axum::body::{Body, to_bytes};
 use http::Request;
@@ -19,6 +19,20 @@ async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> St
         .unwrap();
     assert!(found == status && html.contains(text), "{path} {form}: {found}\n{html}");
     html
+}
+
+#[tokio::test]
+async fn a_stuck_release_is_marked_and_listed_before_one_that_waits() {
+    let rig = Rig::with(&["lab"], |it| it.timings.needs_you_after = Default::default()).await;
+    for (service, version, code) in
+        [("a", "v2", ReasonCode::PhaseReached), ("b", "broken", ReasonCode::ImageUnavailable)]
+    {
+        rig.install(request(service, "v1", &["lab"])).await;
+        let id = rig.launch(request(service, version, &["lab"])).await.id;
+        rig.until(&id, |it| it.needs_you && it.reason.code == code).await;
+    }
+    let html = check(&rig, "/", "", 200, r#"data-stage="dev" class="s-blocked""#).await;
+    assert!(html.find("s-blocked") < html.find("s-waits"));
 }
 
 #[tokio::test]
