@@ -136,7 +136,7 @@ fn a_restart_does_not_bring_expired_events_back() {
         stage.witness.seen().log.clear();
         stage.again().await;
         stage.pass(A_WHILE).await;
-        assert!(!stage.witness.seen().log.iter().any(|line| line.contains("/events")));
+        assert!(!stage.witness.seen().log.iter().any(|line| line.contains(EVENTS)));
     });
 }
 
