@@ -4,6 +4,7 @@
 
 mod consul;
 mod releases;
+pub mod slack;
 mod services;
 
 pub use consul::FakeConsul;

@@ -1,0 +1,118 @@
+//! What there is to say about a rollout, whatever its resource.
+
+use jiff::Timestamp;
+
+/// A rollout at one moment. All text is untrusted, and empty if unknown.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    /// Unique to this rollout of this object; another value starts another message. `None` continues the open
+    /// message, if there is one.
+    pub rollout: Option<String>,
+    /// Name or ID of the channel.
+    pub channel: String,
+    /// Whether the thread gets a line for each group of Pods.
+    pub debug: bool,
+    /// Name of the object.
+    pub name: String,
+    /// Its cluster and namespace.
+    pub place: String,
+    /// Where the rollout stands.
+    pub standing: Standing,
+    /// Why, with the remedy.
+    pub reason: String,
+    /// The version being replaced.
+    pub from: String,
+    /// The version being rolled out.
+    pub to: String,
+    /// The current step, and the number of steps.
+    pub step: Option<(u32, u32)>,
+    /// The target in percent.
+    pub percent: u32,
+    /// Desired number of Pods.
+    pub replicas: u32,
+    /// Pods that run the current template and are ready.
+    pub updated: u32,
+    /// Pods that are going, coming or in trouble.
+    pub pods: Vec<MovingPod>,
+    /// Who started the rollout.
+    pub launched_by: String,
+    /// Git branch.
+    pub branch: String,
+    /// Git commit.
+    pub commit: String,
+    /// Link to the release.
+    pub release_url: String,
+    /// When the rollout reached this point.
+    pub at: Timestamp,
+}
+
+/// A Pod in motion.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MovingPod {
+    /// Name of the Pod.
+    pub name: String,
+    /// One word, such as `Starting`.
+    pub state: String,
+    /// The version that it runs.
+    pub version: String,
+    /// Its node.
+    pub node: String,
+}
+
+/// The state of a rollout, as a channel's readers care about it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Standing {
+    /// Under way, or waiting for something that needs nobody.
+    #[default]
+    Running,
+    /// Paused by a user.
+    Paused,
+    /// A step is done and needs approval.
+    AwaitingApproval,
+    /// Somebody has to fix something.
+    Blocked,
+    /// Pods are returning to the previous version.
+    RollingBack,
+    /// The target was reached.
+    Done,
+    /// The operator gave up.
+    Failed,
+    /// All Pods are back at the previous version.
+    RolledBack,
+    /// The message ends without a result, for example because the object was deleted.
+    Closed,
+}
+
+impl Standing {
+    /// The state in words. Receipts store them, so they must not change.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Running => "rolling out",
+            Self::Paused => "paused",
+            Self::AwaitingApproval => "waiting for approval",
+            Self::Blocked => "blocked",
+            Self::RollingBack => "rolling back",
+            Self::Done => "done",
+            Self::Failed => "failed",
+            Self::RolledBack => "rolled back",
+            Self::Closed => "no longer tracked",
+        }
+    }
+
+    /// Whether the message ends with this state.
+    pub fn is_final(self) -> bool {
+        matches!(self, Self::Done | Self::Failed | Self::RolledBack | Self::Closed)
+    }
+
+    pub(crate) fn needs_person(self) -> bool {
+        matches!(self, Self::AwaitingApproval | Self::Blocked | Self::Failed)
+    }
+}
+
+impl Report {
+    /// The state and step, without progress.
+    pub(crate) fn situation(&self) -> String {
+        let step = self.step.map(|(step, _)| format!(" in step {step}"));
+        format!("{}{}", self.standing.words(), step.unwrap_or_default())
+    }
+}
