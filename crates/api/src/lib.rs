@@ -13,6 +13,7 @@ mod notice;
 mod on_failure;
 pub mod history;
 pub mod parse;
+pub mod slack;
 pub mod structural;
 
 pub use crds::{crds, crds_converted_by, generated_files, to_yaml};

@@ -3,6 +3,7 @@
 
 mod callbacks;
 mod services;
+mod slack;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,7 @@ use jiff::Timestamp;
 use crate::cached::Resource;
 use crate::caches::Stores;
 pub use services::ServiceReading;
+pub use slack::{SlackReceipt, Subscriber};
 
 /// A fact, and when its source last confirmed it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +31,7 @@ pub struct Reading<T> {
 pub(crate) struct Readings {
     services: BTreeMap<ServiceKey, ServiceReading>,
     callbacks: BTreeMap<Uid, Vec<Callback>>,
+    slack: BTreeMap<Uid, SlackReceipt>,
 }
 
 impl Stores {

@@ -50,7 +50,10 @@ pub async fn statefulset_rollout(
     if observed.world.settings.callback_configured {
         bedrock::queue_callback(&mut status, &observed.rollout);
     }
-    put::<StatefulsetRollout>(api_client, caches, target, status).await
+    status.record_slack(observed.slack.clone().map(|it| it.message));
+    let version = put::<StatefulsetRollout>(api_client, caches, target, status).await?;
+    caches.stored_slack(&observed.uid, observed.slack.as_ref());
+    Ok(version)
 }
 
 /// The same for a `Rollout`.
@@ -72,7 +75,10 @@ pub async fn rollout(
     };
     let mut status = rollout_status(status, observed.rollout.status.as_ref());
     status.notices = notices.to_vec();
-    put::<Rollout>(api_client, caches, target, status).await
+    status.record_slack(observed.slack.clone().map(|it| it.message));
+    let version = put::<Rollout>(api_client, caches, target, status).await?;
+    caches.stored_slack(&observed.uid, observed.slack.as_ref());
+    Ok(version)
 }
 
 /// The same for a `BatchRelease`.

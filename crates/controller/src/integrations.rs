@@ -3,6 +3,7 @@
 use consul::Consul;
 
 use crate::callback::{self, Callbacks};
+use crate::slack::{self, SlackSettings};
 use crate::{Controller, ControllerSettings, discovery};
 
 /// The configured integrations. A rollout that asks for a missing one gets the condition `NotGated`.
@@ -12,6 +13,8 @@ pub struct Integrations {
     pub consul: Option<Consul>,
     /// Reports the result of each rollout.
     pub callbacks: Option<Callbacks>,
+    /// Posts a message for each rollout.
+    pub slack: Option<SlackSettings>,
 }
 
 impl Integrations {
@@ -19,12 +22,16 @@ impl Integrations {
     pub fn enable(&self, settings: &mut ControllerSettings) {
         settings.engine.discovery_max_age = self.consul.as_ref().map(|_| discovery::MAX_AGE);
         settings.engine.callback_configured = self.callbacks.is_some();
+        settings.engine.channel_configured = self.slack.is_some();
     }
 
     /// Adds their tasks to `controller`.
     pub fn spawn(self, controller: &mut Controller) {
         if let Some(consul) = self.consul {
             controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
+        }
+        if let Some(settings) = self.slack {
+            controller.spawn(|context, inbox| slack::run(settings, context, inbox));
         }
         if let Some(callbacks) = self.callbacks {
             controller.spawn(|context, inbox| callback::run(callbacks, context, inbox));

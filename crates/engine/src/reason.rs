@@ -157,7 +157,7 @@ names!(
 
 impl Reason {
     /// Whether a block usually clears by itself, and so may come and go with every Pod.
-    pub(crate) fn is_transient(self) -> bool {
+    pub fn is_transient(self) -> bool {
         matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
     }
 

@@ -15,7 +15,7 @@ pub enum Observation {
     /// Nothing, for example because its status lags behind its spec.
     Nothing,
     /// An open message should end with this sentence.
-Closed(&'static str),
+    Closed(&'static str),
 }
 
 pub(crate) struct Feed {

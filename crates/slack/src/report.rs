@@ -105,7 +105,7 @@ impl Standing {
     }
 
     pub(crate) fn needs_person(self) -> bool {
-        matches!(self, Self::AwaitingApproval | Self::Blocked | Self::Failed)
+        matches!(self, Self::AwaitingApproval | Self::Blocked | Self::Failed | Self::RolledBack)
     }
 }
 

@@ -11,6 +11,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use tokio::sync::watch;
 
+use crate::slack::FakeSlack;
 use crate::{FakeConsul, FakeReleases};
 
 /// One of the fakes.
@@ -20,11 +21,13 @@ pub enum Service {
     Consul,
     /// [`FakeReleases`].
     Releases,
+    /// [`FakeSlack`].
+    Slack,
 }
 
 impl Service {
     /// Every fake.
-    pub const ALL: &[Self] = &[Self::Consul, Self::Releases];
+    pub const ALL: &[Self] = &[Self::Consul, Self::Releases, Self::Slack];
 }
 
 /// How a service fails.
@@ -47,6 +50,8 @@ pub struct Services {
     pub consul: FakeConsul,
     /// The release API.
     pub releases: FakeReleases,
+    /// Slack.
+    pub slack: FakeSlack,
     outages: watch::Sender<BTreeMap<Service, Option<Outage>>>,
     requests: Arc<Mutex<BTreeMap<Service, u64>>>,
 }
@@ -57,6 +62,7 @@ impl Default for Services {
             url: "http://127.0.0.1".to_owned(),
             consul: FakeConsul::default(),
             releases: FakeReleases::default(),
+            slack: FakeSlack::default(),
             outages: watch::Sender::default(),
             requests: Arc::default(),
         }
@@ -70,6 +76,7 @@ impl Services {
             let router = match service {
                 Service::Consul => self.consul.router(),
                 Service::Releases => self.releases.router(),
+                Service::Slack => self.slack.router(),
             };
             all.merge(router.route_layer(from_fn_with_state((self.clone(), *service), intercept)))
         })

@@ -168,6 +168,10 @@ macro_rules! with_scenarios {
                 each_result_is_called_back,
                 a_failing_receiver_is_retried_and_delays_nothing,
             }
+            slack {
+                a_rollout_has_one_message_that_is_edited,
+                an_annotated_rollout_reports_its_steps,
+            }
             status {
                 the_status_has_the_published_names,
                 each_pod_has_a_row,
@@ -439,7 +443,7 @@ impl Scenario {
     /// Whether the operator must be connected to the fake services, or must not be. `None` if either works.
     pub fn needs_services(&self) -> Option<bool> {
         match self.theme {
-            "consul" | "callback" => Some(true),
+            "consul" | "callback" | "slack" => Some(true),
             "discovery" if self.name.contains("_without_") => Some(false),
             _ => None,
         }

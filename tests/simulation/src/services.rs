@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use consul::Consul;
-use controller::{Callbacks, Integrations};
+use controller::{Callbacks, Integrations, SlackSettings};
 use fakeservices::Services;
 use futures::StreamExt;
-use outbound::Client;
+use outbound::{Client, Secret};
 use simcluster::json::{Value, json};
+use slack::Workspace;
 use tokio::task::JoinHandle;
 
 use crate::Harness;
@@ -18,8 +19,11 @@ use crate::pods::{NAME, is_ready};
 /// An operator's clients for `services`.
 pub fn integrations(services: &Services) -> Integrations {
     let client = Client::over(services.router());
+    let token = Secret::value(fakeservices::slack::TOKEN);
+    let workspace = Workspace::new(client.clone(), format!("{}/api", services.url), token);
     Integrations {
         consul: Some(Consul::new(client.clone(), services.url.parse().expect("a URL"))),
+        slack: Some(SlackSettings { workspace, cluster: "test".to_owned() }),
         callbacks: Some(Callbacks::to_loopback(client, "test")),
     }
 }
@@ -27,6 +31,7 @@ pub fn integrations(services: &Services) -> Integrations {
 /// Makes a StatefulsetRollout use all of `services`, under its own name.
 pub fn connect(rollout: &mut Value, services: &Services) {
     rollout["spec"]["serviceDiscovery"] = json!({"serviceNames": [NAME]});
+    rollout["spec"]["channel"] = json!(NAME);
     rollout["spec"]["bapi"] = json!({"bapiUrl": services.url, "stageId": NAME});
 }
 

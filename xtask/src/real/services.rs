@@ -7,12 +7,14 @@ use std::process::Command;
 /// a scenario's manifest or the developer's environment names.
 pub(super) fn connect(operator: &mut Command, address: Option<SocketAddr>) {
     for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("CONSUL_") {
+        if ["CONSUL_", "SLACK_"].iter().any(|it| name.to_string_lossy().starts_with(it)) {
             operator.env_remove(name);
         }
     }
     operator.args(["--bapi-allow=127.0.0.1", "--cluster-name=test"]);
     if let Some(address) = address {
         operator.arg(format!("--consul-http-addr={address}"));
+        operator.arg(format!("--slack-api-url=http://{address}/api"));
+        operator.env("SLACK_BOT_TOKEN", "fake-slack-token");
     }
 }

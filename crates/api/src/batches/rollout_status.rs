@@ -59,6 +59,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notices: Vec<crate::StoredNotice>,
 
+    /// The Slack message that is edited as the release goes on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub slack_message: Option<crate::slack::SlackMessage>,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,

@@ -30,8 +30,8 @@ pub use spec::{
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{
-    BuildMetadata, PodEntry, RolloutPhase, SlackMessage, StatefulsetApplied,
-    StatefulsetRolloutStatus, StatusCondition,
+    BuildMetadata, PodEntry, RolloutPhase, StatefulsetApplied, StatefulsetRolloutStatus,
+    StatusCondition,
 };
 pub use validate::{Capabilities, denies, immutable_changes, validate};
 pub use version::{PodVersion, image_version, pod_version};

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::schema;
 use crate::history::HistoryStatus;
+use crate::slack::SlackMessage;
 
 /// The observed state of the rollout.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
@@ -284,20 +285,6 @@ impl BuildMetadata {
                 .unwrap_or_default(),
         }
     }
-}
-
-/// Identifies the rollout's Slack message.
-#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::without_defaults)]
-pub struct SlackMessage {
-    /// Channel of the message.
-    pub channel: String,
-    /// Slack's id of the message.
-    pub ts: String,
-    /// Ids of further pages in its thread.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub pages: Vec<String>,
 }
 
 /// The operator's last write to the StatefulSet, used to detect changes by others.

@@ -9,6 +9,7 @@ use tokio::sync::oneshot;
 use verbs::Session;
 
 use crate::connection::Connection;
+use crate::demo::slack::Transcript;
 use crate::demo::{batches, install, operator, percent};
 use crate::embedded;
 use crate::embedded::Embedded;
@@ -38,6 +39,10 @@ pub(crate) struct DemoArgs {
     #[arg(long)]
     once: bool,
 
+    /// Also print what this Slack channel would show; nothing is sent to Slack
+    #[arg(long, value_name = "NAME", conflicts_with = "output")]
+    slack_channel: Option<String>,
+
     /// Output format; JSON and YAML print only the final state
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
@@ -62,11 +67,12 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
     let story = async {
         let session = connection.open().await?;
         install(&session).await?;
-        let operating = operator(&kubeconfig, async {
+        let slack = flags.slack_channel.is_some().then(Transcript::new);
+        let operating = operator(&kubeconfig, slack.as_ref().map(|it| it.client.clone()), async {
             let _ = stopped.await;
         });
         let playing = async {
-            let exit = play(flags, &session, out).await;
+            let exit = play(flags, &session, slack, out).await;
             // The operator ends in order, as it would in a cluster.
             let _ = stop.send(());
             exit
@@ -84,15 +90,24 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
     outcome
 }
 
-async fn play(flags: &DemoArgs, session: &Session, out: &mut Out) -> CommandResult {
+async fn play(
+    flags: &DemoArgs,
+    session: &Session,
+    slack: Option<Transcript>,
+    out: &mut Out,
+) -> CommandResult {
     let mut silence = Out::nowhere();
     let text = flags.output == PlainFormat::Text;
     let clock = Clock::system();
     let printer = if text { &mut *out } else { &mut silence };
+    let channel = flags.slack_channel.as_deref();
     let exit = match flags.story {
-        Demo::Percent => percent::play(session, printer, &clock).await?,
-        Demo::Batches => batches::play(session, printer, &clock).await?,
+        Demo::Percent => percent::play(session, printer, &clock, channel).await?,
+        Demo::Batches => batches::play(session, printer, &clock, channel).await?,
     };
+    if let Some(mut slack) = slack {
+        slack.print(out).await?;
+    }
     if !text {
         match flags.story {
             Demo::Percent => document(flags, out, &percent::view(session).await?)?,

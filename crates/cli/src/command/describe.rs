@@ -266,6 +266,7 @@ fn conditions(conditions: &Value, paint: Paint, now: Timestamp) -> String {
                             | "Leaked"
                             | "NotGated"
                             | "NotCalledBack"
+                            | "SlackFailing"
                     ),
                     Some("True")
                 )

@@ -7,6 +7,7 @@ mod setup;
 mod operator;
 pub(crate) mod percent;
 mod printer;
+pub(crate) mod slack;
 mod text;
 
 use std::time::Duration;

@@ -17,6 +17,7 @@ struct OperatorCommandLine {
 /// Runs until `shutdown` resolves. Each flag is given that the environment could set otherwise.
 pub(crate) async fn operator(
     kubeconfig: &Path,
+    slack: Option<outbound::Client>,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), Failure> {
     let kubeconfig = format!("--kubeconfig={}", kubeconfig.display());
@@ -42,8 +43,9 @@ pub(crate) async fn operator(
         "--log-format=text",
         "--log-level=info",
     ];
-    let line = OperatorCommandLine::try_parse_from(given)
+    let mut line = OperatorCommandLine::try_parse_from(given)
         .map_err(|error| Failure::Failed(error.to_string()))?;
+    line.flags.slack = operator::flags::SlackFlags::isolated(slack);
     operator::run(line.flags, shutdown)
         .await
         .map_err(|error| Failure::Failed(format!("the operator of the demo ended: {error}")))

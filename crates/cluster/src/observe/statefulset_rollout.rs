@@ -17,6 +17,7 @@ use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{Snapshot, rolled_out};
@@ -31,6 +32,8 @@ pub struct Observed {
     /// The precondition for the next write: the cached version, or that of our last write if it is
     /// newer.
     pub resource_version: String,
+    /// What the next status write records of Slack.
+    pub slack: Option<SlackReceipt>,
     /// The rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<StatefulsetRollout>,
     /// Whether receipts were added to that status, so that it has to be written even if nothing else changes.
@@ -97,6 +100,7 @@ pub fn observe(
     Some(Observed {
         rollback_source,
         key: key.clone(),
+        slack: stores.slack_receipt(&seen.meta.uid),
         uid,
         new_receipts,
         resource_version,

@@ -4,6 +4,7 @@
 //! the user wrote.
 
 use api::batches::{ValidationContext, ValidationOptions, validate};
+use api::slack::CHANNEL;
 use api::{Finding, Severity};
 use serde_json::Value;
 
@@ -31,6 +32,13 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         return ReviewResult::invalid(message);
     }
     let mut warnings = words(&findings);
+    if object["metadata"]["annotations"][CHANNEL].is_string()
+        && !admission.settings.channel_configured
+    {
+        warnings.push(format!(
+            "{CHANNEL}: nothing is posted until the operator has --slack-token-file"
+        ));
+    }
     if object["spec"]["disabled"] == true {
         warnings.extend(ending::disabled(admission, object));
     }

@@ -65,7 +65,8 @@ pub(super) async fn reconcile(
     let mut wake = earlier(decision.wake, kruise_manager.map(|running| running.until));
     wake = earlier(wake, contested_until);
     let events: Vec<_> = decision.told.into_iter().map(to_event).collect();
-    let change = if any_new(&events, stored, now) {
+    let receipt = observed.slack.as_ref().is_some_and(|it| !it.stored);
+    let change = if receipt || any_new(&events, stored, now) {
         Change::State
     } else {
         decision.status.change(&observed.world.status)

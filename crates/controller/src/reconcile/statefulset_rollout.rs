@@ -38,12 +38,18 @@ pub(super) async fn reconcile(
     let mut events = Vec::from_iter(reverted(&observed, &decision, &mut state));
     events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(to_event));
     let changed = decision.status.says_more_than(&observed.world.status);
-    if (changed || observed.new_receipts || any_new(&events, stored, now))
+    let receipts = observed.new_receipts || observed.slack.as_ref().is_some_and(|it| !it.stored);
+    let paced_from = state.wrote_at;
+    if (changed || receipts || any_new(&events, stored, now))
         && let Err(error) =
             write(reconciler, &mut observed, &decision, events, &mut state, now).await
     {
         let wake = status_failed(reconciler, &subject, &error, &mut state);
         return Reconciled { subject, state: Some(state), wake, gauges };
+    }
+    if receipts && !changed {
+        // Recording a receipt must not delay the reaction to the next event.
+        state.wrote_at = paced_from;
     }
     let mut wake = decision.wake;
     if decision.roll_back {

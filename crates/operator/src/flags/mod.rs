@@ -6,9 +6,11 @@ mod consul;
 pub(crate) mod gates;
 pub mod go;
 mod kruise;
+mod slack;
 
 pub use address::Address;
 use clap::{Args, ValueEnum};
+pub use slack::SlackFlags;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -147,6 +149,10 @@ pub struct Flags {
     #[command(flatten)]
     callback: callback::CallbackFlags,
 
+    /// How to reach Slack.
+    #[command(flatten)]
+    pub slack: SlackFlags,
+
     /// Time limit for a shutdown, which finishes current work and releases the Lease
     #[arg(
         long,
@@ -211,6 +217,7 @@ impl Flags {
         Ok(controller::Integrations {
             consul: self.consul.consul(|name| std::env::var(name).ok())?,
             callbacks: Some(self.callback.callbacks()?),
+            slack: self.slack.settings(&self.callback.cluster_name)?,
         })
     }
 

@@ -98,11 +98,11 @@ impl Thread {
             return;
         }
         if let Some(before) = self.report.clone().filter(|_| report.rollout.is_none()) {
-// The object's annotations may be those of the next rollout by now.
-let Report { launched_by, branch, commit, release_url, .. } = before;
-report = Report { launched_by, branch, commit, release_url, ..report };
-}
-let Delivery { from_version, to_version, .. } = &mut self.delivery;
+            // The object's annotations may be those of the next rollout by now.
+            let Report { launched_by, branch, commit, release_url, .. } = before;
+            report = Report { launched_by, branch, commit, release_url, ..report };
+        }
+        let Delivery { from_version, to_version, .. } = &mut self.delivery;
         for (kept, seen) in [(from_version, &mut report.from), (to_version, &mut report.to)] {
             if kept.is_empty() && report.rollout.is_some() {
                 kept.clone_from(seen);

@@ -88,8 +88,7 @@ impl Thread {
         let id = self.delivery.id();
         for found in reply.messages.iter().flatten() {
             let (ts, payload) = (&found.ts, &found.metadata["event_payload"]);
-            let known =
-                self.delivery.pages.iter().chain(&self.trash).any(|it| it == ts);
+            let known = self.delivery.pages.iter().chain(&self.trash).any(|it| it == ts);
             if payload["id"] != id || known || *ts == self.delivery.ts {
                 continue;
             }

@@ -90,6 +90,14 @@ items:
                   - debug
                   - none
                   type: string
+                onFailure:
+                  description: |-
+                    What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                    RollBack restores the stable revision.
+                  enum:
+                  - Hold
+                  - RollBack
+                  type: string
                 pauseRequested:
                   default: false
                   description: True pauses an ongoing rollout.
@@ -904,15 +912,82 @@ items:
                   nullable: true
                   properties:
                     channel:
-                      description: Channel of the message.
+                      description: ID of the channel; empty until it is known.
                       type: string
+                    deliveries:
+                      description: >-
+                        What a restarted operator needs to finish earlier messages and, last in the
+                        list, this one.
+                      items:
+                        description: One message and its thread.
+                        properties:
+                          alerts:
+                            description: The states that people were alerted to.
+                            items:
+                              type: string
+                            type: array
+                          channel:
+                            description: ID of the channel.
+                            type: string
+                          closingText:
+                            description: >-
+                              The text to end with if another rollout has begun after a restart. Absent once
+                              all is delivered.
+                            type: string
+                          fromVersion:
+                            description: The version being replaced.
+                            type: string
+                          number:
+                            description: Counts the resource's messages.
+                            format: int64
+                            type: integer
+                          pages:
+                            description: IDs of the pages in its thread.
+                            items:
+                              type: string
+                            type: array
+                          requestedChannel:
+                            description: The channel as the user wrote it.
+                            type: string
+                          result:
+                            description: The final state, once there is one.
+                            type: string
+                          rollout:
+                            description: Fingerprint of the rollout.
+                            type: string
+                          startedAt:
+                            description: When the rollout was first seen.
+                            format: date-time
+                            type: string
+                          toVersion:
+                            description: The version being rolled out.
+                            type: string
+                          ts:
+                            description: Slack's ID of the message; empty while it is about to be posted.
+                            type: string
+                        type: object
+                      type: array
                     pages:
-                      description: Ids of further pages in its thread.
+                      description: IDs of the pages in its thread.
                       items:
                         type: string
                       type: array
+                    problem:
+                      description: The source of the condition SlackFailing.
+                      properties:
+                        message:
+                          description: Slack's error, and the remedy.
+                          type: string
+                        reason:
+                          description: A machine-readable reason.
+                          type: string
+                        since:
+                          description: When sending began to fail.
+                          format: date-time
+                          type: string
+                      type: object
                     ts:
-                      description: Slack's id of the message.
+                      description: Slack's ID of the message; empty until it is posted.
                       type: string
                   type: object
                 stableRevision:
@@ -1033,6 +1108,21 @@ items:
                     If true, changes of the workload are no longer held. During a release, the remaining Pods
                     are updated.
                   type: boolean
+                onFailure:
+                  description: |-
+                    What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                    RollBack restores the stable revision.
+                  enum:
+                  - Hold
+                  - RollBack
+                  type: string
+                progressDeadlineSeconds:
+                  description: |-
+                    Seconds without progress after which a release is stuck. Defaults to the workload's
+                    progressDeadlineSeconds, or to 600.
+                  format: int32
+                  minimum: 1
+                  type: integer
                 strategy:
                   description: The release strategy.
                   properties:
@@ -1335,6 +1425,88 @@ items:
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
                   type: string
+                slackMessage:
+                  description: The Slack message that is edited as the release goes on.
+                  properties:
+                    channel:
+                      description: ID of the channel; empty until it is known.
+                      type: string
+                    deliveries:
+                      description: >-
+                        What a restarted operator needs to finish earlier messages and, last in the
+                        list, this one.
+                      items:
+                        description: One message and its thread.
+                        properties:
+                          alerts:
+                            description: The states that people were alerted to.
+                            items:
+                              type: string
+                            type: array
+                          channel:
+                            description: ID of the channel.
+                            type: string
+                          closingText:
+                            description: >-
+                              The text to end with if another rollout has begun after a restart. Absent once
+                              all is delivered.
+                            type: string
+                          fromVersion:
+                            description: The version being replaced.
+                            type: string
+                          number:
+                            description: Counts the resource's messages.
+                            format: int64
+                            type: integer
+                          pages:
+                            description: IDs of the pages in its thread.
+                            items:
+                              type: string
+                            type: array
+                          requestedChannel:
+                            description: The channel as the user wrote it.
+                            type: string
+                          result:
+                            description: The final state, once there is one.
+                            type: string
+                          rollout:
+                            description: Fingerprint of the rollout.
+                            type: string
+                          startedAt:
+                            description: When the rollout was first seen.
+                            format: date-time
+                            type: string
+                          toVersion:
+                            description: The version being rolled out.
+                            type: string
+                          ts:
+                            description: Slack's ID of the message; empty while it is about to be posted.
+                            type: string
+                        type: object
+                      type: array
+                    pages:
+                      description: IDs of the pages in its thread.
+                      items:
+                        type: string
+                      type: array
+                    problem:
+                      description: The source of the condition SlackFailing.
+                      properties:
+                        message:
+                          description: Slack's error, and the remedy.
+                          type: string
+                        reason:
+                          description: A machine-readable reason.
+                          type: string
+                        since:
+                          description: When sending began to fail.
+                          format: date-time
+                          type: string
+                      type: object
+                    ts:
+                      description: Slack's ID of the message; empty until it is posted.
+                      type: string
+                  type: object
               required:
               - currentStepIndex
               - currentStepState
@@ -1409,6 +1581,21 @@ items:
                       - name
                       type: object
                   type: object
+                onFailure:
+                  description: |-
+                    What happens after the progress deadline: Hold (the default) leaves the Pods as they are, and
+                    RollBack restores the stable revision.
+                  enum:
+                  - Hold
+                  - RollBack
+                  type: string
+                progressDeadlineSeconds:
+                  description: |-
+                    Seconds without progress after which a release is stuck. Defaults to the workload's
+                    progressDeadlineSeconds, or to 600.
+                  format: int32
+                  minimum: 1
+                  type: integer
                 rolloutID:
                   description: >-
                     Deprecated and ignored. Set the label rollouts.kruise.io/rollout-id on the
@@ -1684,6 +1871,88 @@ items:
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
                   type: string
+                slackMessage:
+                  description: The Slack message that is edited as the release goes on.
+                  properties:
+                    channel:
+                      description: ID of the channel; empty until it is known.
+                      type: string
+                    deliveries:
+                      description: >-
+                        What a restarted operator needs to finish earlier messages and, last in the
+                        list, this one.
+                      items:
+                        description: One message and its thread.
+                        properties:
+                          alerts:
+                            description: The states that people were alerted to.
+                            items:
+                              type: string
+                            type: array
+                          channel:
+                            description: ID of the channel.
+                            type: string
+                          closingText:
+                            description: >-
+                              The text to end with if another rollout has begun after a restart. Absent once
+                              all is delivered.
+                            type: string
+                          fromVersion:
+                            description: The version being replaced.
+                            type: string
+                          number:
+                            description: Counts the resource's messages.
+                            format: int64
+                            type: integer
+                          pages:
+                            description: IDs of the pages in its thread.
+                            items:
+                              type: string
+                            type: array
+                          requestedChannel:
+                            description: The channel as the user wrote it.
+                            type: string
+                          result:
+                            description: The final state, once there is one.
+                            type: string
+                          rollout:
+                            description: Fingerprint of the rollout.
+                            type: string
+                          startedAt:
+                            description: When the rollout was first seen.
+                            format: date-time
+                            type: string
+                          toVersion:
+                            description: The version being rolled out.
+                            type: string
+                          ts:
+                            description: Slack's ID of the message; empty while it is about to be posted.
+                            type: string
+                        type: object
+                      type: array
+                    pages:
+                      description: IDs of the pages in its thread.
+                      items:
+                        type: string
+                      type: array
+                    problem:
+                      description: The source of the condition SlackFailing.
+                      properties:
+                        message:
+                          description: Slack's error, and the remedy.
+                          type: string
+                        reason:
+                          description: A machine-readable reason.
+                          type: string
+                        since:
+                          description: When sending began to fail.
+                          format: date-time
+                          type: string
+                      type: object
+                    ts:
+                      description: Slack's ID of the message; empty until it is posted.
+                      type: string
+                  type: object
               type: object
           required:
           - spec

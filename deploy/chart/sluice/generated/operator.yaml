@@ -7,6 +7,7 @@ clusterRules:
   verbs:
   - list
   - watch
+  - patch
 - apiGroups:
   - bedrock.operator.slack.com
   resources:
@@ -83,6 +84,7 @@ clusterRules:
   resources:
   - replicasets
   verbs:
+  - get
   - list
   - watch
   - create
@@ -101,6 +103,7 @@ clusterRules:
   resources:
   - controllerrevisions
   verbs:
+  - get
   - list
   - watch
 - apiGroups:
@@ -196,6 +199,13 @@ clusterRules:
   verbs:
   - create
   - patch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resourceNames:

@@ -17,6 +17,7 @@ pub(crate) mod claim;
 pub(crate) mod discovery;
 pub(crate) mod consul;
 pub(crate) mod callback;
+pub(crate) mod slack;
 pub(crate) mod status;
 pub(crate) mod bad_input;
 pub(crate) mod admission;

@@ -8,6 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 use serde_json::json;
 
+use super::facts::Facts;
 use super::script::{Script, Step};
 use crate::pods::NAME;
 use crate::stage::Stage;
@@ -57,5 +58,21 @@ pub(super) fn check_callbacks(stage: &mut Stage) {
     let results = &stage.witness.seen().results;
     if received != *results {
         stage.broken.push(format!("callbacks: {received:?} for the results {results:?}"));
+    }
+}
+
+/// No Slack message is there twice or still open, and the last rollout's says that it is done.
+pub(super) fn check_messages(stage: &mut Stage) {
+    let messages = stage.services.slack.messages(NAME);
+    let ids: BTreeSet<String> = messages.iter().map(|it| it["metadata"].to_string()).collect();
+    let texts: Vec<String> = messages.iter().map(|it| it["text"].to_string()).collect();
+    let ended =
+        |text: &String| [": done", ": failed", ": no longer"].iter().any(|it| text.contains(it));
+    let facts = Facts::rollout(stage.harness.cluster.server());
+    let last =
+        messages.iter().find(|it| it["ts"] == json!(facts.rollout["status"]["slackMessage"]["ts"]));
+    let done = last.is_some_and(|it| it["text"].to_string().contains(": done"));
+    if ids.len() < messages.len() || !texts.iter().all(ended) || !done {
+        stage.broken.push(format!("Slack: {} distinct messages in {texts:?}", ids.len()));
     }
 }

@@ -45,6 +45,7 @@ pub async fn play_script(seed: u64, script: &Script, trouble: Trouble) -> Report
     let end = play.finish(script).await;
     if script.uses_services() {
         outages::check_callbacks(&mut play.stage);
+        outages::check_messages(&mut play.stage);
     }
     play.stage.report(began, end)
 }
@@ -171,7 +172,9 @@ impl Play {
             self.stage.broken.push(format!("loss: the rollout does not come to its end: {status}"));
             return status;
         }
-        self.stage.pass(Duration::from_secs(60)).await;
+        // After an outage, Slack's next retry can be two minutes away.
+        let settling = if script.uses_services() { 180 } else { 60 };
+        self.stage.pass(Duration::from_secs(settling)).await;
         self.stage.stillness().await;
         self.reached(script)
     }

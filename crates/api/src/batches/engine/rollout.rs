@@ -164,6 +164,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         current_step_index: canary.map_or(0, |canary| canary.current_step.into()),
         current_step_state: canary.map(|it| it.state.name().to_owned()).unwrap_or_default(),
         notices: kept.notices,
+        slack_message: kept.slack_message,
         rest: kept.rest,
     }
 }

@@ -205,7 +205,7 @@ fn the_status_has_the_published_names() {
 fn the_slack_message_is_carried_over() {
     let mut resource = resource();
     let message =
-        crate::bedrock::SlackMessage { channel: "C1".into(), ts: "1.2".into(), pages: vec![] };
+        crate::slack::SlackMessage { channel: "C1".into(), ts: "1.2".into(), ..Default::default() };
     resource.status = Some(StatefulsetRolloutStatus {
         slack_message: Some(message.clone()),
         ..StatefulsetRolloutStatus::default()

@@ -31,11 +31,16 @@ const APPROVALS: [(&str, &str); 2] =
     [("3/4  step 2: half of them", "step 1"), ("4/4  step 3: all of them", "step 2")];
 
 /// Plays all steps; the last of them ends with every Pod at v2.
-pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> CommandResult {
+pub(crate) async fn play(
+    session: &Session,
+    out: &mut Out,
+    clock: &Clock,
+    channel: Option<&str>,
+) -> CommandResult {
     wait_for_webhook(session).await?;
     let mut printer = DemoPrinter::new(clock.now());
     printer.step(out, "1/4  a Deployment of 20 Pods at v1, and a Rollout that manages it")?;
-    apply(session).await?;
+    apply(session, channel).await?;
     let exit = watched(session, &mut printer, out, clock, Goal::Done).await?;
     if exit != Exit::Done {
         return Ok(exit);
@@ -74,10 +79,11 @@ fn name() -> RolloutName {
     RolloutName { kind: Some(NamedKind::Rollout), name: NAME.to_owned() }
 }
 
-async fn apply(session: &Session) -> Result<(), Failure> {
+async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {
     let objects = api::parse(MANIFEST).map_err(|error| Failure::Failed(error.to_string()))?;
     let namespace = &session.namespace;
-    for object in objects {
+    for mut object in objects {
+        super::slack::subscribe(&mut object, channel);
         let (path, kind) = match object["kind"].as_str() {
             Some("Deployment") => (deployments(namespace), "deployment"),
             _ => (resource::collection(Front::Rollout, Some(namespace)), "rollout"),

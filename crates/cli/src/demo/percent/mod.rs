@@ -21,10 +21,15 @@ pub(crate) const NAME: &str = "bedrock-tester-sts-dev";
 const MANIFEST: &str = include_str!("bedrock-tester.yaml");
 
 /// Plays all steps; the last of them ends with every Pod at v2.
-pub(crate) async fn play(session: &Session, out: &mut Out, clock: &Clock) -> CommandResult {
+pub(crate) async fn play(
+    session: &Session,
+    out: &mut Out,
+    clock: &Clock,
+    channel: Option<&str>,
+) -> CommandResult {
     let mut printer = DemoPrinter::new(clock.now());
     printer.step(out, "1/3  deploy v1: 20 Pods")?;
-    apply(session).await?;
+    apply(session, channel).await?;
     let exit = watched(session, &mut printer, out, clock).await?;
     if exit != Exit::Done {
         return Ok(exit);
@@ -59,9 +64,10 @@ async fn read(session: &Session) -> Result<PercentFacts, VerbError> {
     PercentFacts::around(session, find(session, &name).await?.raw).await
 }
 
-async fn apply(session: &Session) -> Result<(), Failure> {
+async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {
     let objects = api::parse(MANIFEST).map_err(|error| Failure::Failed(error.to_string()))?;
-    for object in objects {
+    for mut object in objects {
+        super::slack::subscribe(&mut object, channel);
         let namespace = &session.namespace;
         let (path, kind) = match object["kind"].as_str() {
             Some("PodDisruptionBudget") => (

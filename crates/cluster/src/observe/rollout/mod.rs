@@ -19,6 +19,7 @@ use crate::cached::meta::Meta;
 use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{
@@ -36,6 +37,8 @@ pub struct Observed {
     /// The precondition for the next write: the cached version, or that of our last write if it is
     /// newer.
     pub resource_version: String,
+    /// What the next status write records of Slack.
+    pub slack: Option<SlackReceipt>,
     /// The Rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<Rollout>,
     /// The workload, if it exists and its kind is supported.
@@ -113,6 +116,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     Some(Observed {
         rollback_source,
         key: key.clone(),
+        slack: stores.slack_receipt(&seen.meta.uid),
         uid: Uid(seen.meta.uid.clone()),
         resource_version,
         rollout,

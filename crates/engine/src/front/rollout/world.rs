@@ -151,7 +151,7 @@ pub struct UpdatedPods {
 
 impl WorkloadSummary {
     /// Whether the workload's controller has observed the template, so revisions and counts are current.
-    pub(super) fn seen(&self) -> bool {
+    pub fn seen(&self) -> bool {
         self.observed_generation >= self.generation
     }
 
@@ -162,7 +162,7 @@ impl WorkloadSummary {
 
     /// Whether this is the template's revision. OpenKruise Rollouts names a Deployment's revision by its
     /// ReplicaSet hash once there is one, and releases that it began must continue.
-    pub(super) fn is_at(&self, revision: &str) -> bool {
+    pub fn is_at(&self, revision: &str) -> bool {
         revision == self.update_revision
             || (!revision.is_empty() && revision == self.pod_template_hash)
     }

@@ -1,0 +1,129 @@
+//! Describes a `Rollout` for Slack.
+
+use std::collections::BTreeSet;
+
+use api::bedrock::pod_version;
+use api::canonical::fingerprint;
+use api::slack::Subscription;
+use cluster::Key;
+use engine::account::PodState;
+use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, Status, StepState, World};
+use engine::quantity::IntOrPercent;
+use engine::world::Pod;
+use serde_json::json;
+use slack::{MovingPod, Observation, Report, Standing};
+
+use super::{Task, count, replaced_version};
+
+pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Option<Observation> {
+    let caches = &task.context.triggers.caches;
+    let observed = cluster::observe::rollout::observe(caches, key, &task.context.settings.rollout)?;
+    let World { rollout, status, workload, .. } = &observed.world;
+    if matches!(status.phase?, Phase::Disabling | Phase::Disabled) {
+        return Some(Observation::Closed("The Rollout was disabled."));
+    }
+    let Some((workload, live)) = workload.as_ref().zip(observed.live.as_ref()) else {
+        return Some(Observation::Closed("The workload was deleted."));
+    };
+    let (canary, progressing) =
+        (status.canary.as_ref()?, status.condition(ConditionKind::Progressing)?);
+    let steps = rollout.steps.as_deref().ok()?;
+    let step = steps.iter().zip(1..).find(|(_, number)| *number == canary.current_step);
+    let step = step.map(|(step, _)| step).or(steps.last())?;
+    let awaits_approval = canary.state == StepState::StepPaused && step.pause == Pause::Approval;
+    let (standing, reason) = standing(status, progressing.reason, awaits_approval, key)?;
+    // The caches can show the next template before the status does.
+    let current = workload.seen() && workload.is_at(&canary.canary_revision);
+    if !current && !standing.is_final() {
+        return None;
+    }
+
+    let mut pods = caches.pods_of(&live.workload);
+    pods.sort_by_key(|pod| pod.ordinal);
+    let updated: BTreeSet<_> = workload.updated_pods.pods.iter().map(|pod| &pod.uid).collect();
+    // A release only ends once all its Pods are updated.
+    let is_updated = |pod: &Pod| standing.is_final() || updated.contains(&pod.uid);
+    let to = pod_version(&live.object["spec"]["template"]).version;
+    // A rollback and the end change the revision or the time, but belong to the same message.
+    let continues = matches!(progressing.reason, Reason::Cancelling | Reason::Completed);
+    let identity = json!([observed.uid.0, canary.canary_revision, progressing.since.as_second()]);
+    let stepping = matches!(progressing.reason, Reason::InRolling | Reason::Paused);
+    let old = pods.iter().filter(|pod| !is_updated(pod));
+    Some(Observation::Report(Box::new(Report {
+        rollout: (!continues).then(|| fingerprint(&identity)),
+        standing,
+        reason,
+        from: replaced_version(old.map(|pod| &*pod.version), &to),
+        to,
+        step: stepping.then(|| (canary.current_step, count(steps.iter()))),
+        percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
+        replicas: workload.replicas,
+        updated: match standing {
+            Standing::Done if !current => canary.canary_ready_replicas,
+            _ => count(pods.iter().filter(|pod| is_updated(pod) && is_ready(pod))),
+        },
+        pods: pods
+            .iter()
+            .filter(|pod| !is_ready(pod))
+            .map(|pod| moving(pod, is_updated(pod)))
+            .collect(),
+        at: if standing.is_final() { progressing.since } else { task.context.clock.now() },
+        ..task.report(&observed.rollout.metadata, subscription)
+    })))
+}
+
+/// The state and its explanation. The status's own message is worded for scripts.
+fn standing(
+    status: &Status,
+    stage: Reason,
+    awaits_approval: bool,
+    key: &Key,
+) -> Option<(Standing, String)> {
+    let holding = |kind| status.condition(kind).filter(|it| it.holds);
+    let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
+    let blocked = holding(ConditionKind::Blocked).filter(|it| !it.reason.is_transient());
+    let command =
+        |verb| format!("To continue: `sluice {verb} rollout/{} -n {}`", key.name, key.namespace);
+    Some(match (stage, blocked.or(holding(ConditionKind::Stuck))) {
+        // The status still describes the previous release.
+        (Reason::Initializing | Reason::Disabled, _) => return None,
+        (Reason::Completed, _) if holding(ConditionKind::Succeeded).is_some() => {
+            (Standing::Done, String::new())
+        }
+        (Reason::Completed, _) => (Standing::RolledBack, message(ConditionKind::RolledBack)),
+        (_, Some(condition)) => (Standing::Blocked, condition.message.clone()),
+        (Reason::Cancelling, _) => (Standing::RollingBack, message(ConditionKind::RolledBack)),
+        (Reason::Paused, _) => (Standing::Paused, command("resume")),
+        _ if awaits_approval => (Standing::AwaitingApproval, command("approve")),
+        _ if status.canary.as_ref()?.state == StepState::StepPaused => {
+            (Standing::Running, status.message.clone())
+        }
+        _ => (Standing::Running, message(ConditionKind::Blocked)),
+    })
+}
+
+fn percent(target: IntOrPercent, replicas: u32) -> u32 {
+    match target {
+        IntOrPercent::Percent(percent) => percent,
+        IntOrPercent::Int(pods) => pods.saturating_mul(100).div_ceil(replicas.max(1)).min(100),
+    }
+}
+
+fn is_ready(pod: &Pod) -> bool {
+    pod.ready_since.is_some() && pod.deletion.is_none()
+}
+
+fn moving(pod: &Pod, updated: bool) -> MovingPod {
+    let state = match &pod.trouble {
+        _ if pod.deletion.is_some() => PodState::Terminating.name(),
+        Some(trouble) => &trouble.reason,
+        None if updated => PodState::Starting.name(),
+        None => PodState::OldUnready.name(),
+    };
+    MovingPod {
+        name: pod.name.clone(),
+        state: state.to_owned(),
+        version: pod.version.clone(),
+        node: pod.node.clone().unwrap_or_default(),
+    }
+}

@@ -1,0 +1,215 @@
+//! The whole operator with a fake Slack.
+
+use std::sync::Arc;
+
+use controller::ControllerSettings;
+use fakeservices::Services;
+use fakeservices::slack::Mishap;
+use serde_json::{Value, json};
+use simulation::services::integrations;
+use simulation::{Harness, Operator, in_virtual_time};
+use tokio::sync::Notify;
+
+use crate::{PERCENT, by_percent, list, request, statefulset, wait};
+
+const CHANNEL: &str = "#rollouts";
+const SETS: &str = "/apis/apps/v1/namespaces/default/statefulsets";
+const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
+
+fn operator(harness: &Harness, identity: &str, services: &Services) -> Operator {
+    harness.operator_integrated(
+        harness.router(),
+        identity,
+        ControllerSettings::default(),
+        integrations(services),
+    )
+}
+
+#[track_caller]
+fn assert_channel(services: &Services, expect: &[&str]) {
+    let texts =
+        Vec::from_iter(services.slack.messages(CHANNEL).iter().map(|it| it["text"].to_string()));
+    let same = texts.iter().zip(expect).all(|(text, part)| text.contains(part));
+    assert!(same && texts.len() == expect.len(), "expected {expect:?} in {texts:#?}");
+}
+
+/// Patches `web`, and waits long enough for its rollout and a change of leader.
+async fn change(harness: &Harness, collection: &str, patch: Value) {
+    request(harness, "PATCH", &format!("{collection}/web"), patch).await;
+    wait(60).await;
+}
+
+async fn roll_out_by_percent(harness: &Harness) {
+    request(harness, "POST", PERCENT, by_percent("app:v1")).await;
+    change(harness, PERCENT, json!({"spec": {"channel": CHANNEL}})).await;
+    change(harness, PERCENT, by_percent("app:v2")).await;
+}
+
+async fn release_one_step(harness: &Harness) {
+    let mut set = statefulset("app:v1");
+    set["spec"]["updateStrategy"] = json!({"type": "OnDelete"});
+    request(harness, "POST", SETS, set).await;
+    let rollout = json!({
+        "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout",
+        "metadata": {"name": "web", "annotations": {api::slack::CHANNEL: CHANNEL}},
+        "spec": {
+            "workloadRef": {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "web"},
+            "strategy": {"canary": {"steps": [{"replicas": 1}, {"replicas": "100%"}]}},
+        },
+    });
+    request(harness, "POST", ROLLOUTS, rollout).await;
+    wait(10).await;
+    change(harness, SETS, statefulset("app:v2")).await;
+}
+
+async fn release_in_steps(harness: &Harness) {
+    release_one_step(harness).await;
+    let approval = json!({"status": {"canaryStatus": {"currentStepState": "StepReady"}}});
+    request(harness, "PATCH", &format!("{ROLLOUTS}/web/status"), approval).await;
+    wait(60).await;
+}
+
+/// Plays `story` once for each call to Slack, and kills the operator as soon as that call has taken effect.
+fn check_crashes(story: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize) {
+    let play = async |fatal: usize| {
+        let (harness, services) = (Harness::start(1).await, Services::default());
+        let sent = Arc::new(Notify::new());
+        let (mut calls, notify) = (1.., Arc::clone(&sent));
+        services.slack.script(move |_, _| {
+            (calls.next() == Some(fatal))
+                .then_some(Mishap::NoAnswer)
+                .inspect(|_| notify.notify_one())
+        });
+        let lives = async {
+            let first = operator(&harness, "one", &services);
+            sent.notified().await;
+            first.kill().await;
+            let _second = operator(&harness, "two", &services);
+            std::future::pending::<()>().await;
+        };
+        tokio::select! { biased;
+            () = lives => {}
+            () = story(&harness) => {}
+        }
+        assert_channel(&services, expect);
+        let (slack, calls) = (&services.slack, services.slack.calls());
+        let replies =
+            slack.messages(CHANNEL).iter().flat_map(|it| slack.replies(CHANNEL, it)).count();
+        assert_eq!(replies, alerts, "killed at call {fatal}");
+        // Before the first answer, the channel's ID is unknown and it cannot be searched.
+        let posts = calls.iter().filter(|it| it.arguments["channel"] == CHANNEL).count();
+        assert_eq!(posts, expect.len() + usize::from(fatal == 1), "killed at call {fatal}");
+        calls.len()
+    };
+    for fatal in 1..=in_virtual_time(play(0)) {
+        in_virtual_time(play(fatal));
+    }
+}
+
+#[test]
+fn a_crash_between_sending_and_recording_neither_loses_nor_doubles_a_message() {
+    check_crashes(&roll_out_by_percent, &["v1: done", "v1 to v2: done. Target 100%. 2 of 2"], 0);
+    check_crashes(&release_in_steps, &["v1 to v2: done. Target 100%. 2 of 2"], 1);
+}
+
+/// Runs `story` beside an operator.
+fn play(story: impl AsyncFnOnce(&Harness, &Services)) {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, Services::default());
+        let _operator = operator(&harness, "one", &services);
+        story(&harness, &services).await;
+    });
+}
+
+#[test]
+fn a_refusal_is_a_condition_until_the_result_gets_through() {
+    for collection in [PERCENT, ROLLOUTS] {
+        play(async |harness, services| {
+            services.slack.script(|_, _| Some(Mishap::Error("is_archived")));
+            match collection {
+                PERCENT => roll_out_by_percent(harness).await,
+                _ => release_in_steps(harness).await,
+            }
+            let conditions =
+                async || list(harness, collection).await[0]["status"]["conditions"].to_string();
+            let said = conditions().await;
+            assert!(
+                ["SlackFailing", CHANNEL, "unarchive"].iter().all(|it| said.contains(it)),
+                "{said}"
+            );
+            services.slack.script(|_, _| None);
+            wait(600).await;
+            assert_channel(services, &["v1 to v2: done"]);
+            assert!(!conditions().await.contains("SlackFailing"));
+        });
+    }
+}
+
+#[test]
+fn a_release_that_ends_early_says_how() {
+    let ends: [(_, _, &[&str]); 4] = [
+        (SETS, statefulset("app:v1"), &["v1 to v2: rolled back"]),
+        (SETS, statefulset("app:v3"), &["A newer rollout", "to v3: waiting for approval"]),
+        (ROLLOUTS, json!({"spec": {"disabled": true}}), &["was disabled"]),
+        (
+            ROLLOUTS,
+            json!({"metadata": {"annotations": {api::slack::LEVEL: "none"}}}),
+            &["turned off"],
+        ),
+    ];
+    for (collection, patch, expect) in ends {
+        play(async |harness, services| {
+            release_one_step(harness).await;
+            assert_channel(services, &["sluice approve rollout/web -n default"]);
+            change(harness, collection, patch).await;
+            assert_channel(services, expect);
+        });
+    }
+    play(async |harness, services| {
+        release_one_step(harness).await;
+        request(harness, "DELETE", &format!("{ROLLOUTS}/web"), json!({})).await;
+        wait(60).await;
+        assert_channel(services, &["was deleted"]);
+    });
+}
+
+#[test]
+fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
+    play(async |harness, services| {
+        request(harness, "POST", PERCENT, by_percent("app:v1")).await;
+        wait(700).await;
+        change(
+            harness,
+            PERCENT,
+            json!({"spec": {"channel": CHANNEL, "progressDeadlineSeconds": 30, "onFailure": "RollBack"}}),
+        )
+        .await;
+        change(harness, PERCENT, by_percent("app:v2")).await;
+        change(harness, PERCENT, json!({"spec": {"statefulset": {"spec": {"replicas": 3}}}})).await;
+        change(harness, PERCENT, by_percent("app:broken")).await;
+        wait(30).await;
+        assert_channel(
+            services,
+            &["v2: done. Target 100%. 2 of 2", "v2 to broken: failed", "broken to v2: rolled back"],
+        );
+    });
+}
+
+#[test]
+fn an_outdated_crd_that_prunes_the_receipt_causes_no_endless_writes() {
+    play(async |harness, services| {
+        let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\
+                    statefulsetrollouts.bedrock.operator.slack.com";
+        let mut crd = request(harness, "GET", path, Value::Null).await;
+        let status =
+            &mut crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"];
+        status["properties"]["slackMessage"]["properties"] = json!({"ts": {"type": "string"}});
+        request(harness, "PUT", path, crd).await;
+        roll_out_by_percent(harness).await;
+        let settled = list(harness, PERCENT).await;
+        assert_eq!(settled[0]["status"]["slackMessage"]["deliveries"], Value::Null);
+        wait(60).await;
+        assert_eq!(list(harness, PERCENT).await, settled);
+        assert_channel(services, &["v1: done", "v2: done"]);
+    });
+}
