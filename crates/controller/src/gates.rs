@@ -6,7 +6,7 @@ pub struct Gates {
     /// `AdvancedDeployment`: release Deployments in batches. When off, their changes are not held.
     pub advanced_deployment: bool,
     /// `MinReadySecondsStrategy`: hold Deployments through `minReadySeconds` instead of pausing
-    /// them. Accepted, but has no effect yet.
+    /// them. A release in progress keeps its strategy.
     pub min_ready_seconds_strategy: bool,
     /// `KeepWorkloadPausedOnRolloutDeletion`: keep a workload held if its Rollout is deleted during
     /// a release.

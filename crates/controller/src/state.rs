@@ -111,8 +111,10 @@ impl ReconcileState {
     /// When the backoff for `action` ends, after a failed action or a reverted write.
     pub fn backoff_until(&self, action: &Action, now: Timestamp) -> Option<Timestamp> {
         // A write that stops Pods from moving only waits after its own failure.
-        let holds =
-            matches!(action, Action::Take { .. } | Action::Move(PodAction::SetStrategy { .. }));
+        let holds = matches!(
+            action,
+            Action::Take { .. } | Action::Window(_) | Action::Move(PodAction::SetStrategy { .. })
+        );
         let failed =
             self.failed.filter(|(name, at)| *at > now && (!holds || *name == action.name()));
         let failed = failed.map(|(_, at)| at);

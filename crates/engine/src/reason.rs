@@ -150,12 +150,26 @@ names!(
         SupersededPods,
         /// The annotation with the user's strategy is unreadable.
         AnnotationSpoilt,
+        /// The MinReadySeconds strategy is running a batch.
+        MinReadyBatching,
+        /// The user's saved values are missing, unreadable or contradictory.
+        MinReadyDegradedMissingAnnotations,
+        /// The Deployment was switched to Recreate during a release.
+        MinReadyDegradedDriftDetected,
         /// The condition has no reason, or an unknown one.
         None = "",
     }
 );
 
 impl Reason {
+    /// Whether the MinReadySeconds strategy has stopped until somebody repairs the Deployment.
+    pub(crate) fn is_min_ready_degraded(self) -> bool {
+        matches!(
+            self,
+            Self::MinReadyDegradedMissingAnnotations | Self::MinReadyDegradedDriftDetected
+        )
+    }
+
     /// Whether a block usually clears by itself, and so may come and go with every Pod.
     pub fn is_transient(self) -> bool {
         matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
@@ -171,6 +185,8 @@ impl Reason {
                 | Self::CannotHold
                 | Self::HoldLost
                 | Self::LeakFound
+                | Self::MinReadyDegradedMissingAnnotations
+                | Self::MinReadyDegradedDriftDetected
                 | Self::WorkloadPaused
         )
     }
@@ -193,6 +209,8 @@ impl Reason {
                 | Self::CannotHold
                 | Self::CannotWriteStatefulSet
                 | Self::HoldLost
+                | Self::MinReadyDegradedMissingAnnotations
+                | Self::MinReadyDegradedDriftDetected
                 | Self::CannotWriteWorkload
                 | Self::WorkloadPaused
                 | Self::PodsRestarting

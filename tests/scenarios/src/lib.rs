@@ -8,6 +8,7 @@ pub mod env;
 pub mod kinds;
 mod kit;
 mod order;
+pub mod outages;
 #[macro_use]
 mod registry;
 mod batches;

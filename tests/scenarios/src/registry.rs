@@ -355,6 +355,24 @@ macro_rules! with_scenarios {
                 a_change_that_slipped_past_is_held,
                 a_broken_image_stops_at_its_step_and_is_rolled_back,
             }
+            min_ready {
+                paused_stays_false_and_the_strategy_type_rolling_update,
+                min_ready_seconds_and_progress_deadline_are_inflated_and_three_annotations_saved,
+                max_unavailable_advances_batch_by_batch_even_with_max_surge_0,
+                max_surge_stays_the_users_and_the_status_counts_it,
+                batch_readiness_waits_for_the_original_min_ready_seconds,
+                a_change_in_a_pause_starts_only_the_surge_and_reports_it,
+                an_apply_changes_what_is_restored_but_not_the_pace,
+                recreate_and_values_that_cannot_be_restored_are_refused,
+                damaged_annotations_stop_even_a_waiting_release_until_they_are_repaired,
+                inflated_values_are_never_saved_and_deleting_the_rollout_restores,
+                a_continuous_release_opens_no_ungated_window_and_a_rollback_goes_at_once,
+                the_window_follows_scaling_and_changed_steps,
+                a_batch_is_stuck_after_the_original_progress_deadline,
+                crashing_pods_open_no_further_window,
+                annotations_of_an_earlier_release_are_not_restored,
+                twelve_releases_of_one_replica_leave_the_spec_byte_for_byte,
+            }
             kruise_versions {
                 a_cloneset_written_in_v1beta1_is_held_and_released,
                 a_cloneset_written_in_v1alpha1_is_held_and_released,
@@ -410,7 +428,9 @@ impl Scenario {
     /// the door by a webhook has to be answered without one too.
     pub fn doors(&self) -> &'static [bool] {
         match self.theme {
-            "admission" | "protection" | "abort" | "causes" | "kruise_versions" => &[true],
+            "admission" | "protection" | "abort" | "causes" | "min_ready" | "kruise_versions" => {
+                &[true]
+            }
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" => &[false, true],
@@ -447,6 +467,11 @@ impl Scenario {
             "discovery" if self.name.contains("_without_") => Some(false),
             _ => None,
         }
+    }
+
+    /// Whether the operator needs the gate `MinReadySecondsStrategy`. All other scenarios need it off.
+    pub fn needs_min_ready_gate(&self) -> bool {
+        self.theme == "min_ready"
     }
 
     /// Whether the cluster must call the admission webhook for the claim to hold.

@@ -42,6 +42,7 @@ async fn on_a_cluster(scenario: Scenario, admission: bool) -> Outcome {
     }
     let mut settings = controller::ControllerSettings::default();
     settings.rollout.webhook = admission;
+    settings.gates.min_ready_seconds_strategy = scenario.needs_min_ready_gate();
     let (router, refused) = rights::of_the_account(&harness).await;
     let services = fakeservices::Services::default();
     let integrations = match scenario.needs_services() {

@@ -4,6 +4,7 @@
 //! Each scenario gets a namespace of its own, which is deleted if it passes. `SLUICE_SCENARIOS_ONLY`,
 //! or an argument, picks scenarios by parts of their theme or name, with commas between them;
 //! `SLUICE_SCENARIOS_ADMISSION=true` says that the admission webhook is called;
+//! `SLUICE_SCENARIOS_MIN_READY=true` that the gate `MinReadySecondsStrategy` is on, so only its theme runs;
 //! `SLUICE_SCENARIOS_AT_ONCE` how many run at once (8); `SLUICE_SCENARIOS_PATIENCE` by how much limits
 //! are stretched (3). `SLUICE_SCENARIOS_NAMESPACES` names namespaces that are there and empty, with
 //! commas between them: then each scenario takes the next of these, and there is one for each.
@@ -132,9 +133,11 @@ async fn run(kubeconfig: &Path) -> Counts {
     let at_once = usize::try_from(number("AT_ONCE", 8)).unwrap_or(8);
     let admission = setting("ADMISSION").is_some_and(|value| value == "true");
     let only = only();
+    let min_ready = setting("MIN_READY").is_some_and(|value| value == "true");
     let chosen: Vec<Scenario> = longest_first(all())
         .into_iter()
         .filter(|scenario| scenario.needs_services().is_none_or(|it| it == services.is_some()))
+        .filter(|scenario| scenario.needs_min_ready_gate() == min_ready)
         .filter(|scenario| {
             let name = format!("{}::{}", scenario.theme, scenario.name);
             let named = only.is_empty() || only.iter().any(|part| name.contains(part.as_str()));

@@ -2,6 +2,7 @@
 
 use clap::Parser;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
+use simulation::batches::script::Script;
 use simulation::{Report, Trouble, batches, bedrock, in_virtual_time};
 
 /// Plays simulations of the whole operator and says which promises were broken.
@@ -25,6 +26,9 @@ struct Flags {
     /// Connect the StatefulsetRollout to the fake services. Seeds then include outages of each.
     #[arg(long, conflicts_with = "batches")]
     services: bool,
+    /// In batches: of a Deployment under the MinReadySeconds strategy.
+    #[arg(long, conflicts_with_all = ["kruise", "pods"])]
+    min_ready: bool,
     /// Print every request of the operator.
     #[arg(long)]
     log: bool,
@@ -47,8 +51,10 @@ fn main() -> std::process::ExitCode {
     let mut failed = 0;
     for seed in flags.seed..flags.seed + flags.seeds {
         let trouble = Trouble::Rate(seed, flags.rate);
+        let script =
+            if flags.min_ready { Script::min_ready(seed) } else { Script::of(seed, kinds) };
         let report = match flags.batches {
-            true => in_virtual_time(batches::play(seed, kinds, trouble)),
+            true => in_virtual_time(batches::play_script(seed, &script, trouble)),
             false if flags.services => in_virtual_time(bedrock::play_script(
                 seed,
                 &bedrock::outages::script(seed),
@@ -57,7 +63,7 @@ fn main() -> std::process::ExitCode {
             false => in_virtual_time(bedrock::play(seed, trouble)),
         };
         if flags.log && flags.batches {
-            println!("{:#?}", batches::script::Script::of(seed, kinds));
+            println!("{script:#?}");
         }
         failed += u64::from(!report.broken.is_empty());
         show(seed, &report, flags.log);

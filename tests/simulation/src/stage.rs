@@ -69,6 +69,8 @@ pub struct Stage {
     pub broken: Vec<String>,
     /// The systems outside the cluster.
     pub services: Services,
+    /// The feature gates of the operators that start from now on.
+    pub gates: controller::Gates,
     client: kube::Client,
     operator: Option<Operator>,
     standby: Option<Operator>,
@@ -98,6 +100,7 @@ impl Stage {
             standby_faults,
             broken: Vec::new(),
             services: Services::default(),
+            gates: controller::Gates::default(),
             client,
             operator: None,
             standby: None,
@@ -132,8 +135,11 @@ impl Stage {
     fn live(&mut self, who: &str, faults: &Faults) -> Operator {
         self.lives += 1;
         let router = faults.wrap(self.witness.before(self.harness.router()));
-        let settings =
-            ControllerSettings { seed: self.harness.seed, ..ControllerSettings::default() };
+        let settings = ControllerSettings {
+            seed: self.harness.seed,
+            gates: self.gates,
+            ..ControllerSettings::default()
+        };
         let identity = format!("{who}-{}", self.lives);
         self.harness.operator_integrated(router, &identity, settings, integrations(&self.services))
     }

@@ -78,6 +78,7 @@ fn short(kind: &'static str) -> Script {
         back_in_batches: false,
         rollout_id: false,
         standby: false,
+        min_ready_gate: false,
     };
     let steps =
         vec![Step::Roll("app:v2".to_owned()), Step::Wait(20), Step::Approve, Step::Wait(20)];
@@ -85,9 +86,8 @@ fn short(kind: &'static str) -> Script {
 }
 
 /// Crashes the operator before and after each of its writes, one play each.
-fn check_crashes(kind: &'static str) {
-    let run =
-        |trouble: Trouble| -> Report { in_virtual_time(play_script(1, &short(kind), trouble)) };
+fn check_crashes(script: &Script) {
+    let run = |trouble: Trouble| -> Report { in_virtual_time(play_script(1, script, trouble)) };
     let calm = run(Trouble::None);
     assert!(calm.broken.is_empty(), "{:#?}", calm.broken);
     let writes = calm.writes_until_done();
@@ -107,30 +107,61 @@ fn check_crashes(kind: &'static str) {
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_a_deployment() {
-    check_crashes("Deployment");
+    check_crashes(&short("Deployment"));
 }
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_a_statefulset() {
-    check_crashes("StatefulSet");
+    check_crashes(&short("StatefulSet"));
 }
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_a_daemonset() {
-    check_crashes("DaemonSet");
+    check_crashes(&short("DaemonSet"));
 }
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_a_cloneset() {
-    check_crashes("CloneSet");
+    check_crashes(&short("CloneSet"));
 }
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_statefulset() {
-    check_crashes("AdvancedStatefulSet");
+    check_crashes(&short("AdvancedStatefulSet"));
 }
 
 #[test]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_daemonset() {
-    check_crashes("AdvancedDaemonSet");
+    check_crashes(&short("AdvancedDaemonSet"));
+}
+
+#[test]
+fn a_crash_at_any_write_loses_nothing_under_min_ready_seconds() {
+    let mut script = short("Deployment");
+    script.start.min_ready_gate = true;
+    check_crashes(&script);
+}
+
+#[test]
+fn seeds_keep_every_promise_under_min_ready_seconds() {
+    let seeds = if std::env::var_os("SLUICE_TEST_ALL").is_some() { 64 } else { 12 };
+    for seed in 0..seeds {
+        let report =
+            in_virtual_time(play_script(seed, &Script::min_ready(seed), Trouble::Rate(seed, RATE)));
+        assert!(
+            report.broken.is_empty(),
+            "{:#?}\nreplay: cargo xtask simulate --batches --min-ready --seed {seed} --log",
+            report.broken
+        );
+    }
+}
+
+#[test]
+fn a_thousand_replicas_keep_every_promise_under_min_ready_seconds() {
+    let mut script = short("Deployment");
+    script.start.min_ready_gate = true;
+    script.start.strategy["rollingUpdate"] = json!({"maxSurge": "25%", "maxUnavailable": 0});
+    (script.start.replicas, script.last_replicas) = (1000, 1000);
+    let report = in_virtual_time(play_script(1, &script, Trouble::None));
+    assert!(report.broken.is_empty(), "{:#?}", report.broken);
 }

@@ -148,6 +148,16 @@ pub(super) struct Operator {
 impl Operator {
     /// Starts it and returns when it is ready.
     pub(super) fn start(given: &Given, plane: &Plane, serves: &Serves) -> anyhow::Result<Self> {
+        Self::start_with(given, plane, serves, &[])
+    }
+
+    /// The same, with more flags.
+    pub(super) fn start_with(
+        given: &Given,
+        plane: &Plane,
+        serves: &Serves,
+        flags: &[&str],
+    ) -> anyhow::Result<Self> {
         let log = given.directory.join(format!("{}.log", serves.user));
         let [webhook, metrics, health, services] = free_ports()?;
         let mut command = Command::new(&given.sluice);
@@ -159,6 +169,7 @@ impl Operator {
         }
         command
             .arg("operator")
+            .args(flags)
             .arg("--kubeconfig")
             .arg(plane.directory.join(format!("users/{}.kubeconfig", serves.user)))
             .args(["--operator-namespace", &serves.home])

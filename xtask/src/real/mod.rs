@@ -6,6 +6,7 @@
 pub(crate) mod built;
 mod confined;
 mod far_side;
+mod min_ready;
 mod rights;
 mod services;
 
@@ -85,13 +86,14 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
     let settings =
         [("SLUICE_SCENARIOS_ADMISSION", "true"), ("SLUICE_SCENARIOS_SERVICES", &services)];
     let outcome = suite(&given, &plane, &settings);
-    outcome
-        .and_then(|()| operator.still_runs())
+    let passed = outcome
+        .and_then(|passed| operator.still_runs().map(|()| passed))
         .with_context(|| format!("the operator's last words:\n{}", tail(&operator.log)))?;
+    // Otherwise there would be two for one rollout.
+    drop(operator);
+    anyhow::ensure!(passed + min_ready::run(&given, &plane)? > 0, "no scenario ran");
     let mut accounts = vec![whole.account()];
     if std::env::var_os("SLUICE_SCENARIOS_ONLY").is_none() {
-        // Otherwise there would be two for one rollout.
-        drop(operator);
         plane.uninstall(&given.sluice)?;
         accounts.extend(confined::run(&given, &plane)?);
     }
@@ -100,8 +102,8 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
     rights::suffice(BufReader::new(log), &accounts)
 }
 
-/// Runs scenarios; libtest's closing line goes through, by which they are counted.
-fn suite(given: &Given, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<()> {
+/// Runs scenarios and returns how many passed; libtest's closing line goes through, by which they are counted.
+fn suite(given: &Given, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<u32> {
     let mut command = Command::new(&given.scenarios);
     for (name, value) in SETTINGS {
         if std::env::var_os(name).is_none() {
@@ -137,7 +139,6 @@ fn suite(given: &Given, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Res
     }
     let status = child.wait().context("the scenarios")?;
     anyhow::ensure!(status.success(), "the scenarios ended with {status}:\n{}", said.join("\n"));
-    anyhow::ensure!(held > 0, "no scenario ran");
     stage::say(begun, &format!("{held} scenarios hold"));
-    Ok(())
+    Ok(held)
 }

@@ -52,6 +52,22 @@ pub const DEPLOYMENT_STRATEGY: &str = "rollouts.kruise.io/deployment-strategy";
 /// Annotation of a Deployment: `{updatedReadyReplicas, expectedUpdatedReplicas}` as JSON.
 pub const DEPLOYMENT_EXTRA_STATUS: &str = "rollouts.kruise.io/deployment-extra-status";
 
+/// Annotation of a Deployment under the MinReadySeconds strategy: the `minReadySeconds` to restore.
+pub const ORIGINAL_MIN_READY: &str = "rollouts.kruise.io/original-min-ready-seconds";
+
+/// The same for `progressDeadlineSeconds`.
+pub const ORIGINAL_PROGRESS_DEADLINE: &str =
+    "rollouts.kruise.io/original-progress-deadline-seconds";
+
+/// The same for `maxUnavailable`.
+pub const ORIGINAL_MAX_UNAVAILABLE: &str = "rollouts.kruise.io/original-max-unavailable";
+
+/// Sluice's annotation with those three values at the start of the release, as JSON. They set its pace.
+pub const INITIAL_AVAILABILITY: &str = "sluice.dev/initial-availability";
+
+/// Sluice's annotation with the `maxUnavailable` that the release has set. Any other value is the user's.
+pub const HELD_MAX_UNAVAILABLE: &str = "sluice.dev/held-max-unavailable";
+
 /// Label `true` of a Deployment whose ReplicaSets we scale.
 pub const CONTROLLED_BY_ADVANCED: &str =
     "rollouts.kruise.io/controlled-by-advanced-deployment-controller";

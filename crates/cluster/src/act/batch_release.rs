@@ -14,6 +14,7 @@ use engine::front::batch_release::{
     Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,
 };
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
+use engine::quantity::IntOrPercent;
 use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
 use http::Method;
@@ -31,7 +32,7 @@ use crate::observe::batch_release::{LiveWorkload, Observed};
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::replica_sets::{self, NAMES};
-use crate::workload::{Take, extra_status_patch};
+use crate::workload::{Take, extra_status_patch, window_patch};
 
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 8;
@@ -63,6 +64,7 @@ pub async fn act(
             writer.work.disrupt(pods, Removal::Delete).await;
         }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
+        Action::Window(to) => writer.window(*to).await,
         Action::Publish(counts) => writer.publish(*counts).await,
         Action::Size(Size::Size { name, size }) => {
             writer.size(name, |live| replica_sets::size(live, *size)).await;
@@ -109,7 +111,8 @@ impl Writer<'_> {
             stable: body.stable_revision.as_deref(),
             update: &body.workload.update_revision,
         };
-        let patch = live.workload.kind.adapter(&live.object).patcher.take(&live.object, &take);
+        let adapter = live.workload.kind.holding_adapter(&live.object, observed.min_ready_gate);
+        let patch = adapter.patcher.take(&live.object, &take);
         self.patch(&object(live), patch).await;
     }
 
@@ -124,6 +127,11 @@ impl Writer<'_> {
         let patcher = live.workload.kind.adapter(&live.object).patcher;
         let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
         self.patch(&object(live), patch).await;
+    }
+
+    async fn window(&mut self, to: IntOrPercent) {
+        let Some(live) = &self.observed.workload else { return };
+        self.patch(&object(live), window_patch(&live.object, to)).await;
     }
 
     async fn publish(&mut self, counts: ExtraStatus) {

@@ -17,7 +17,7 @@ use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::pending::PendingWrites;
 use crate::subject::WorkloadKey;
-use crate::workload::{Ownership, Snapshot, annotation, hand_back, replica_sets};
+use crate::workload::{Ownership, Snapshot, annotation, hand_back, min_ready_pace, replica_sets};
 
 /// The progress deadline in seconds, for workloads that don't set one.
 const DEADLINE: u32 = 600;
@@ -40,6 +40,8 @@ pub struct Observed {
     pub meta: Meta,
     /// Whether the Rollout that wrote it is paused.
     pub paused_by_rollout: bool,
+    /// Whether the gate `MinReadySecondsStrategy` applies: it is on, and a Rollout owns the release.
+    pub min_ready_gate: bool,
     /// The workload, if it exists.
     pub workload: Option<LiveWorkload>,
     /// The engine's input.
@@ -70,6 +72,8 @@ pub struct ReleaseSettings<'a> {
     pub settings: &'a Settings,
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`.
     pub keep_paused: bool,
+    /// The gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
 }
 
 /// Observes a BatchRelease. `None` if it is missing or unreadable, or the caches have not synced.
@@ -145,6 +149,7 @@ pub fn observe(
         release,
         meta: seen.meta.clone(),
         paused_by_rollout,
+        min_ready_gate: release_settings.min_ready_gate && stores.owner_of(seen).is_some(),
         workload: live,
         world,
     })
@@ -225,9 +230,10 @@ fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Co
 }
 
 /// A Deployment's `progressDeadlineSeconds` if it sets a real deadline, else the default.
-fn deadline(spec: Option<&Value>) -> SignedDuration {
-    let own = spec.and_then(|spec| spec["progressDeadlineSeconds"].as_u64());
+fn deadline(object: Option<&Value>) -> SignedDuration {
+    let own = object.and_then(|object| object["spec"]["progressDeadlineSeconds"].as_u64());
     let own = own.and_then(|seconds| u32::try_from(seconds).ok());
+    let own = object.and_then(min_ready_pace).map(|pace| pace.deadline).or(own);
     let own = own.filter(|seconds| (1..NO_DEADLINE).contains(seconds));
     SignedDuration::from_secs(own.unwrap_or(DEADLINE).into())
 }
@@ -238,7 +244,7 @@ pub(super) fn progress_deadline(
     workload: Option<&Value>,
 ) -> SignedDuration {
     let own = rollout.and_then(batches::engine::rollout::progress_deadline);
-    own.unwrap_or_else(|| deadline(workload.map(|object| &object["spec"])))
+    own.unwrap_or_else(|| deadline(workload))
 }
 
 impl LiveWorkload {

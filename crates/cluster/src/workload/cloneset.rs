@@ -19,9 +19,14 @@ pub(super) const ADAPTER: Adapter = Adapter { reader: &CloneSets(FLAT), patcher:
 
 /// `v1beta1`.
 pub(super) const VARIANTS: &[Variant] = &[Variant {
-    applies: |object| object["apiVersion"] == "apps.kruise.io/v1beta1",
+    applies: is_v1beta1,
+    starts: |object, _| is_v1beta1(object),
     adapter: Adapter { reader: &CloneSets(NESTED), patcher: &NESTED },
 }];
+
+fn is_v1beta1(object: &Value) -> bool {
+    object["apiVersion"] == "apps.kruise.io/v1beta1"
+}
 
 /// `{type: InPlaceOnly, partition: 3}`.
 const FLAT: ByPartition = ByPartition {

@@ -111,7 +111,7 @@ impl Patcher for DaemonSets {
         lost.then(|| DAEMONSET_ORIGINAL_STRATEGY.to_owned())
     }
 
-    fn unheld_spec(&self) -> Value {
+    fn unheld_spec(&self, _: &Value) -> Value {
         json!({"updateStrategy": {"type": "RollingUpdate"}})
     }
 

@@ -19,7 +19,7 @@ use super::{
     Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership, Patcher,
     Reader, Snapshot, Take, WorkloadCounts,
 };
-use super::{annotated, annotation, count, engine, label, mark, marked, number};
+use super::{annotated, annotation, count, engine, label, mark, marked, min_ready, number};
 use crate::cached::replica_set::fingerprint;
 use crate::cached::{CachedPod, CachedReplicaSet};
 
@@ -102,9 +102,9 @@ impl Patcher for Deployments {
     fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(IN_PROGRESSING, mark(hold.rollout));
-        if let (Some(stable), None) = (hold.stable_revision, label(object, STABLE_REVISION)) {
-            draft.label(STABLE_REVISION, stable);
-        }
+        draft.label_stable(object, hold.stable_revision);
+        // `kubectl rollout undo` brings them back from a release under the other strategy.
+        draft.forget_annotations(object, min_ready::ANNOTATIONS);
         draft.set(&["spec", "paused"], json!(true));
         draft.patch()
     }
@@ -149,9 +149,7 @@ impl Patcher for Deployments {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, take.control);
         draft.label(CONTROLLED_BY_ADVANCED, "true");
-        if let (Some(stable), None) = (take.stable, label(live, STABLE_REVISION)) {
-            draft.label(STABLE_REVISION, stable);
-        }
+        draft.label_stable(live, take.stable);
         if let Some(Original::Rolling(own)) = take.keep {
             let mut kept = put_aside();
             // Without bounds: whose own strategy is Recreate is given that back.
@@ -198,7 +196,7 @@ impl Patcher for Deployments {
         lost.then(|| DEPLOYMENT_STRATEGY.to_owned())
     }
 
-    fn unheld_spec(&self) -> Value {
+    fn unheld_spec(&self, _: &Value) -> Value {
         json!({"paused": false, "strategy": {"type": "RollingUpdate"}})
     }
 
@@ -278,7 +276,7 @@ fn saved(live: &Value) -> Option<Value> {
 }
 
 /// The bounds of `strategy.rollingUpdate`, while the type is RollingUpdate.
-fn rolling(spec: &Value) -> Option<Rolling> {
+pub(super) fn rolling(spec: &Value) -> Option<Rolling> {
     let strategy = &spec["strategy"];
     (strategy["type"] != "Recreate").then(|| bounds(strategy).unwrap_or_default())
 }
@@ -301,7 +299,7 @@ fn written(rolling: Rolling) -> Value {
     })
 }
 
-fn recreates(live: &Value) -> bool {
+pub(super) fn recreates(live: &Value) -> bool {
     live["spec"]["strategy"]["type"] == "Recreate"
 }
 

@@ -1,6 +1,6 @@
 //! Merge patches (RFC 7386) of a workload, as they grow field by field.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
+use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION, WORKLOAD_TYPE};
 use serde_json::{Map, Value, json};
 
 use super::{KeepHeld, annotation, label};
@@ -27,6 +27,13 @@ impl Draft {
 
     pub(super) fn label(&mut self, name: &str, value: impl Into<Value>) {
         self.set(&["metadata", "labels", name], value.into());
+    }
+
+    /// Records a Deployment's stable revision, unless it has one.
+    pub(super) fn label_stable(&mut self, object: &Value, stable: Option<&str>) {
+        if let (Some(stable), None) = (stable, label(object, STABLE_REVISION)) {
+            self.label(STABLE_REVISION, stable);
+        }
     }
 
     /// Takes annotations off, those that are there.

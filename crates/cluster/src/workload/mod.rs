@@ -19,6 +19,7 @@ mod daemonset;
 mod deployment;
 mod draft;
 pub mod hand_back;
+mod min_ready;
 mod partition;
 pub(crate) mod replica_sets;
 mod revisions;
@@ -32,6 +33,8 @@ pub(crate) use around::leader;
 pub use around::{Surroundings, claims, surroundings};
 pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
+pub(crate) use min_ready::window_patch;
+pub use min_ready::{min_ready_pace, min_ready_surge};
 pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;
 pub use template::template_differs;
@@ -62,12 +65,14 @@ pub struct HoldRequest<'a> {
     pub stable_revision: Option<&'a str>,
     /// Kinds that have one: the partition. [`ABOVE_ALL`] before anything has moved.
     pub partition: u32,
+    /// The gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
 }
 
 impl<'a> HoldRequest<'a> {
     /// Before anything has moved.
     pub fn before(rollout: &'a str) -> Self {
-        Self { rollout, stable_revision: None, partition: ABOVE_ALL }
+        Self { rollout, stable_revision: None, partition: ABOVE_ALL, min_ready_gate: false }
     }
 }
 
@@ -80,6 +85,8 @@ pub struct KeepHeld {
     pub mark: bool,
     /// Control-info and its companion annotations have to stay.
     pub control: bool,
+    /// The gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
 }
 
 /// The parameters with which a BatchRelease takes a workload over.
@@ -177,6 +184,11 @@ pub(crate) trait Patcher: Sync {
     /// saved for the hand back.
     fn keep_held(&self, old: &Value, new: &Value, keep: KeepHeld) -> Value;
 
+    /// Why an update can be neither allowed nor held, with the remedy.
+    fn refusal(&self, _old: &Value, _new: &Value) -> Option<String> {
+        None
+    }
+
     /// Puts the workload under a BatchRelease's control and holds its Pods.
     fn take(&self, live: &Value, take: &Take<'_>) -> Value;
 
@@ -200,8 +212,8 @@ pub(crate) trait Patcher: Sync {
     /// The name of the annotation with the saved strategy, if that cannot be parsed.
     fn corrupt_annotation(&self, object: &Value) -> Option<String>;
 
-    /// A patch of the spec that lifts the hold, for users to apply by hand. It ignores the saved strategy.
-    fn unheld_spec(&self) -> Value;
+    /// A patch of the spec that lifts the hold, for users to apply by hand.
+    fn unheld_spec(&self, object: &Value) -> Value;
 
     /// The annotations and labels that this adapter adds.
     fn extra_metadata(&self) -> ExtraMetadata;
@@ -227,6 +239,8 @@ struct Variant {
     /// Must give the same answer from the hold to the hand back, unless the adapters understand each other's
     /// annotations.
     applies: fn(&Value) -> bool,
+    /// Whether it sets a new hold on this object, given the gate `MinReadySecondsStrategy`.
+    starts: fn(&Value, bool) -> bool,
     adapter: Adapter,
 }
 
@@ -234,7 +248,7 @@ impl Kind {
     /// The kind's default adapter, and its variants.
     fn adapters(self) -> (Adapter, &'static [Variant]) {
         match self {
-            Self::Deployment => (deployment::ADAPTER, &[]),
+            Self::Deployment => (deployment::ADAPTER, min_ready::VARIANTS),
             Self::StatefulSet => (statefulset::ADAPTER, &[]),
             Self::DaemonSet => (daemonset::ADAPTER, &[]),
             Self::CloneSet => (cloneset::ADAPTER, cloneset::VARIANTS),
@@ -245,9 +259,17 @@ impl Kind {
 
     /// The adapter for this object: the first variant that applies, or the default.
     pub(crate) fn adapter(self, object: &Value) -> Adapter {
+        self.first_adapter(|variant| (variant.applies)(object))
+    }
+
+    /// The adapter that holds this object, or else the one that would start to.
+    pub(crate) fn holding_adapter(self, object: &Value, min_ready_gate: bool) -> Adapter {
+        self.first_adapter(|it| (it.applies)(object) || (it.starts)(object, min_ready_gate))
+    }
+
+    fn first_adapter(self, fits: impl Fn(&&Variant) -> bool) -> Adapter {
         let (default, variants) = self.adapters();
-        let variant = variants.iter().find(|variant| (variant.applies)(object));
-        variant.map_or(default, |variant| variant.adapter)
+        variants.iter().find(fits).map_or(default, |variant| variant.adapter)
     }
 
     /// The distinct answers of all adapters, for the webhook's configuration, which has to fit every object.
@@ -264,7 +286,8 @@ impl Kind {
 
     /// The patch that holds a change.
     pub fn hold(self, object: &Value, by: &HoldRequest<'_>) -> Value {
-        let mut patch = self.adapter(object).patcher.hold(object, by);
+        let adapter = self.first_adapter(|variant| (variant.starts)(object, by.min_ready_gate));
+        let mut patch = adapter.patcher.hold(object, by);
         // Without the label, the next write could remove the hold and the webhook would not see it.
         if label(object, WORKLOAD_TYPE).is_none() {
             patch["metadata"]["labels"][WORKLOAD_TYPE] = json!(self.facts().label);
@@ -274,7 +297,15 @@ impl Kind {
 
     /// The patch that restores the hold that an update from `old` to `new` would lift.
     pub fn keep_held(self, old: &Value, new: &Value, keep: KeepHeld) -> Value {
-        self.adapter(old).patcher.keep_held(old, new, keep)
+        // A new template needs a new hold if it arrives between the hand-back and the removal of the mark.
+        self.holding_adapter(old, keep.min_ready_gate && keep.restart)
+            .patcher
+            .keep_held(old, new, keep)
+    }
+
+    /// Why an update that has to be held must be refused instead, with the remedy.
+    pub fn refusal(self, old: &Value, new: &Value, min_ready_gate: bool) -> Option<String> {
+        self.holding_adapter(old, min_ready_gate).patcher.refusal(old, new)
     }
 
     /// Desired Pods of an object under admission.
@@ -299,7 +330,7 @@ impl Kind {
 
     /// A patch of the spec that lifts the hold, for users to apply by hand.
     pub fn unheld_spec(self, object: &Value) -> Value {
-        self.adapter(object).patcher.unheld_spec()
+        self.adapter(object).patcher.unheld_spec(object)
     }
 
     /// CEL on `object` and `oldObject` that is true for updates that could lift the hold.

@@ -163,7 +163,7 @@ impl Patcher for ByPartition {
         lost.then(|| ORIGINAL_STRATEGY.to_owned())
     }
 
-    fn unheld_spec(&self) -> Value {
+    fn unheld_spec(&self, _: &Value) -> Value {
         let bounds = json!({"partition": 0});
         let strategy = self.within.map_or(bounds.clone(), |within| json!({within: bounds}));
         json!({"updateStrategy": strategy})

@@ -1,6 +1,7 @@
 #![expect(clippy::needless_pass_by_value, reason = "its callers read better")]
 
 mod kruise;
+mod min_ready;
 
 use self::kruise::{PAUSED, kruise, pause};
 use super::*;
@@ -10,7 +11,7 @@ use engine::world::Strategy;
 use serde_json::Map;
 
 const KEPT: &str = r#"{"rollingStyle":"Partition","rollingUpdate":{"maxSurge":1},"partition":0}"#;
-const ALL: KeepHeld = KeepHeld { restart: false, mark: true, control: true };
+const ALL: KeepHeld = KeepHeld { restart: false, mark: true, control: true, min_ready_gate: false };
 
 fn object(spec: Value) -> Value {
     json!({"metadata": {"name": "web", "labels": {}, "annotations": {}}, "spec": spec})

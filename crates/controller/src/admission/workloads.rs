@@ -34,15 +34,23 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         // With the gate off, nothing would lift a new hold. A running release keeps its hold.
         return ReviewResult::default();
     }
-    match decide(&asked, &around.around) {
+    let min_ready_gate = admission.gates.min_ready_seconds_strategy;
+    let verdict = decide(&asked, &around.around);
+    if matches!(verdict, WorkloadVerdict::Hold { .. } | WorkloadVerdict::KeepHeld { .. })
+        && let Some(why) = kind.refusal(old, new, min_ready_gate)
+    {
+        return ReviewResult::invalid(format!("{workload} is released in batches, and {why}"));
+    }
+    match verdict {
         WorkloadVerdict::Pass => ReviewResult::default(),
         WorkloadVerdict::Hold { rollout } => {
             let stable_revision = around.stable_revision.as_deref();
-            let by = HoldRequest { stable_revision, ..HoldRequest::before(&rollout) };
+            let by =
+                HoldRequest { stable_revision, min_ready_gate, ..HoldRequest::before(&rollout) };
             changed(kind.hold(new, &by), "held")
         }
         WorkloadVerdict::KeepHeld { restart, mark, control } => {
-            let keep = KeepHeld { restart, mark, control };
+            let keep = KeepHeld { restart, mark, control, min_ready_gate };
             let change = kind.keep_held(old, new, keep);
             // Warn a user who unpauses or lowers the partition, or they would wait for Pods in
             // vain.

@@ -29,6 +29,7 @@ pub(super) async fn reconcile(
     let caches = &*context.triggers.caches;
     let release_settings = ReleaseSettings {
         settings: &context.settings.engine,
+        min_ready_gate: context.settings.gates.min_ready_seconds_strategy,
         keep_paused: context.settings.gates.keep_workload_paused_on_rollout_deletion,
     };
     let outcome = state.outcome.clone();

@@ -37,6 +37,7 @@ pub(super) async fn reconcile(
     let gates = context.settings.gates;
     let settings = RolloutSettings {
         freeze_on_deletion: gates.keep_workload_paused_on_rollout_deletion,
+        min_ready_gate: gates.min_ready_seconds_strategy,
         ..context.settings.rollout
     };
     let Some(mut observed) = observe(caches, &key, &settings) else {

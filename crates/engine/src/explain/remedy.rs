@@ -35,6 +35,7 @@ pub enum Remedy {
     UnpauseWorkload,
     ReplaceRelease,
     ReapplyStrategy,
+    RestoreAnnotations,
     StopOtherManager,
     EnableWebhook,
     AddLabelToManifest,
@@ -114,6 +115,10 @@ impl Remedy {
                     .into()
             }
             Self::ReapplyStrategy => format!("apply its own strategy to the {kind} again"),
+            Self::RestoreAnnotations => format!(
+                "to continue, correct the annotations rollouts.kruise.io/original-*, or apply your own values \
+                 of these fields to the {kind} again"
+            ),
             Self::StopOtherManager => "stop it, and Sluice continues where it left off".into(),
         }
     }

@@ -14,6 +14,7 @@ fn given_back(fixture: Fixture) -> Fixture {
         body.control = Control::Free;
         match &mut body.mechanism {
             Mechanism::Pods { saved, .. } => *saved = None,
+            Mechanism::MinReady(_) => unreachable!("the simulation covers this strategy"),
             Mechanism::Deployment(deployment) => {
                 deployment.saved = None;
                 deployment.paused = false;

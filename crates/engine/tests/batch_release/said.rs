@@ -17,6 +17,7 @@ fn strategy(strategy: Strategy) -> String {
 fn original(original: Original) -> String {
     match original {
         Original::Strategy(it) => strategy(it),
+        Original::Availability(it) => it.to_string(),
         Original::Rolling(it) => {
             format!("surge {} unavailable {}", it.max_surge, it.max_unavailable)
         }
@@ -40,6 +41,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
             let held = match held {
                 HoldBy::AsItIs => "as it is".to_owned(),
                 HoldBy::Strategy(it) => strategy(*it),
+                HoldBy::MinReady => "minReadySeconds".to_owned(),
                 HoldBy::Paused => "paused".to_owned(),
             };
             format!("take {held}{keep}")
@@ -49,6 +51,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         }
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
+        Some(Action::Window(to)) => format!("window {to}"),
         Some(Action::Publish(it)) => format!("publish {} of {}", it.ready, it.expected),
         Some(Action::Size(ReplicaSetWrite::Unsaturate { name })) => format!("unsaturate {name}"),
         Some(Action::RestoreRevision { revision }) => format!("restore {revision}"),

@@ -50,6 +50,7 @@ pub(crate) fn workload() -> WorkloadSummary {
     WorkloadSummary {
         unsupported: None,
         recreates: false,
+        surges: false,
         rolls_back_in_batches: false,
         generation: 1,
         observed_generation: 1,

@@ -74,15 +74,7 @@ pub(super) fn gates(items: &[Item]) -> (Gates, Vec<String>) {
     }
     let remarks = WITHOUT_EFFECT.iter().filter(|(name, _)| set.contains_key(name));
     let remarks = remarks.map(|(name, why)| format!("gate {name} has no effect: {why}"));
-    let mut remarks: Vec<String> = remarks.collect();
-    if gates.min_ready_seconds_strategy {
-        // Warn, because a user who sets this gate relies on it.
-        remarks.push(
-            "gate MinReadySecondsStrategy has no effect yet: Deployments are held by pausing them, as without it"
-                .to_owned(),
-        );
-    }
-    (gates, remarks)
+    (gates, remarks.collect())
 }
 
 #[cfg(test)]
@@ -143,6 +135,6 @@ mod tests {
         assert_eq!(remarks.len(), 1);
         assert!(remarks[0].contains("AppendPodSelector has no effect"), "{remarks:?}");
         let (_, remarks) = read("MinReadySecondsStrategy=true").unwrap();
-        assert!(remarks[0].contains("has no effect yet"), "{remarks:?}");
+        assert!(remarks.is_empty(), "{remarks:?}");
     }
 }

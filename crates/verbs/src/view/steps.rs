@@ -51,6 +51,9 @@ pub struct StepsSummary {
     pub replicas: u32,
     /// Updated Pods that the current step asks for.
     pub target_replicas: u32,
+    /// New Pods beyond the target, under the MinReadySeconds strategy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub surge_replicas: Option<u32>,
     pub updated_replicas: i64,
     pub updated_ready_replicas: i64,
     /// Ready Pods, of whichever revision.
@@ -129,6 +132,10 @@ impl StepsSummary {
             disabled: rollout.spec.disabled == Some(true),
             replicas: counted.replicas,
             target_replicas: if in_progress { target.unwrap_or(0) } else { counted.replicas },
+            surge_replicas: workload
+                .zip(target)
+                .filter(|_| in_progress)
+                .and_then(|(raw, target)| cluster::workload::min_ready_surge(raw, target)),
             updated_replicas: if in_progress { canary.canary_replicas } else { counted.updated },
             updated_ready_replicas: canary.canary_ready_replicas,
             ready_replicas: counted.ready,
@@ -184,8 +191,10 @@ impl StepsSummary {
         } else {
             String::new()
         };
+        let surge = self.surge_replicas.filter(|pods| *pods > 0);
+        let surge = surge.map(|pods| format!(" plus {pods} surge")).unwrap_or_default();
         format!(
-            "{updated_replicas} updated (target {target_replicas}) of {replicas}; {ready}{ready_replicas} \
+            "{updated_replicas} updated (target {target_replicas}{surge}) of {replicas}; {ready}{ready_replicas} \
              ready in all"
         )
     }

@@ -7,6 +7,7 @@ pub(crate) mod health;
 pub(crate) mod kruise;
 pub(crate) mod metadata;
 pub(crate) mod kruise_versions;
+pub(crate) mod min_ready;
 pub(crate) mod mishaps;
 pub(crate) mod protection;
 pub(crate) mod release;

@@ -2,6 +2,7 @@
 
 mod diary;
 mod fixture;
+pub(crate) mod min_ready;
 mod pod;
 mod release;
 mod steps;

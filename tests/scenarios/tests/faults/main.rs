@@ -5,6 +5,7 @@
 //! skipped. `SLUICE_BIN` names the operator binary (`target/debug/sluice`). `SLUICE_FAULTS_SEED` runs one
 //! seed. `SLUICE_FAULTS_ONLY` selects faults whose name contains one of its comma-separated words.
 
+mod min_ready;
 mod operator;
 mod plane;
 mod play;
@@ -18,6 +19,15 @@ use play::Ending;
 
 #[test]
 fn every_promise_is_kept_whatever_part_of_the_cluster_fails() {
+    check(run);
+}
+
+#[test]
+fn the_min_ready_seconds_strategy_survives_outages() {
+    check(min_ready::run);
+}
+
+fn check(run: impl AsyncFnOnce(PathBuf, PathBuf) -> Vec<String>) {
     let Some(controlplane) = setting("SLUICE_CONTROLPLANE") else {
         println!("SLUICE_CONTROLPLANE is not set: no faults on a real control plane");
         return;

@@ -14,6 +14,8 @@ pub(crate) struct Operator {
     elects: bool,
     log: PathBuf,
     child: Option<Child>,
+    /// More flags for its next start.
+    pub(crate) flags: Vec<String>,
     /// How often it was started.
     pub(crate) lives: u32,
 }
@@ -28,7 +30,8 @@ impl Operator {
         log: PathBuf,
     ) -> Self {
         let (sluice, namespace) = (sluice.to_owned(), namespace.to_owned());
-        Self { sluice, kubeconfig, namespace, elects, log, child: None, lives: 0 }
+        let flags = vec!["--health-probe-bind-address=0".to_owned()];
+        Self { sluice, kubeconfig, namespace, elects, log, child: None, flags, lives: 0 }
     }
 
     /// Starts it unless it runs.
@@ -49,7 +52,8 @@ impl Operator {
             .args(["--namespace", &self.namespace, "--kubeconfig"])
             .arg(&self.kubeconfig)
             .args(["--reconcile-interval", "500ms", "--log-level", "info"])
-            .args(["--metrics-bind-address", "0", "--health-probe-bind-address", "0"])
+            .args(["--metrics-bind-address", "0"])
+            .args(&self.flags)
             .args([
                 format!("--leader-elect={}", self.elects),
                 "--leader-elect-lease-duration=4s".to_owned(),

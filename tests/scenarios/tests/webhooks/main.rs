@@ -6,6 +6,7 @@ mod abort;
 mod conversion;
 mod gone;
 mod held;
+mod min_ready;
 mod refused;
 mod stage;
 mod unlabelled;

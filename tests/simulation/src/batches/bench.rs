@@ -67,6 +67,7 @@ pub async fn release(kind: &'static Kind, pods: u32, start_up: i64) -> Vec<Batch
         back_in_batches: false,
         rollout_id: false,
         standby: false,
+        min_ready_gate: false,
     };
     let post = async |path: &str, body: Value| {
         send(&client, "POST", path, &body).await.expect("the cluster takes it");

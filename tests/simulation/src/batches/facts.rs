@@ -124,6 +124,24 @@ impl Facts {
         upto.map(|step| there + size(&step["replicas"]).of(others)).max().unwrap_or(0)
     }
 
+    /// Whether a raised `minReadySeconds` holds the workload.
+    pub fn has_window(&self) -> bool {
+        number(&self.workload["spec"]["minReadySeconds"]) > 1_000_000
+    }
+
+    /// How many Pods may run the template at a step of `target`: with a window, the step plus the surge.
+    pub fn with_surge(&self, target: u32) -> u32 {
+        if !self.has_window() {
+            return target;
+        }
+        match size(&self.workload["spec"]["strategy"]["rollingUpdate"]["maxSurge"])
+            .of(self.replicas())
+        {
+            0 => target.max(1),
+            surge => target.saturating_add(surge),
+        }
+    }
+
     /// The image of the template.
     pub fn image(&self) -> &str {
         image(&self.workload["spec"]["template"]["spec"])
@@ -216,6 +234,18 @@ impl Facts {
             number(&set["spec"]["replicas"]).min(number(&set["status"]["availableReplicas"]))
         };
         self.sets.iter().map(sound).sum()
+    }
+
+    /// Pods that stay ready once every ReplicaSet has its size.
+    pub fn ready_when_scaled(&self) -> u32 {
+        let ready = |set: &Object| {
+            let owned = self.pods.iter().filter(|pod| {
+                pod["metadata"]["ownerReferences"][0]["uid"] == set["metadata"]["uid"]
+            });
+            count(owned.filter(|pod| is_ready(pod) && is_standing(pod)))
+                .min(number(&set["spec"]["replicas"]))
+        };
+        self.sets.iter().map(ready).sum()
     }
 
     /// What a release leaves on a workload and nobody else: names of annotations and labels.

@@ -51,6 +51,10 @@ fn verdict(witness: &Witness, deed: &Deed, before: &Facts, after: &Facts) -> Vec
             broken.extend(short);
             name
         }
+        Deed::Move(what) if after.has_window() => {
+            broken.extend(window(witness, what, before, after));
+            what
+        }
         Deed::Move(what) => {
             broken.extend(bounds(what, before, after));
             broken.extend(slice(witness, what, before, after));
@@ -93,6 +97,28 @@ fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Ve
     broken
 }
 
+/// Under the MinReadySeconds strategy: the window widens only within the step, outside a pause, and by the
+/// user's `maxUnavailable` beyond the ready Pods. Reverting keeps as many Pods ready.
+fn window(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Option<String> {
+    if !before.is_observed() || !before.is_in_release() || !witness.calm() {
+        return None;
+    }
+    let (surge, unavailable) = limits(after);
+    let (left, least) = (after.ready_when_scaled(), after.replicas().saturating_sub(unavailable));
+    if left < least.min(before.ready_when_scaled()) {
+        return Some(format!("ready: {left} Pods are left, {least} have to be, by {what}"));
+    }
+    let open = |facts: &Facts| {
+        size(&facts.workload["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"])
+            .of_rounded_down(facts.replicas())
+    };
+    let paused = before.rollout["spec"]["strategy"]["paused"] == true;
+    let widest = if paused { 0 } else { after.target().min(after.ready() + unavailable) };
+    let widest = widest.max(open(before)).max((surge == 0).into());
+    (open(after) > widest)
+        .then(|| format!("window: {} Pods, {widest} may be, by {what}", open(after)))
+}
+
 /// Of a Deployment: `maxSurge` and `maxUnavailable`.
 fn bounds(what: &str, before: &Facts, after: &Facts) -> Vec<String> {
     let mut broken = Vec::new();
@@ -132,6 +158,10 @@ fn limits(facts: &Facts) -> (u32, u32) {
         engine::quantity::IntOrPercent::Int(pods) => pods,
         percent => percent.of(replicas),
     };
-    let unavailable = size(&rolling["maxUnavailable"]).of_rounded_down(replicas);
+    let saved = annotations["rollouts.kruise.io/original-max-unavailable"].as_str();
+    let saved =
+        saved.map(|text| serde_json::from_str::<Value>(text).unwrap_or_else(|_| text.into()));
+    let unavailable =
+        size(saved.as_ref().unwrap_or(&rolling["maxUnavailable"])).of_rounded_down(replicas);
     (surge, if surge == 0 { unavailable.max(1) } else { unavailable })
 }

@@ -48,7 +48,8 @@ pub async fn play(seed: u64, kinds: &'static [Kind], trouble: Trouble) -> Report
 /// Plays a given script.
 pub async fn play_script(seed: u64, script: &Script, trouble: Trouble) -> Report {
     let began = tokio::time::Instant::now();
-    let stage = Stage::set(seed, script.start.kind.is_kruise(), &trouble, judge).await;
+    let mut stage = Stage::set(seed, script.start.kind.is_kruise(), &trouble, judge).await;
+    stage.gates.min_ready_seconds_strategy = script.start.min_ready_gate;
     let object = script::workload(&script.start, "app:v1");
     let collection = script.start.kind.path();
     let first = "app:v1".to_owned();
@@ -143,12 +144,18 @@ impl Play {
     /// What holds at any time: no more Pods run the template than any step allowed so far.
     fn look(&mut self) {
         let facts = self.facts();
-        self.approved.record(&facts);
+        self.approved.record(&facts, facts.step());
+        let spec = &facts.workload["spec"];
+        if self.stage.gates.min_ready_seconds_strategy
+            && (spec["paused"] == true || spec["strategy"]["type"] == "Recreate")
+        {
+            self.stage.broken.push(format!("strategy: paused or at Recreate: {spec}"));
+        }
         if !facts.is_in_release() || !facts.is_observed() || !self.stage.witness.calm() {
             return;
         }
         self.allowed = self.allowed.max(facts.target());
-        let (new, allowed) = (facts.updated(), self.allowed);
+        let (new, allowed) = (facts.updated(), facts.with_surge(self.allowed));
         if new > allowed {
             let (now, reason) = (self.stage.harness.clock.now(), facts.reason());
             self.stage
@@ -236,6 +243,8 @@ impl Play {
         let facts = self.facts();
         if facts.step_state() == "StepPaused" {
             self.allowed = self.allowed.max(facts.target_at(facts.step() + 1));
+            // A jump back may leave the approved step before the next sample sees it.
+            self.approved.record(&facts, facts.step() + 1);
             let status = json!({"canaryStatus": {"currentStepState": "StepReady"}});
             self.stage.user("PATCH", STATUS, json!({"status": status})).await;
         }
@@ -346,6 +355,7 @@ impl Play {
                 let mut patch = json!({"spec": {field: start.strategy}});
                 if start.kind.held == HeldBy::Sizes {
                     patch["spec"]["paused"] = json!(false);
+                    patch["spec"]["minReadySeconds"] = json!(start.min_ready);
                 }
                 self.change(&patch).await;
             }
@@ -448,6 +458,11 @@ impl Play {
         if !same || paused {
             let spec = format!("{live}, paused {paused}");
             self.stage.broken.push(format!("left: {field} {spec}; it was {}", start.strategy));
+        }
+        let seconds = ["minReadySeconds", "progressDeadlineSeconds"]
+            .map(|it| number(&facts.workload["spec"][it]));
+        if start.min_ready_gate && seconds != [start.min_ready, 600] {
+            self.stage.broken.push(format!("left: minReadySeconds and deadline {seconds:?}"));
         }
         let marks: Vec<String> =
             facts.marks().into_iter().filter(|mark| !mark.ends_with("/rollout-id")).collect();

@@ -2,7 +2,7 @@
 
 use simcluster::json::{Value, json};
 
-use super::kind::{HeldBy, Kind};
+use super::kind::{HeldBy, Kind, NATIVE};
 
 /// How workload and Rollout are made at first.
 #[derive(Clone, Debug)]
@@ -28,6 +28,8 @@ pub struct Start {
     pub rollout_id: bool,
     /// Whether a second operator waits for the lease.
     pub standby: bool,
+    /// The gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
 }
 
 /// One thing that the user does, or that befalls the Pods.
@@ -89,6 +91,13 @@ pub struct Script {
 }
 
 impl Script {
+    /// The play of a seed, with a Deployment under the MinReadySeconds strategy.
+    pub fn min_ready(seed: u64) -> Self {
+        let mut script = Self::of(seed, &NATIVE[..1]);
+        script.start.min_ready_gate = true;
+        script
+    }
+
     /// The play of a seed, with one of these kinds.
     pub fn of(seed: u64, kinds: &'static [Kind]) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed ^ 0x5eed_ba7c);
@@ -154,7 +163,7 @@ impl Script {
 fn start(rng: &mut fastrand::Rng, kinds: &'static [Kind]) -> Start {
     // Those that are most used have two tickets.
     let tickets = [0, 0, 1, 1, 2];
-    let kind = &kinds[tickets[rng.usize(..tickets.len())]];
+    let kind = &kinds[tickets[rng.usize(..tickets.len())] % kinds.len()];
     let strategy = strategy(kind, rng);
     let budgets = match kind.nodes {
         true => [None, None, Some(json!(1)), Some(json!(2)), Some(json!(2))],
@@ -172,6 +181,7 @@ fn start(rng: &mut fastrand::Rng, kinds: &'static [Kind]) -> Start {
         back_in_batches: kind.held == HeldBy::Partition && rng.bool(),
         rollout_id: rng.u8(..4) == 0,
         standby: rng.bool(),
+        min_ready_gate: false,
     }
 }
 

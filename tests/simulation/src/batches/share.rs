@@ -17,13 +17,14 @@ pub(super) struct ApprovedSteps {
 }
 
 impl ApprovedSteps {
-    pub(super) fn record(&mut self, facts: &Facts) {
+    /// Records the steps up to `step`.
+    pub(super) fn record(&mut self, facts: &Facts, step: u32) {
         let uid = facts.release["metadata"]["uid"].as_str().unwrap_or_default();
         if self.release != uid {
             *self = Self { release: uid.to_owned(), ..Self::default() };
         }
         let steps = facts.rollout["spec"]["strategy"]["canary"]["steps"].as_array();
-        let reached = (0..facts.step()).zip(steps.into_iter().flatten());
+        let reached = (0..step).zip(steps.into_iter().flatten());
         self.sizes.extend(reached.map(|(_, step)| size(&step["replicas"])));
     }
 
@@ -39,7 +40,7 @@ impl ApprovedSteps {
             let keeps_one = step.of(initial) < initial;
             step.of(replicas).min(replicas.saturating_sub(keeps_one.into()))
         };
-        let allowed = self.sizes.iter().map(pods_of).max().unwrap_or(0);
+        let allowed = facts.with_surge(self.sizes.iter().map(pods_of).max().unwrap_or(0));
         let pods = facts.pods.iter().filter(|pod| is_standing(pod));
         let images: Vec<&str> = pods.map(|pod| image(&pod["spec"])).collect();
         let old: BTreeSet<_> = images.iter().filter(|image| **image != facts.image()).collect();
@@ -54,7 +55,9 @@ impl ApprovedSteps {
         let no_room = images.iter().any(|image| is_bad(image));
         let mut conditions = status["conditions"].as_array().into_iter().flatten();
         let reported = conditions.any(|it| it["type"] == "Surplus");
-        let excused = reported && (no_old_pods || no_room || !knows_stable);
+        // The narrowest window leaves no room to swap superseded Pods for stable ones.
+        let too_narrow = facts.has_window() && facts.updated() <= facts.with_surge(0);
+        let excused = reported && (too_narrow || no_old_pods || no_room || !knows_stable);
         (!excused)
             .then(|| format!("share: {images:?}, {allowed} may run {}: {status}", facts.image()))
     }

@@ -237,7 +237,9 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
         stuck: condition(&status.conditions, "Stuck", "True").is_some(),
         held: held(&status.conditions),
         baseline: super::batch_release::baseline(&status),
-        surplus: condition(&status.conditions, "Surplus", "True").map(|it| it.message.clone()),
+        surplus: condition(&status.conditions, "Surplus", "True")
+            .or_else(|| condition(&status.conditions, "StrategyBatching", "True"))
+            .map(|it| it.message.clone()),
         observed_rollout_id: status.observed_rollout_id,
         message: status.message,
     }

@@ -4,6 +4,7 @@ use api::batches::StepPlan;
 use api::batches::names::DEPLOYMENT_STRATEGY;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
+use cluster::workload::min_ready_pace;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
@@ -52,7 +53,11 @@ fn rolling(workload: &Value) -> (IntOrPercent, IntOrPercent) {
         Value::Null => &workload["spec"]["strategy"]["rollingUpdate"],
         kept => kept,
     };
-    (count(&strategy["maxSurge"], quarter), count(&strategy["maxUnavailable"], quarter))
+    let saved = min_ready_pace(workload).map(|pace| pace.max_unavailable);
+    (
+        count(&strategy["maxSurge"], quarter),
+        saved.unwrap_or(count(&strategy["maxUnavailable"], quarter)),
+    )
 }
 
 /// How many Pods may be missing, or too many, meanwhile.
@@ -74,9 +79,13 @@ pub(super) fn bounds(
         Some(Kind::Deployment) => {
             let (surge, unavailable) = rolling(workload);
             let bounds = Bounds::of(surge, unavailable, replicas);
+            let note = min_ready_pace(workload).map_or(
+                "",
+                |_| "; each step also keeps its surge of new Pods (MinReadySeconds strategy)",
+            );
             format!(
                 "at most {} Pods at once (maxSurge {surge}: {} more), at least {} available \
-                 (maxUnavailable {unavailable}: {} fewer)",
+                 (maxUnavailable {unavailable}: {} fewer){note}",
                 replicas.saturating_add(bounds.surge),
                 bounds.surge,
                 replicas.saturating_sub(bounds.unavailable),

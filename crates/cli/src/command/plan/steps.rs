@@ -302,6 +302,20 @@ mod tests {
     }
 
     #[test]
+    fn bounds_under_min_ready_seconds_are_the_users_and_not_the_window() {
+        let workload = json!({
+            "metadata": {"annotations": {api::batches::names::ORIGINAL_MAX_UNAVAILABLE: "1"}},
+            "spec": {"replicas": 10, "minReadySeconds": i32::MAX - 1,
+                "strategy": {"rollingUpdate": {"maxUnavailable": "60%"}}},
+        });
+        let text = text("Deployment", &[json!("100%")], &workload);
+        assert!(
+            text.contains("at least 9 available") && text.contains("MinReadySeconds"),
+            "{text}"
+        );
+    }
+
+    #[test]
     fn bounds_in_mid_release_are_those_put_aside() {
         let kept = json!({"rollingUpdate": {"maxSurge": 2, "maxUnavailable": 0}}).to_string();
         let workload = json!({

@@ -89,6 +89,7 @@ impl Writer<'_> {
                     rollout: &observed.key.name,
                     stable_revision: stable.filter(|stable| !stable.is_empty()),
                     partition: live.partition,
+                    min_ready_gate: observed.world.settings.min_ready_gate,
                 };
                 let patch = live.workload.kind.hold(&live.object, &by);
                 self.patch_workload(live, patch).await

@@ -24,7 +24,7 @@ use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{
     Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
-    marked,
+    marked, min_ready_pace,
 };
 
 /// An observed Rollout: the engine's input, and the data needed to act on its decision.
@@ -237,6 +237,7 @@ fn made(
     inner::WorkloadSummary {
         unsupported: claimed(stores, seen, meta),
         recreates,
+        surges: min_ready_pace(&live.object).is_some(),
         rolls_back_in_batches: kind.facts().rolls_back_in_batches,
         generation: meta.generation,
         observed_generation: stands.status.observed_generation,
@@ -262,6 +263,7 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
     inner::WorkloadSummary {
         unsupported: Some(unsupported),
         recreates: false,
+        surges: false,
         rolls_back_in_batches: false,
         generation: 0,
         observed_generation: 0,

@@ -50,8 +50,11 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
     let sees = |unseen: &mut PendingWrites| {
-        let release_settings =
-            ReleaseSettings { settings: &Settings::default(), keep_paused: false };
+        let release_settings = ReleaseSettings {
+            settings: &Settings::default(),
+            keep_paused: false,
+            min_ready_gate: false,
+        };
         !observe(&played.caches, &key, release_settings, Outcome::default(), unseen)
             .unwrap()
             .world

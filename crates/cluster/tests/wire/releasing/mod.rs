@@ -129,7 +129,11 @@ fn of_deployment(live: Value) -> Objects {
 }
 
 fn look(played: &Played) -> Observed {
-    let release_settings = ReleaseSettings { settings: &Settings::default(), keep_paused: false };
+    let release_settings = ReleaseSettings {
+        settings: &Settings::default(),
+        keep_paused: false,
+        min_ready_gate: false,
+    };
     let mut unseen = PendingWrites::default();
     let key = Key::new("exch", "rel");
     observe(&played.caches, &key, release_settings, Outcome::default(), &mut unseen).unwrap()

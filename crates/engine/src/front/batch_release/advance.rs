@@ -8,6 +8,7 @@ use super::count::{Count, restarts, unready, worst};
 use super::decision::Action;
 use super::labels::labels;
 use super::limits::{last_batch, target};
+use super::min_ready::{degraded, with_surge};
 use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
@@ -30,12 +31,19 @@ pub(super) fn advance(
         begun(status);
         return Progress::act(world.explain(ReleaseCause::TakingOverAgain), action);
     }
+    if let Some(remark) = degraded(world, body) {
+        begun(status);
+        return Progress {
+            action: mover.freeze().map(|(_, action)| action),
+            ..Progress::new(remark)
+        };
+    }
     if world.release.paused || body.stopped {
         return paused(world, status, &mover, count.updated, wanted);
     }
     let restarts = restarts(world, body, now);
     // No more Pods get a version that keeps crashing. A surplus is still the mover's to deal with.
-    let next = if restarts.is_some() && count.updated <= wanted {
+    let next = if restarts.is_some() && count.updated <= with_surge(body, wanted) {
         mover.contain()
     } else {
         mover.advance()

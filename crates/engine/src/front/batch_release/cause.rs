@@ -1,6 +1,7 @@
 //! Why a BatchRelease is where it is.
 
 use super::decision::Original;
+use super::min_ready::{Availability, SavedValuesError};
 use super::world::Rolling;
 use crate::explain::{Cause, PodProblem, causes, clause, listed, pods};
 use crate::reason::Reason;
@@ -27,6 +28,12 @@ causes! {
         "releasePlan.batches is empty: there is nothing to release";
     WriteRefused { error: String } => Reason::CannotWriteWorkload,
         "{object} cannot be written: {error}";
+    SavedValuesLost { error: SavedValuesError, fallback: Availability }
+        => Reason::MinReadyDegradedMissingAnnotations,
+        "the saved settings of {object} are damaged ({error}), so no more Pods are updated; ending the \
+         release now would restore {fallback}";
+    Recreates => Reason::MinReadyDegradedDriftDetected,
+        "{object} has the strategy Recreate, which replaces all Pods at once and allows no batches";
 
     // It writes
     Starting => Reason::Beginning,
@@ -45,6 +52,8 @@ causes! {
         "creating the new ReplicaSet with {}", pods(*size);
     ScalingReplicaSet { name: String, size: u32 } => Reason::Sizing,
         "scaling ReplicaSet {name} to {}", pods(*size);
+    MovingWindow { to: crate::quantity::IntOrPercent } => Reason::Moving,
+        "setting maxUnavailable of {object} to {to}";
     Unsaturating { name: String } => Reason::Sizing,
         "preparing to scale down ReplicaSet {name}";
     Labelling { count: usize } => Reason::Labelling,
@@ -73,6 +82,9 @@ causes! {
          updated";
     BatchReady { batch: u32, of: usize, last_allowed: bool } => Reason::BatchReady,
         "batch {batch} of {of} is ready{}", clause(last_allowed.then_some("batchPartition allows no more"));
+    BatchSize { batch: u32, target: u32, most: u32 } => Reason::MinReadyBatching,
+        "batch {batch} updates up to {}: its target of {target} plus a surge of {}",
+        pods(*most), most.saturating_sub(*target);
     NextBatch { batch: u32, of: usize } => Reason::NextBatch,
         "starting batch {batch} of {of}";
 
@@ -121,6 +133,7 @@ fn strategy(original: Original) -> String {
         Original::Strategy(Strategy::RollingUpdate { partition }) => {
             format!("RollingUpdate and the partition {partition}")
         }
+        Original::Availability(own) => own.to_string(),
         Original::Rolling(Rolling { max_surge, max_unavailable }) => {
             format!("RollingUpdate, maxSurge {max_surge} and maxUnavailable {max_unavailable}")
         }

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::cause::Shortfall;
 use super::limits::{planned, target, tolerated};
+use super::min_ready::with_surge;
 use super::status::Status;
 use super::world::{Mechanism, TargetWorkload, World};
 use crate::account::is_available;
@@ -57,7 +58,7 @@ pub(super) fn updated<'a>(world: &'a World, body: &TargetWorkload) -> Vec<&'a Po
     pods
 }
 
-fn counts(world: &World, body: &TargetWorkload, pod: &Pod, now: Timestamp) -> bool {
+pub(super) fn counts(world: &World, body: &TargetWorkload, pod: &Pod, now: Timestamp) -> bool {
     is_available(pod, &body.workload, now)
         && !world.release.probation.covers(pod, body.workload.min_ready, now)
 }
@@ -84,7 +85,7 @@ pub(super) fn unready(
 ) -> Option<Shortfall> {
     let release = &world.release;
     let batch = status.current_batch;
-    let desired = target(release, status, body, batch);
+    let desired = with_surge(body, target(release, status, body, batch));
     let tolerated = tolerated(release, body, count.updated);
     let Count { updated, available, .. } = count;
     let planned = planned(release, body, batch).min(desired);

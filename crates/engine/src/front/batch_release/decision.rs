@@ -2,10 +2,12 @@
 
 use jiff::Timestamp;
 
+use super::min_ready::Availability;
 use super::status::Status;
 use super::world::{ExtraStatus, Rolling};
 use crate::action::Action as PodAction;
 use crate::mover::replica_sets::ReplicaSetWrite;
+use crate::quantity::IntOrPercent;
 use crate::world::{Strategy, Uid};
 
 /// The `controller-revision-hash` of a Pod with [`Mark::Surplus`].
@@ -48,6 +50,8 @@ pub enum Action {
     Move(PodAction),
     /// A write of the mover of ReplicaSets.
     Size(ReplicaSetWrite),
+    /// Set a Deployment's `maxUnavailable` under the MinReadySeconds strategy.
+    Window(IntOrPercent),
     /// Publish a ready batch's counts on the Deployment, for tools made for OpenKruise Rollouts.
     Publish(ExtraStatus),
     /// Point the workload's `status.currentRevision` at the stable revision again, so that its controller
@@ -73,6 +77,7 @@ impl Action {
             Self::Release { .. } => "release",
             Self::Move(action) => action.name(),
             Self::Size(_) => "size",
+            Self::Window(_) => "window",
             Self::Publish(_) => "publish",
             Self::RestoreRevision { .. } => "restore-revision",
             Self::Label { .. } => "label",
@@ -87,6 +92,8 @@ pub enum Original {
     Strategy(Strategy),
     /// A Deployment's `strategy` of type RollingUpdate with these bounds, and not paused.
     Rolling(Rolling),
+    /// The fields that the MinReadySeconds strategy overrides.
+    Availability(Availability),
 }
 
 /// What holds the Pods of a workload where they are.
@@ -98,6 +105,8 @@ pub enum HoldBy {
     Strategy(Strategy),
     /// A Deployment's `paused: true` and type Recreate.
     Paused,
+    /// A Deployment's raised `minReadySeconds`. The same write saves the values that it overrides.
+    MinReady,
 }
 
 /// Labels for a Pod; its UID is a precondition.

@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use super::cause::ReleaseCause;
 use super::clock::stuck_at;
 use super::decision::Action;
+use super::min_ready::batch_size;
 use super::progress::{Course, Progress, Remark};
 use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
@@ -108,6 +109,9 @@ pub(super) fn conditions(
     }
     if let Some(lost) = lost(world).filter(|_| !over) {
         push(ConditionKind::StrategyLost, true, lost.reason(), &lost.to_string());
+    }
+    if let Some(size) = batch_size(world, status) {
+        push(ConditionKind::StrategyBatching, true, size.reason(), &size.to_string());
     }
     if let Some(surplus) = &progress.surplus {
         push(ConditionKind::Surplus, true, surplus.reason(), &surplus.to_string());

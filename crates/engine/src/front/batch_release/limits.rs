@@ -60,7 +60,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
 /// The size of a batch out of `pods`, rounded as OpenKruise does for this kind.
 pub(super) fn share(step: IntOrPercent, body: &TargetWorkload, pods: u32) -> u32 {
     match body.mechanism {
-        Mechanism::Deployment(_) => step.of_deployment(pods),
+        Mechanism::Deployment(_) | Mechanism::MinReady(_) => step.of_deployment(pods),
         Mechanism::Pods { .. } => step.of(pods),
     }
 }

@@ -16,6 +16,7 @@ mod count;
 mod labels;
 mod progress;
 mod mover;
+mod min_ready;
 mod take;
 mod prepare;
 mod advance;
@@ -29,6 +30,7 @@ use crate::explain::Remedy;
 use jiff::Timestamp;
 
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
+pub use min_ready::{Availability, MinReadyDeployment, SavedValuesError};
 pub use status::{Baseline, BatchState, Change, Condition, ConditionKind, Phase, Status};
 pub use take::{is_held, original};
 pub use tell::news;

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::limits::{approved, inputs, revert_to};
+use super::min_ready;
 use super::progress::Remark;
 use super::status::Status;
 use super::world::{Deployment, Mechanism, TargetWorkload, World};
@@ -14,6 +15,7 @@ use crate::action::Action as PodAction;
 use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
 use crate::inputs::Inputs;
 use crate::mover::replica_sets::{self, Bounds};
+use crate::mover::window::{Window, WindowWrite};
 use crate::mover::{Move, MoveContext, Mover};
 use crate::quantity::IntOrPercent;
 
@@ -23,6 +25,8 @@ pub(super) enum BatchMover<'a> {
     Pods(Box<Inputs<'a>>, Account<'a>, Timestamp),
     /// By the sizes of ReplicaSets.
     Sizes(replica_sets::DeploymentSizes, ObjectName),
+    /// By a Deployment's `maxUnavailable`.
+    Window(Window, ObjectName),
 }
 
 /// What comes next.
@@ -31,6 +35,15 @@ pub(super) enum BatchMove {
     Wait(Hold),
     /// As many have moved as may.
     Rest,
+}
+
+impl BatchMove {
+    fn write(self) -> Option<(Remark, Action)> {
+        match self {
+            Self::Act(remark, action) => Some((remark, action)),
+            Self::Wait(_) | Self::Rest => None,
+        }
+    }
 }
 
 impl<'a> BatchMover<'a> {
@@ -43,6 +56,10 @@ impl<'a> BatchMover<'a> {
     ) -> Self {
         let traits = match &body.mechanism {
             Mechanism::Pods { traits, .. } => *traits,
+            Mechanism::MinReady(deployment) => {
+                let window = min_ready::window(world, status, body, deployment, target, now);
+                return Self::Window(window, world.object());
+            }
             Mechanism::Deployment(deployment) => {
                 let approved =
                     revert_to(status, body).map(|_| approved(&world.release, status, body));
@@ -61,7 +78,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn account(&self) -> Option<(&Inputs<'a>, &Account<'a>)> {
         match self {
             Self::Pods(inputs, account, _) => Some((inputs, account)),
-            Self::Sizes(..) => None,
+            Self::Sizes(..) | Self::Window(..) => None,
         }
     }
 
@@ -69,7 +86,9 @@ impl<'a> BatchMover<'a> {
     pub(super) fn moved(&self) -> u32 {
         match self {
             Self::Pods(_, account, _) => account.moved(),
-            Self::Sizes(deployment, _) => deployment.new.as_ref().map_or(0, |set| set.size),
+            Self::Sizes(deployment, _) | Self::Window(Window { sizes: deployment, .. }, _) => {
+                deployment.new.as_ref().map_or(0, |set| set.size)
+            }
         }
     }
 
@@ -81,6 +100,7 @@ impl<'a> BatchMover<'a> {
                 next(account, Mover::of(inputs).advance(&context))
             }
             Self::Sizes(deployment, object) => sized(deployment, object.clone()),
+            Self::Window(window, object) => slide(window, object.clone()),
         }
     }
 
@@ -95,10 +115,12 @@ impl<'a> BatchMover<'a> {
             }
             Self::Sizes(deployment, object) => {
                 let still = replica_sets::DeploymentSizes { paused: true, ..deployment.clone() };
-                match sized(&still, object.clone()) {
-                    BatchMove::Act(remark, action) => Some((remark, action)),
-                    BatchMove::Wait(_) | BatchMove::Rest => None,
-                }
+                sized(&still, object.clone()).write()
+            }
+            Self::Window(window, object) => {
+                let mut still = window.clone();
+                still.sizes.paused = true;
+                slide(&still, object.clone()).write()
             }
         }
     }
@@ -106,6 +128,9 @@ impl<'a> BatchMover<'a> {
     /// The next write while the update revision is crashing: it gets no more Pods, but a Deployment's
     /// superseded Pods still go back.
     pub(super) fn contain(&self) -> BatchMove {
+        if let Self::Window(window, object) = self {
+            return slide(&window.contained(), object.clone());
+        }
         let Self::Sizes(deployment, object) = self else {
             return self
                 .freeze()
@@ -161,24 +186,32 @@ fn sizes(
 
 fn sized(deployment: &replica_sets::DeploymentSizes, object: ObjectName) -> BatchMove {
     match replica_sets::next(deployment) {
-        replica_sets::Next::Write(write) => {
-            let cause = match write.clone() {
-                replica_sets::ReplicaSetWrite::Create { size } => {
-                    ReleaseCause::CreatingReplicaSet { size }
-                }
-                replica_sets::ReplicaSetWrite::Size { name, size } => {
-                    ReleaseCause::ScalingReplicaSet { name, size }
-                }
-                replica_sets::ReplicaSetWrite::Unsaturate { name } => {
-                    ReleaseCause::Unsaturating { name }
-                }
-            };
-            BatchMove::Act(cause.about(object), Action::Size(write))
-        }
+        replica_sets::Next::Write(write) => scaling(write, object),
         replica_sets::Next::Wait(wait) => {
             BatchMove::Wait(Cause::ReplicaSets { wait }.about(object))
         }
         replica_sets::Next::Rest => BatchMove::Rest,
+    }
+}
+
+fn scaling(write: replica_sets::ReplicaSetWrite, object: ObjectName) -> BatchMove {
+    let cause = match write.clone() {
+        replica_sets::ReplicaSetWrite::Create { size } => ReleaseCause::CreatingReplicaSet { size },
+        replica_sets::ReplicaSetWrite::Size { name, size } => {
+            ReleaseCause::ScalingReplicaSet { name, size }
+        }
+        replica_sets::ReplicaSetWrite::Unsaturate { name } => ReleaseCause::Unsaturating { name },
+    };
+    BatchMove::Act(cause.about(object), Action::Size(write))
+}
+
+fn slide(window: &Window, object: ObjectName) -> BatchMove {
+    match window.next() {
+        Some(WindowWrite::MaxUnavailable(to)) => {
+            BatchMove::Act(ReleaseCause::MovingWindow { to }.about(object), Action::Window(to))
+        }
+        Some(WindowWrite::Scale(write)) => scaling(write, object),
+        None => BatchMove::Rest,
     }
 }
 

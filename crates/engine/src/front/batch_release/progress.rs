@@ -32,6 +32,7 @@ impl Remark {
             | Reason::InvalidPlan
             | Reason::NoBatches
             | Reason::CannotWriteWorkload => Course::Degraded,
+            reason if reason.is_min_ready_degraded() => Course::Degraded,
             Reason::BatchReady | Reason::Completed => Course::Rest,
             Reason::Paused | Reason::TemplateChanged => Course::Held,
             reason if reason.blocks() => Course::Held,

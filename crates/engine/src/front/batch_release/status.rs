@@ -183,5 +183,7 @@ names!(
         Surplus,
         /// Whether the user's saved strategy is lost.
         StrategyLost,
+        /// Under the MinReadySeconds strategy: how many Pods the batch updates, including the surge.
+        StrategyBatching,
     }
 );

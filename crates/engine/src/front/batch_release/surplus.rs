@@ -8,6 +8,7 @@ use jiff::Timestamp;
 
 use super::decision::{Action, Label, Mark, SURPLUS_REVISION};
 use super::limits::{approved, revert_to, target};
+use super::min_ready::with_surge;
 use super::mover::BatchMover;
 use super::progress::Progress;
 use super::status::Status;
@@ -40,6 +41,8 @@ enum Outlook {
     /// The workload's controller only creates Pods from the newest template.
     NoOldPods,
     NoStableRevision,
+    /// The Deployment controller would remove any stable Pod that is added.
+    WindowTooNarrow,
 }
 
 /// Reports the surplus, and adds the next write against it if the batch has none of its own.
@@ -70,8 +73,17 @@ pub(super) fn revert(
         (Some(_), BatchMover::Sizes(deployment, _)) if deployment.stable.is_some() => {
             (if paused { Outlook::Paused } else { Outlook::Reverting }, None)
         }
+        (Some(_), BatchMover::Window(window, _)) if window.sizes.stable.is_some() => {
+            let outlook = match (paused, superseded > 0 && window.is_too_narrow_to_revert()) {
+                (true, _) => Outlook::Paused,
+                (false, true) => Outlook::WindowTooNarrow,
+                (false, false) => Outlook::Reverting,
+            };
+            (outlook, None)
+        }
         _ => (Outlook::NoStableRevision, None),
     };
+    let (target, approved) = (with_surge(body, target), with_surge(body, approved));
     progress.again |= action.is_some() && controller_may_overwrite(world, now);
     if progress.action.is_none() && !progress.again {
         progress.action = action;
@@ -160,6 +172,10 @@ impl std::fmt::Display for Surplus {
             Outlook::Reverting => "reverting to the stable revision",
             Outlook::Paused => "nothing is reverted until the release is resumed",
             Outlook::Approved => "not reverted: approved earlier, or updated before this release",
+            Outlook::WindowTooNarrow => {
+                "not reverted: this batch is too small to swap Pods under the MinReadySeconds strategy; go on \
+                 or roll back"
+            }
             Outlook::NoOldPods => {
                 "not reverted: this workload only creates Pods from its newest template; go on or roll back"
             }

@@ -39,6 +39,8 @@ fn held(
             HoldBy::AsItIs
         }
         (Mechanism::Deployment(_), _) => HoldBy::Paused,
+        (Mechanism::MinReady(deployment), _) if deployment.held => HoldBy::AsItIs,
+        (Mechanism::MinReady(_), _) => HoldBy::MinReady,
         (Mechanism::Pods { .. }, Strategy::OnDelete) => HoldBy::AsItIs,
         (Mechanism::Pods { traits, .. }, _) if traits.holds == Holds::Nothing => {
             HoldBy::Strategy(Strategy::OnDelete)
@@ -93,6 +95,7 @@ pub fn original(body: &TargetWorkload) -> Original {
             };
             Original::Strategy(saved.unwrap_or(stands))
         }
+        Mechanism::MinReady(deployment) => Original::Availability(deployment.restore),
         Mechanism::Deployment(deployment) => {
             let rolling = deployment.saved.or(deployment.rolling);
             Original::Rolling(rolling.unwrap_or_else(Rolling::default))
@@ -106,6 +109,7 @@ pub fn is_held(body: &TargetWorkload) -> bool {
         (Mechanism::Deployment(deployment), _) => {
             deployment.saved.is_some() || (body.in_progressing && deployment.paused)
         }
+        (Mechanism::MinReady(_), _) => true,
         (Mechanism::Pods { saved, .. }, Strategy::OnDelete) => saved.is_some(),
         (Mechanism::Pods { traits, saved }, Strategy::RollingUpdate { partition }) => {
             let above_all = partition >= ABOVE_ALL && traits.holds != Holds::Nothing;

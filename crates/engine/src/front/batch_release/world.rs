@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
+use super::min_ready::MinReadyDeployment;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName};
 use crate::health::Probation;
@@ -177,6 +178,8 @@ pub enum Mechanism {
     },
     /// A Deployment: by the sizes of its ReplicaSets, held by `paused` and type Recreate.
     Deployment(Deployment),
+    /// A Deployment under the MinReadySeconds strategy: by its own controller, within `maxUnavailable`.
+    MinReady(MinReadyDeployment),
 }
 
 /// Deployment-specific state.

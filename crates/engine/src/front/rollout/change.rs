@@ -115,7 +115,7 @@ pub(super) fn go_to(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, step: u3
     canary.current_step = step;
     canary.next_step = next;
     canary.last_update = Some(now);
-    canary.state = if started && size == Some(canary.canary_replicas) {
+    canary.state = if started && !workload.surges && size == Some(canary.canary_replicas) {
         StepState::StepTrafficRouting
     } else {
         StepState::BeforeStepUpgrade

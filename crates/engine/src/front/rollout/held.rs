@@ -28,13 +28,18 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
         let beside = cause.iter().map(|why| format!("; {why}"));
         cx.status.message = stands + &beside.collect::<String>();
     }
-    if let Some((reason, why)) = held {
+    if let Some((reason, why)) = held.filter(|_| !obstacle) {
         cx.status.say(ConditionKind::Blocked, true, reason, why, cx.now);
     }
 }
 
 /// The BatchRelease's hold, but only while the Rollout waits for it and it reflects the current plan.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    // A degraded release needs a repair even while its step is paused.
+    let held = cx.release().and_then(|release| release.held.as_ref());
+    if let Some(degraded) = held.filter(|(reason, _)| reason.is_min_ready_degraded()) {
+        return Some(degraded.clone());
+    }
     if let Some(hold) = &cx.unhealthy {
         return hold.reason().blocks().then(|| (hold.reason(), hold.to_string()));
     }

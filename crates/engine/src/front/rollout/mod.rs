@@ -15,6 +15,7 @@ mod change;
 mod step;
 mod health;
 mod release;
+mod surge;
 mod finalise;
 mod abort;
 mod history;

@@ -4,7 +4,7 @@ use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
-use super::{Action, Flow, Reconcile, change, health, release, step};
+use super::{Action, Flow, Reconcile, change, health, release, step, surge};
 use crate::reason::Reason;
 
 /// Where the release goes from here.
@@ -70,6 +70,7 @@ fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) ->
     }
     if cx.world.rollout.paused {
         cx.set_stage(Stage::Paused);
+        surge::report(cx, workload);
         health::holds(cx, workload);
         // A paused release reports unhealthy Pods, but has no deadline.
         cx.waits = None;

@@ -96,6 +96,8 @@ pub struct WorkloadSummary {
     pub unsupported: Option<String>,
     /// Whether its own strategy replaces all Pods at once, and no release has put that there.
     pub recreates: bool,
+    /// Whether its controller runs a surge of new Pods beyond each step: the MinReadySeconds strategy.
+    pub surges: bool,
     /// Whether a roll back may go through the steps: StatefulSets and CloneSets.
     pub rolls_back_in_batches: bool,
     /// `metadata.generation`.
@@ -214,7 +216,7 @@ pub struct OwnedRelease {
     pub observed_rollout_id: String,
     /// `status.message`.
     pub message: String,
-    /// The BatchRelease's message when more Pods run the new revision than the batch allows.
+    /// The BatchRelease's message when more Pods run the new revision than the batch's target.
     pub surplus: Option<String>,
     /// Where its release started.
     pub baseline: Option<Baseline>,
@@ -260,6 +262,8 @@ pub struct RolloutSettings {
 
     /// Gate `KeepWorkloadPausedOnRolloutDeletion`.
     pub freeze_on_deletion: bool,
+    /// Gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
     /// Whether the operator serves its admission webhook.
     pub webhook: bool,
 }
@@ -270,6 +274,7 @@ impl Default for RolloutSettings {
             initial_wait: SignedDuration::from_secs(3),
 
             freeze_on_deletion: false,
+            min_ready_gate: false,
             webhook: true,
         }
     }

@@ -44,12 +44,12 @@ pub struct ReplicaSet {
 
 impl ReplicaSet {
     /// Pods that are sure to stay available, given that a pending scale-down removes unavailable ones first.
-    pub(super) fn sound(&self) -> u32 {
+    pub(in crate::mover) fn sound(&self) -> u32 {
         self.available.min(self.size)
     }
 
     /// Pods that are not available, going or missing ones not counted.
-    pub(super) fn unsound(&self) -> u32 {
+    pub(in crate::mover) fn unsound(&self) -> u32 {
         self.size - self.sound()
     }
 }
@@ -81,45 +81,45 @@ impl Bounds {
 }
 
 impl DeploymentSizes {
-    pub(super) fn sets(&self) -> impl Iterator<Item = &ReplicaSet> {
+    pub(in crate::mover) fn sets(&self) -> impl Iterator<Item = &ReplicaSet> {
         self.new.iter().chain(&self.old)
     }
 
-    pub(super) fn new_size(&self) -> u32 {
+    pub(in crate::mover) fn new_size(&self) -> u32 {
         self.new.as_ref().map_or(0, |set| set.size)
     }
 
-    pub(super) fn old_size(&self) -> u32 {
+    pub(in crate::mover) fn old_size(&self) -> u32 {
         self.old.iter().fold(0, |sum, set| sum.saturating_add(set.size))
     }
 
-    pub(super) fn pods(&self) -> u32 {
+    pub(in crate::mover) fn pods(&self) -> u32 {
         self.new_size().saturating_add(self.old_size())
     }
 
     /// The maximum number of Pods.
-    pub(super) fn most(&self) -> u32 {
+    pub(in crate::mover) fn most(&self) -> u32 {
         self.replicas.saturating_add(self.bounds.surge)
     }
 
     /// Pods that have to be available.
-    pub(super) fn least(&self) -> u32 {
+    pub(in crate::mover) fn least(&self) -> u32 {
         self.replicas.saturating_sub(self.bounds.unavailable)
     }
 
-    pub(super) fn available(&self) -> u32 {
+    pub(in crate::mover) fn available(&self) -> u32 {
         self.sets().fold(0, |sum, set| sum.saturating_add(set.sound()))
     }
 
     /// How far the new revision may grow: no further than it is while paused.
-    pub(super) fn goal(&self) -> u32 {
+    pub(in crate::mover) fn goal(&self) -> u32 {
         let goal = self.target.min(self.replicas);
         if self.paused { goal.min(self.new_size()) } else { goal }
     }
 
     /// Pods that are to run the new revision: the goal, and what has moved beyond it. Of that, scaling
     /// in leaves the same share, or more where old Pods are too few to make up for it.
-    pub(super) fn wanted_new(&self) -> u32 {
+    pub(in crate::mover) fn wanted_new(&self) -> u32 {
         let kept = self.new.as_ref().map_or(0, |set| {
             if set.sized_for <= self.replicas {
                 return set.size;
@@ -137,14 +137,14 @@ impl DeploymentSizes {
     }
 
     /// The stable ReplicaSet, if Pods go back to it.
-    pub(super) fn revert_to(&self) -> Option<&ReplicaSet> {
+    pub(in crate::mover) fn revert_to(&self) -> Option<&ReplicaSet> {
         let stable = self.approved.and(self.stable.as_ref())?;
         self.old.iter().find(|set| set.name == *stable)
     }
 
     /// The ReplicaSets to empty in favour of the stable one. The new one grows first, and replaces their
     /// Pods as it does.
-    pub(super) fn superseded(&self) -> impl Iterator<Item = &ReplicaSet> {
+    pub(in crate::mover) fn superseded(&self) -> impl Iterator<Item = &ReplicaSet> {
         let stable = self.revert_to().filter(|_| !self.paused && self.new_size() >= self.goal());
         self.old
             .iter()
@@ -152,17 +152,17 @@ impl DeploymentSizes {
     }
 
     /// Old Pods that are not being replaced by stable ones.
-    pub(super) fn kept_old(&self) -> u32 {
+    pub(in crate::mover) fn kept_old(&self) -> u32 {
         self.superseded().fold(self.old_size(), |left, set| left.saturating_sub(set.size))
     }
 
     /// Pods that are to run old revisions.
-    pub(super) fn wanted_old(&self) -> u32 {
+    pub(in crate::mover) fn wanted_old(&self) -> u32 {
         self.replicas - self.wanted_new()
     }
 
     /// Whether somebody changed the replicas, and not all sizes follow yet.
-    pub(super) fn scaled(&self) -> bool {
+    pub(in crate::mover) fn scaled(&self) -> bool {
         self.sets().any(|set| set.size > 0 && set.sized_for != self.replicas)
     }
 }

@@ -42,6 +42,7 @@ impl Cluster {
             Action::Move(PodAction::Evict { pods }) => self.kubernetes.evict(pods, part, outcome),
             Action::Move(PodAction::Delete { pods }) => self.kubernetes.delete(pods, part, outcome),
             Action::Move(PodAction::Apply { .. }) => panic!("a release applies nothing"),
+            Action::Window(_) => unreachable!("the simulation covers this strategy"),
             Action::Publish(counts) => self.write(|body| {
                 let Mechanism::Deployment(deployment) = &mut body.mechanism else {
                     panic!("only Deployments have an extra status")
@@ -66,6 +67,7 @@ impl Cluster {
             match held {
                 HoldBy::AsItIs => {}
                 HoldBy::Strategy(strategy) => body.workload.strategy = strategy,
+                HoldBy::MinReady => unreachable!("the simulation covers this strategy"),
                 HoldBy::Paused => {
                     let Mechanism::Deployment(deployment) = &mut body.mechanism else {
                         panic!("only Deployments are paused")

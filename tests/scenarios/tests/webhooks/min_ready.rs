@@ -1,0 +1,105 @@
+//! Outages under the MinReadySeconds strategy. `faults` runs the shared ones on a real control plane.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use scenarios::env::{DEPLOYMENTS, RELEASED};
+use scenarios::outages::{self, Restartable};
+use scenarios::{Env, Outcome};
+use serde_json::json;
+use simulation::{Harness, Operator, in_virtual_time, send, wait_for};
+use verbs::change::RolloutVerb;
+use verbs::wait::Goal;
+
+use crate::stage::{NAMESPACE, rollout};
+use crate::user::User;
+
+struct Embedded {
+    harness: Harness,
+    operator: Option<Operator>,
+}
+
+impl Restartable for Embedded {
+    async fn kill(&mut self) {
+        let gone = |_| async { Err("connection refused".to_owned()) }.boxed();
+        self.harness.cluster.register_webhook_service(Arc::new(gone));
+        if let Some(operator) = self.operator.take() {
+            operator.kill().await;
+        }
+    }
+
+    async fn start(&mut self, gate: bool) {
+        for kind in ["validating", "mutating"] {
+            let path =
+                format!("/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations/sluice");
+            let _ = send(&self.harness.client(), "DELETE", &path, &json!({})).await;
+        }
+        let mut settings = controller::ControllerSettings::default();
+        settings.gates.min_ready_seconds_strategy = gate;
+        let operator = self.harness.operator(self.harness.router(), "operator", settings);
+        self.harness.admit_by(operator.admission.clone()).await;
+        let ready = || async { operator.admission.triggers.caches.ready() };
+        wait_for(Duration::from_secs(60), ready).await.expect("the caches sync");
+        self.operator = Some(operator);
+    }
+}
+
+fn check(scenario: impl AsyncFnOnce(&Env, &mut Embedded) -> Outcome) {
+    in_virtual_time(async {
+        let harness = Harness::start(1).await;
+        let (client, namespace) = (harness.client(), NAMESPACE.to_owned());
+        send(&client, "POST", "/api/v1/namespaces", &json!({"metadata": {"name": namespace}}))
+            .await
+            .expect("a namespace");
+        let env = Env {
+            client,
+            namespace,
+            look: Duration::from_millis(500),
+            services: Default::default(),
+            patience: 1,
+        };
+        if let Err(failure) = scenario(&env, &mut Embedded { harness, operator: None }).await {
+            panic!("{}", failure.words());
+        }
+    });
+}
+
+#[test]
+fn a_controller_outage_stops_at_the_current_window() {
+    check(async |env, operator| {
+        outages::a_controller_outage_stops_at_the_current_window(env, operator, &[]).await
+    });
+}
+
+#[test]
+fn a_release_keeps_its_strategy_when_the_gate_is_switched() {
+    check(outages::a_release_keeps_its_strategy_when_the_gate_is_switched);
+}
+
+#[test]
+fn edits_that_get_past_the_webhook_are_held_or_reported() {
+    check(outages::edits_that_get_past_the_webhook_are_held_or_reported);
+}
+
+#[test]
+fn abort_restores_the_deployment_without_an_operator() {
+    check(async |env, operator| {
+        let user = User::of(&operator.harness);
+        operator.start(true).await;
+        let before = env.create(DEPLOYMENTS, &DEPLOYMENTS.manifest("web", 4)).await?;
+        env.create(RELEASED, &rollout(DEPLOYMENTS)).await?;
+        tokio::time::sleep(Duration::from_secs(30)).await;
+        user.set_image(DEPLOYMENTS, "app:v2").await;
+        user.wait(Goal::Paused).await;
+        assert_eq!(json!(user.observe(Goal::Paused).await.summary)["surgeReplicas"], 1);
+        operator.kill().await;
+        user.apply(RolloutVerb::Abort).await.expect("the abort is admitted");
+        user.pods("app:v2", 0).await;
+        assert_eq!(user.workload(DEPLOYMENTS).await["spec"], before["spec"]);
+        operator.start(true).await;
+        user.wait(Goal::Done).await;
+        assert_eq!(user.workload(DEPLOYMENTS).await["spec"], before["spec"]);
+        Ok(())
+    });
+}
