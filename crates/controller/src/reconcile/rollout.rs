@@ -37,6 +37,7 @@ pub(super) async fn reconcile(
     let gates = context.settings.gates;
     let settings = RolloutSettings {
         freeze_on_deletion: gates.keep_workload_paused_on_rollout_deletion,
+        min_ready_gate: gates.min_ready_seconds_strategy,
         ..context.settings.rollout
     };
     let Some(mut observed) = observe(caches, &key, &settings) else {
@@ -65,7 +66,8 @@ pub(super) async fn reconcile(
     let mut wake = earlier(decision.wake, kruise_manager.map(|running| running.until));
     wake = earlier(wake, contested_until);
     let events: Vec<_> = decision.told.into_iter().map(to_event).collect();
-    let change = if any_new(&events, stored, now) {
+    let receipt = observed.slack.as_ref().is_some_and(|it| !it.stored);
+    let change = if receipt || any_new(&events, stored, now) {
         Change::State
     } else {
         decision.status.change(&observed.world.status)

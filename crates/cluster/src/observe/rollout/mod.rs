@@ -19,11 +19,12 @@ use crate::cached::meta::Meta;
 use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{
     Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
-    marked,
+    marked, min_ready_pace,
 };
 
 /// An observed Rollout: the engine's input, and the data needed to act on its decision.
@@ -36,6 +37,8 @@ pub struct Observed {
     /// The precondition for the next write: the cached version, or that of our last write if it is
     /// newer.
     pub resource_version: String,
+    /// What the next status write records of Slack.
+    pub slack: Option<SlackReceipt>,
     /// The Rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<Rollout>,
     /// The workload, if it exists and its kind is supported.
@@ -113,6 +116,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     Some(Observed {
         rollback_source,
         key: key.clone(),
+        slack: stores.slack_receipt(&seen.meta.uid),
         uid: Uid(seen.meta.uid.clone()),
         resource_version,
         rollout,
@@ -233,6 +237,7 @@ fn made(
     inner::WorkloadSummary {
         unsupported: claimed(stores, seen, meta),
         recreates,
+        surges: min_ready_pace(&live.object).is_some(),
         rolls_back_in_batches: kind.facts().rolls_back_in_batches,
         generation: meta.generation,
         observed_generation: stands.status.observed_generation,
@@ -258,6 +263,7 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
     inner::WorkloadSummary {
         unsupported: Some(unsupported),
         recreates: false,
+        surges: false,
         rolls_back_in_batches: false,
         generation: 0,
         observed_generation: 0,
