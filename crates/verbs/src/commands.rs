@@ -15,7 +15,7 @@ pub struct Commands {
 impl Commands {
     /// A command of the CLI.
     pub fn sluice(&self, namespace: &str, arguments: &[&str]) -> String {
-        self.line(self.program.unwrap_or("sluice"), namespace, arguments)
+        self.line(self.program(), namespace, arguments)
     }
 
     /// A command of kubectl.
@@ -23,10 +23,21 @@ impl Commands {
         self.line("kubectl", namespace, arguments)
     }
 
+    /// The words that start the CLI.
+    pub fn program(&self) -> &'static str {
+        self.program.unwrap_or("sluice")
+    }
+
     fn line(&self, program: &str, namespace: &str, arguments: &[&str]) -> String {
         let mut words = vec![program.to_owned()];
         // Always with the namespace: the line may be pasted where the default is another.
         words.extend(arguments.iter().copied().chain(["-n", namespace]).map(quoted));
+        self.on_cluster(&words.join(" "))
+    }
+
+    /// Appends the flags that choose the cluster. In a pipe, they go to the last command.
+    pub fn on_cluster(&self, line: &str) -> String {
+        let mut words = vec![line.to_owned()];
         for (flag, value) in [("--context", &self.context), ("--kubeconfig", &self.kubeconfig)] {
             words.extend(value.iter().map(|value| format!("{flag}={}", quoted(value))));
         }

@@ -129,21 +129,24 @@ impl Session {
             Err(_) => Err(lost(format!("no answer within {} s", TIME_OUT.as_secs()))),
             Ok(Ok(text)) => serde_json::from_str(&text)
                 .map_err(|error| lost(format!("the answer about {object} is not JSON ({error})"))),
-            Ok(Err(kube::Error::Api(status))) => Err(refused(&status, verb, object, &self.address)),
+            Ok(Err(kube::Error::Api(status))) => Err(refused(&status, verb, object, self)),
             Ok(Err(error)) => Err(lost(root(&error))),
         }
     }
 }
 
 /// Maps an error response to a [`VerbError`].
-fn refused(status: &kube::core::Status, verb: &str, object: &str, address: &str) -> VerbError {
+fn refused(status: &kube::core::Status, verb: &str, object: &str, session: &Session) -> VerbError {
+    let Session { address, commands, .. } = session;
     let words = status.message.trim();
     match status.code {
         // Without details it is the path that is unknown, and not the object.
         404 if status.details.as_ref().is_none_or(|details| details.name.is_empty()) => {
             VerbError::NotServed(format!(
                 "cannot {verb} {object}: the cluster at {address} does not serve this kind; install \
-                 it with `sluice crds | kubectl apply -f -`"
+                 it with `{} crds | {}`",
+                commands.program(),
+                commands.on_cluster("kubectl apply -f -")
             ))
         }
         404 => VerbError::NotFound(format!("{object} does not exist: {words}")),

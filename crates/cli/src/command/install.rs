@@ -70,7 +70,7 @@ pub(crate) async fn run(flags: &InstallArgs, out: &mut Out) -> CommandResult {
         let (kubeconfig, context) = (flags.kubeconfig.clone(), flags.context.clone());
         let session = Connection { kubeconfig, context, namespace: None }.open().await?;
         let found = uninstall::read_inventory(&session, install.only.as_deref()).await?;
-        let plan = uninstall::UninstallPlan::new(&found, &install);
+        let plan = uninstall::UninstallPlan::new(&found, &install, &session.commands);
         return uninstall::print(&plan, flags.output == PlainFormat::Json, out);
     }
     if flags.output == PlainFormat::Json {

@@ -71,7 +71,8 @@ pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
     let path = format!("/api/v1/namespaces/{namespace}");
     match session.get(&path, &format!("namespace {namespace}")).await {
         Err(VerbError::NotFound(_)) => Err(VerbError::NotFound(format!(
-            "namespace {namespace} does not exist; give another with -n, or see `kubectl get namespaces`"
+            "namespace {namespace} does not exist; give another with -n, or see `{}`",
+            session.commands.on_cluster("kubectl get namespaces")
         ))),
         // Who may not look at namespaces may well look into this one.
         _ => Ok(()),

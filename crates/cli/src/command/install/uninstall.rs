@@ -9,6 +9,7 @@ use cluster::Kind;
 use operator::manifests::Install;
 use serde::Serialize;
 use serde_json::Value;
+use verbs::commands::Commands;
 use verbs::facts::{kind, stored};
 use verbs::{Session, VerbError};
 
@@ -94,7 +95,7 @@ pub(super) fn print(plan: &UninstallPlan, json: bool, out: &mut Out) -> CommandR
 }
 
 impl UninstallPlan {
-    pub(super) fn new(found: &Inventory, install: &Install) -> Self {
+    pub(super) fn new(found: &Inventory, install: &Install, commands: &Commands) -> Self {
         let held: Vec<HeldWorkload> = found
             .workloads
             .iter()
@@ -102,7 +103,10 @@ impl UninstallPlan {
             .collect();
         let active = found.rollouts.iter().filter(|it| it["spec"]["disabled"] != true);
         let rollouts = active.map(|it| format!("{}/{}", namespace(it), name(it))).collect();
-        let steps = steps(&held, found, install);
+        let mut steps = steps(&held, found, install, commands.program());
+        for line in steps.iter_mut().flat_map(|step| &mut step.run) {
+            *line = commands.on_cluster(line);
+        }
         Self { held, rollouts, steps }
     }
 
@@ -156,8 +160,13 @@ impl HeldWorkload {
     }
 }
 
-fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<UninstallStep> {
-    let mut steps = hand_back(held, found, install);
+fn steps(
+    held: &[HeldWorkload],
+    found: &Inventory,
+    install: &Install,
+    sluice: &str,
+) -> Vec<UninstallStep> {
+    let mut steps = hand_back(held, found, install, sluice);
     let everywhere = match &install.only {
         Some(only) => format!("-n {only}"),
         None => "-A".to_owned(),
@@ -170,14 +179,8 @@ fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Uni
             vec![format!("kubectl delete {all} {everywhere} --all")],
         ));
     }
-    let mut remove = match &install.only {
-        Some(only) => format!("sluice install --namespace-only={only}"),
-        None => "sluice install --crds=false".to_owned(),
-    };
-    let default = install.only.as_deref().unwrap_or(operator::manifests::NAMESPACE);
-    if install.namespace != default {
-        remove.push_str(&format!(" --namespace={}", install.namespace));
-    }
+    let crds = if install.only.is_none() { " --crds=false" } else { "" };
+    let remove = format!("{sluice} install{crds}{}", namespace_flags(install));
     steps.push(step("Remove the operator.", vec![format!("{remove} | kubectl delete -f -")]));
     if install.only.is_none() {
         steps.push(step(
@@ -207,14 +210,29 @@ fn steps(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<Uni
         steps.push(step(
             "If nobody else serves them, remove the definitions, and with them every rollout that is left; \
              workloads and Pods stay.",
-            vec!["sluice crds | kubectl delete -f -".to_owned()],
+            vec![format!("{sluice} crds | kubectl delete -f -")],
         ));
     }
     steps
 }
 
+/// The flags of `sluice install` that name this installation.
+fn namespace_flags(install: &Install) -> String {
+    let only = install.only.as_deref();
+    let mut flags = only.map(|only| format!(" --namespace-only={only}")).unwrap_or_default();
+    if install.namespace != only.unwrap_or(operator::manifests::NAMESPACE) {
+        flags.push_str(&format!(" --namespace={}", install.namespace));
+    }
+    flags
+}
+
 /// What the operator has to run for.
-fn hand_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec<UninstallStep> {
+fn hand_back(
+    held: &[HeldWorkload],
+    found: &Inventory,
+    install: &Install,
+    sluice: &str,
+) -> Vec<UninstallStep> {
     let mut steps = Vec::new();
     let disable = |it: &Value| {
         let (namespace, name) = (namespace(it), name(it));
@@ -242,8 +260,7 @@ fn hand_back(held: &[HeldWorkload], found: &Inventory, install: &Install) -> Vec
         steps.push(step("Delete the BatchReleases that no Rollout owns.", alone));
     }
     if !held.is_empty() {
-        let only = install.only.as_ref().map(|only| format!(" --namespace-only={only}"));
-        let run = format!("sluice install --uninstall-plan{}", only.unwrap_or_default());
+        let run = format!("{sluice} install --uninstall-plan{}", namespace_flags(install));
         let why = "Wait until nothing is held: the operator has to run until then.";
         steps.push(step(why, vec![run]));
     }
@@ -315,7 +332,7 @@ mod tests {
 
     /// The plan's text says these, in this order.
     fn check(found: &Inventory, install: &Install, says: &[&str]) -> String {
-        let text = UninstallPlan::new(found, install).text();
+        let text = UninstallPlan::new(found, install, &Commands::default()).text();
         let mut rest = text.as_str();
         for says in says {
             let at = rest.find(says).unwrap_or_else(|| panic!("{says:?} is not next in {text}"));
@@ -332,7 +349,7 @@ mod tests {
             rollouts: vec![rollout("web", false), rollout("api", true)],
             releases: Vec::new(),
         };
-        let plan = UninstallPlan::new(&found, &install(None));
+        let plan = UninstallPlan::new(&found, &install(None), &Commands::default());
         assert_eq!(plan.rollouts, ["shop/web-rollout"]);
         assert_eq!(plan.held.len(), 1);
         let says = [
@@ -350,6 +367,27 @@ mod tests {
             "7. If nobody else serves them",
         ];
         check(&found, &install(None), &says);
+    }
+
+    #[test]
+    fn every_command_reaches_the_cluster_that_was_asked() {
+        let found = Inventory {
+            workloads: ["web", "api"].map(|name| (Kind::Deployment, workload(name, true))).into(),
+            rollouts: vec![rollout("web", false)],
+            releases: vec![rollout("db", false)],
+        };
+        let commands = Commands {
+            program: Some("kubectl sluice"),
+            kubeconfig: Some("my config".to_owned()),
+            context: Some("prod".to_owned()),
+        };
+        let install = Install { namespace: "ops".to_owned(), ..install(None) };
+        let plan = UninstallPlan::new(&found, &install, &commands);
+        assert!(plan.text().contains("--uninstall-plan --namespace=ops"), "{plan:?}");
+        for line in plan.steps.iter().flat_map(|step| &step.run) {
+            assert!(line.starts_with("kubectl "), "{line}");
+            assert!(line.ends_with(" --context=prod --kubeconfig='my config'"), "{line}");
+        }
     }
 
     #[test]
