@@ -26,7 +26,7 @@ enum Demo {
     Batches,
 }
 
-/// Show a rollout on an embedded cluster, with the operator in the same process
+/// Show a rollout on an embedded cluster, and serve the release page
 #[derive(clap::Args, Debug)]
 pub(crate) struct DemoArgs {
     /// Which demo to run
@@ -36,7 +36,7 @@ pub(crate) struct DemoArgs {
     #[command(flatten)]
     cluster: embedded::EmbeddedArgs,
 
-    /// Exit when the rollout is done, instead of keeping the cluster up
+    /// Exit when the rollout is done, and serve no release page
     #[arg(long)]
     once: bool,
 

@@ -189,7 +189,9 @@ fn select(pods: &[PodView], all: bool) -> (Vec<&PodView>, Vec<&PodView>) {
     if all || pods.len() <= SAMPLE + 1 {
         return (shown, Vec::new());
     }
-    shown.sort_by_key(|pod| (mark(pod).1 != Tone::Bad, pod.ready, !pod.leaked));
+    shown.sort_by_key(|pod| {
+        (mark(pod).1 != Tone::Bad, pod.ready, pod.state == "Ready", !pod.leaked)
+    });
     let folded = shown.split_off(SAMPLE);
     (shown, folded)
 }
@@ -238,12 +240,15 @@ pub(crate) fn mark(pod: &PodView) -> (&'static str, Tone) {
     match pod.state.as_str() {
         "Ready" => ("✔", Tone::Good),
         "Starting" | "NotReady" | "Pending" | "Terminating" => ("◌", Tone::Busy),
+        // Normal for a moment, until a new Pod has registered.
+        "NotPassing" => ("!", Tone::Busy),
         _ => ("✖", Tone::Bad),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
     use verbs::facts::PercentFacts;
 
     use super::*;
@@ -263,5 +268,29 @@ mod tests {
             assert!(folded.contains(expect), "{expect} in {folded}");
         }
         assert_eq!(text(true).matches('□').count(), 400);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pod_that_fails_in_consul_has_no_tick_and_is_not_folded() {
+        let session = fakeapi::FakeApi::rolling_out().session();
+        let facts = PercentFacts::around(&session, fakeapi::rollout()).await.unwrap();
+        let ready = PercentView::of(&facts).pods()[0].0.clone();
+        for (phase, uid, marked) in [
+            ("RolloutInProgress", ready.uid.as_str(), 1),
+            ("RolloutFailed", &ready.uid, 1),
+            ("RolloutDone", &ready.uid, 0),
+            ("RolloutInProgress", "replaced", 0),
+        ] {
+            let mut rollout = fakeapi::rollout();
+            rollout["status"]["phase"] = json!(phase);
+            rollout["status"]["Pods"] =
+                json!([{"name": ready.name, "uid": uid, "serviceDiscoveryReady": false}]);
+            let mut view = PercentView::of(&PercentFacts::around(&session, rollout).await.unwrap());
+            for revision in &mut view.revisions {
+                revision.pods.resize(200, ready.clone());
+            }
+            let text = tree(&view, Paint::default(), 120, session.now(), false);
+            assert_eq!(text.matches("! NotPassing").count(), marked, "{text}");
+        }
     }
 }

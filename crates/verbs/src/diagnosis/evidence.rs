@@ -101,6 +101,12 @@ pub(super) fn author(workload: &WorkloadFacts) -> Option<String> {
     Some(format!("last changed by {} at {at:.0}", event::one_line(manager)))
 }
 
+/// A note that points to the release platform which launched the rollout.
+pub(super) fn launch(found: &FoundRollout) -> Option<String> {
+    let url = found.raw["metadata"]["annotations"][api::slack::RELEASE_URL].as_str()?;
+    Some(format!("launched from {} (prefer to promote or roll back there)", event::one_line(url)))
+}
+
 /// Of the field managers that own something below `field`, the one that wrote last.
 fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str)> {
     let entries = object["metadata"]["managedFields"].as_array()?.iter();

@@ -85,6 +85,15 @@ pub async fn percent(
         Some(Reason::InvalidStatefulSet) => {
             next.kubectl("correct spec.statefulset", &["edit", &found.argument()]);
         }
+        Some(Reason::DiscoveryUnreachable) => next.patch(
+            "continue or roll back without Consul's checks, if you cannot wait for it",
+            &found.argument(),
+            &json!({"serviceDiscovery": null}),
+        ),
+        Some(Reason::ServiceVanished) => next.kubectl(
+            "remove the service from spec.serviceDiscovery, if it is gone on purpose",
+            &["edit", &found.argument()],
+        ),
         Some(Reason::CannotHold) => next.patch(
             "continue without protecting the old version",
             &found.argument(),
@@ -109,7 +118,11 @@ pub async fn percent(
         condition(&facts.rollout, "RolledBack").filter(|_| reason != Some(Reason::RolledBack));
     view.diagnosis = Diagnosis {
         cause: evidence.cause(&all.reason, reason == Some(Reason::Completed)),
-        notes: reverted.into_iter().chain(rolling_back.map(|it| it.message.clone())).collect(),
+        notes: reverted
+            .into_iter()
+            .chain(rolling_back.map(|it| it.message.clone()))
+            .chain(evidence::launch(found))
+            .collect(),
         next: next.finish(),
     };
     view
@@ -139,7 +152,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         RolloutState::TimedPause(..) => next.advance("skip the pause", "approve"),
         _ => {}
     }
-    let mut notes = Vec::new();
+    let mut notes: Vec<String> = evidence::launch(found).into_iter().collect();
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
         next.unblock(reason, workload);

@@ -1,5 +1,7 @@
 //! The view of a StatefulsetRollout.
 
+use std::collections::BTreeSet;
+
 use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus, StatusCondition};
 use cluster::Front;
 use engine::front::statefulset_rollout::plan::guard;
@@ -129,7 +131,7 @@ impl PercentView {
             .map(|row| row.uid.as_str())
             .collect();
         let workload = facts.workload.as_ref();
-        Self {
+        let mut view = Self {
             summary: PercentSummary::of(&facts.rollout),
             diagnosis: Diagnosis::default(),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
@@ -139,6 +141,23 @@ impl PercentView {
             revisions: workload
                 .map(|set| revisions(set, facts.stable(), &leaked))
                 .unwrap_or_default(),
+        };
+        // Consul is not watched after the end, so those rows may be weeks old.
+        if let Some(status) = status.filter(|_| view.summary.phase != "RolloutDone") {
+            view.mark_not_passing(status);
+        }
+        view
+    }
+
+    /// Marks the Pods that are ready in Kubernetes, but not in Consul.
+    fn mark_not_passing(&mut self, status: &StatefulsetRolloutStatus) {
+        let rows = status.pods.iter().filter(|row| row.service_discovery_ready == Some(false));
+        let uids: BTreeSet<&str> = rows.map(|row| row.uid.as_str()).collect();
+        for pod in self.revisions.iter_mut().flat_map(|revision| &mut revision.pods) {
+            if pod.state == "Ready" && uids.contains(pod.uid.as_str()) {
+                "NotPassing".clone_into(&mut pod.state);
+                "not confirmed by Consul at the last check".clone_into(&mut pod.message);
+            }
         }
     }
 

@@ -45,7 +45,7 @@ pub struct PodView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     pub ready: bool,
-    /// `Ready`, `Starting`, `Pending`, `Terminating`, or what keeps it from coming up.
+    /// `Ready`, `Starting`, `Pending`, `Terminating`, `NotPassing` (in Consul), or what keeps it from coming up.
     pub state: String,
     /// The message that goes with the trouble.
     #[serde(skip_serializing_if = "String::is_empty")]

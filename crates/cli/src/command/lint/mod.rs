@@ -22,7 +22,7 @@ use crate::out::{Out, PlainFormat};
 use crate::show::counted;
 use crate::show::paint::{Paint, Tone};
 
-/// Check manifests offline: StatefulsetRollouts, Rollouts and BatchReleases
+/// Check manifests offline: StatefulsetRollouts, Rollouts, BatchReleases, bedrock.yaml
 ///
 /// Their workloads and PodDisruptionBudgets are checked too, if they are in the files.
 #[derive(clap::Args, Debug)]

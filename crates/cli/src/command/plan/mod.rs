@@ -102,7 +102,8 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
         |it: &&Value| matches!(front(it), Some(Front::StatefulsetRollout | Front::Rollout));
     let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
     if rollouts.is_empty() {
-        let why = "nothing to plan: the files have no StatefulsetRollout, and no Rollout of rollouts.kruise.io";
+        let why = "nothing to plan: the files have no StatefulsetRollout, and no Rollout of \
+                   rollouts.kruise.io; for a bedrock.yaml, use `sluice launch --dry-run`";
         return Err(Failure::Failed(why.to_owned()));
     }
     let mut exits = Vec::new();
