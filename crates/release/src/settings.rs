@@ -6,6 +6,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::access::{check_pattern, matches};
+use crate::bedrock::{DNS_LABEL_REMEDY, is_dns_label};
+
 /// The settings of a release service.
 #[derive(Clone, Debug)]
 pub struct ReleaseSettings {
@@ -26,8 +29,11 @@ pub struct ReleaseSettings {
 impl ReleaseSettings {
     /// The stages `dev`, `staging` and `prod`, and no clusters.
     pub fn new(public_url: &str) -> Self {
-        let stage =
-            |name: &str| StageSettings { name: name.to_owned(), production: name == "prod" };
+        let stage = |name: &str| StageSettings {
+            name: name.to_owned(),
+            production: name == "prod",
+            clusters: None,
+        };
         Self {
             public_url: public_url.trim_end_matches('/').to_owned(),
             callback_url: None,
@@ -47,6 +53,62 @@ impl ReleaseSettings {
     pub fn is_production(&self, stage: &str) -> bool {
         self.stages.iter().any(|it| it.name == stage && it.production)
     }
+
+    /// The clusters and prefixes that a stage is confined to, if it has such a list.
+    pub(crate) fn clusters_of(&self, stage: &str) -> Option<&[String]> {
+        self.stages.iter().find(|it| it.name == stage)?.clusters.as_deref()
+    }
+
+    /// The stages that list a cluster. If there are any, it is closed to all others.
+    pub(crate) fn stages_of(&self, cluster: &str) -> Vec<&String> {
+        let lists =
+            |stage: &&StageSettings| stage.clusters.iter().flatten().any(|it| matches(it, cluster));
+        self.stages.iter().filter(lists).map(|stage| &stage.name).collect()
+    }
+
+    /// Returns the first mistake in the stages and clusters, with its place.
+    pub fn check(&self) -> Result<(), String> {
+        for (index, StageSettings { name, clusters, .. }) in self.stages.iter().enumerate() {
+            check_name(&format!("stages[{index}].name"), name)?;
+            if self.stages[..index].iter().any(|it| it.name == *name) {
+                return Err(format!("stages[{index}].name: {name} is listed twice. Remove one."));
+            }
+            for pattern in clusters.iter().flatten() {
+                self.check_listed(pattern)
+                    .map_err(|error| format!("stages[{index}].clusters: {error}"))?;
+            }
+        }
+        for (index, cluster) in self.clusters.iter().enumerate() {
+            if cluster.name.is_empty() {
+                return Err(format!(
+                    "clusters[{index}].name is empty. Give its name in bedrock.yaml."
+                ));
+            }
+            if let Some(namespace) = &cluster.namespace {
+                check_name(&format!("clusters[{index}].namespace"), namespace)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A typo in a stage's list would leave the intended cluster open to other stages.
+    fn check_listed(&self, pattern: &str) -> Result<(), String> {
+        check_pattern(pattern)?;
+        // A directory may get the cluster later.
+        if self.kubeconfig_directory.is_some()
+            || self.clusters.iter().any(|it| matches(pattern, &it.name))
+        {
+            return Ok(());
+        }
+        Err(format!("{pattern:?} matches no cluster. Correct it, or add the cluster."))
+    }
+}
+
+fn check_name(path: &str, name: &str) -> Result<(), String> {
+    if is_dns_label(name) {
+        return Ok(());
+    }
+    Err(format!("{path}: {name:?} is not a valid name. {DNS_LABEL_REMEDY}"))
 }
 
 /// An environment such as `dev` or `prod`.
@@ -57,6 +119,10 @@ pub struct StageSettings {
     /// The page asks for confirmation in production.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub production: bool,
+    /// The only clusters it may launch in; a trailing `*` makes a prefix. Without the list, it may
+    /// launch in those that no stage lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub clusters: Option<Vec<String>>,
 }
 
 /// A cluster. If the kubeconfig directory has a file of this name, that file is used.

@@ -1,5 +1,6 @@
 //! `sluice api`: the release server.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -191,8 +192,14 @@ impl ApiArgs {
         bound: SocketAddr,
     ) -> Result<ReleaseSettings, Failure> {
         let mut clusters = file.clusters.clone();
+        let mut seen = BTreeSet::new();
         for flag in &self.cluster {
             let (name, context) = flag.split_once('=').unwrap_or((flag, flag));
+            if name.is_empty() || !seen.insert(name) {
+                return Err(Failure::Usage(format!(
+                    "--cluster {flag}: give each cluster a name of its own"
+                )));
+            }
             named(&mut clusters, name).context = Some(context.to_owned());
         }
         if let Some(name) = &self.in_cluster {
@@ -205,14 +212,16 @@ impl ApiArgs {
         }
         let defaults =
             ReleaseSettings::new(self.url.as_ref().unwrap_or(&format!("http://{bound}")));
-        Ok(ReleaseSettings {
+        let settings = ReleaseSettings {
             callback_url: self.callback_url.clone(),
             stages: if file.stages.is_empty() { defaults.stages } else { file.stages.clone() },
             clusters,
             kubeconfig: self.kubeconfig.clone(),
             kubeconfig_directory: self.kubeconfig_dir.clone(),
             ..defaults
-        })
+        };
+        settings.check().map_err(failed)?;
+        Ok(settings)
     }
 }
 
@@ -228,7 +237,7 @@ fn named<'a>(clusters: &'a mut Vec<ClusterSettings>, name: &str) -> &'a mut Clus
 fn read_settings(path: &Path) -> Result<SettingsFile, Failure> {
     let wrong = |error: &dyn Display| failed(format!("--settings {}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| wrong(&error))?;
-    serde_saphyr::from_str(&text).map_err(|error| wrong(&error))
+    serde_saphyr::from_str(&text).map_err(|error| wrong(error.without_snippet()))
 }
 
 async fn listen(flag: &str, address: Address) -> Result<Option<TcpListener>, Failure> {
@@ -259,6 +268,27 @@ mod tests {
     fn every_flag_is_documented() {
         for flag in ApiArgs::augment_args(clap::Command::new("api")).get_arguments() {
             assert!(MANUAL.contains(&format!("`--{}", flag.get_long().unwrap())), "{flag:?}");
+        }
+    }
+
+    #[test]
+    fn mistakes_in_stages_and_clusters_stop_the_start() {
+        let settings = |flag, file: &SettingsFile| {
+            flags::<ApiArgs>(&[flag]).release_settings(file, ([127, 0, 0, 1], 8088).into())
+        };
+        assert!(settings("--cluster=a", &documented_settings()).is_ok());
+        for (flag, text, expected) in [
+            ("--cluster=a", "stages: [{name: dev}, {name: dev}]", "stages[1].name"),
+            ("--cluster=a", "stages: [{name: Prod}]", "stages[0].name"),
+            ("--cluster=a", "stages: [{name: prod, clusters: [b]}]", "matches no cluster"),
+            ("--kubeconfig-dir=d", "stages: [{name: prod, clusters: [b, '*-1']}]", "*-1"),
+            ("--cluster=a", "clusters: [{name: a, namespace: a/b}]", "clusters[0].namespace"),
+            ("--cluster=a", "clusters: [{name: ''}]", "clusters[0].name"),
+            ("--cluster==a", "{}", "--cluster =a"),
+            ("--cluster=a=x,a=y", "{}", "--cluster a=y"),
+        ] {
+            let error = settings(flag, &serde_saphyr::from_str(text).unwrap()).unwrap_err();
+            assert!(error.to_string().contains(expected), "{error}");
         }
     }
 

@@ -21,6 +21,7 @@ pub use issuer::secure_url;
 pub(crate) use operators::CallbackProof;
 use operators::Operators;
 use roles::Roles;
+pub(crate) use roles::{check_pattern, matches};
 pub use settings::AccessSettings;
 
 use crate::ids::{random_hex, sha256_hex};

@@ -6,11 +6,11 @@ use crate::model::{AccessRole, RoleGrant};
 use crate::{ErrorCode, Permissions, Problem};
 
 /// Compares a name with a pattern, which is a name or a prefix followed by `*`.
-pub(super) fn matches(pattern: &str, name: &str) -> bool {
+pub(crate) fn matches(pattern: &str, name: &str) -> bool {
     pattern.strip_suffix('*').map_or(pattern == name, |prefix| name.starts_with(prefix))
 }
 
-pub(super) fn check_pattern(pattern: &str) -> Result<(), String> {
+pub(crate) fn check_pattern(pattern: &str) -> Result<(), String> {
     if pattern.is_empty() || pattern.strip_suffix('*').unwrap_or(pattern).contains('*') {
         return Err(format!("{pattern:?} must be a name, or a prefix followed by one *"));
     }

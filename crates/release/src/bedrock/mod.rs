@@ -20,6 +20,7 @@ pub use render::{
     workload_name,
 };
 pub use rules::check_phases;
+pub(crate) use rules::{DNS_LABEL_REMEDY, is_dns_label};
 pub use shape::schema;
 pub use spec::{Bedrock, ImageSpec, Orchestration, ServiceKind, ServiceSpec, StageSpec};
 

@@ -93,14 +93,17 @@ fn workload_names(bedrock: &Bedrock, out: &mut Mistakes) {
 }
 
 fn dns_label(name: &str, path: &str, out: &mut Mistakes) {
-    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    if !(1..=63).contains(&name.len())
-        || !name.chars().all(allowed)
-        || name.trim_matches('-') != name
-    {
-        let remedy = "Use a name of up to 63 lower-case letters, digits and inner dashes.";
-        out.add(path, format!("{name:?} is not a valid name"), remedy);
+    if !is_dns_label(name) {
+        out.add(path, format!("{name:?} is not a valid name"), DNS_LABEL_REMEDY);
     }
+}
+
+pub(crate) const DNS_LABEL_REMEDY: &str =
+    "Use a name of up to 63 lower-case letters, digits and inner dashes.";
+
+pub(crate) fn is_dns_label(name: &str) -> bool {
+    let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    (1..=63).contains(&name.len()) && name.chars().all(allowed) && name.trim_matches('-') == name
 }
 
 fn containers(bedrock: &Bedrock, service: &ServiceSpec, path: &str, out: &mut Mistakes) {

@@ -1,8 +1,10 @@
 //! Starts a planned release, and ends those that it replaces.
 
 use super::advance::{advance, finish};
+use super::listed;
 use crate::model::{GitSource, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason};
 use crate::record::{Ask, ReleaseRecord};
+use crate::{Problem, ReleaseSettings};
 
 /// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
 pub(crate) fn start(
@@ -65,4 +67,27 @@ pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseReco
 
 pub(super) fn is_in_the_way(old: &ReleaseRecord, new: &ReleaseRecord) -> bool {
     old.unfinished().any(|target| new.target(&target.cluster).is_some())
+}
+
+/// Refuses a cluster that is closed to the release's stage. The caller writes `bedrock.yaml`, so
+/// without this a role for one stage would reach every cluster.
+pub(super) fn check_cluster(
+    settings: &ReleaseSettings,
+    release: &ReleaseRecord,
+    cluster: &str,
+) -> Result<(), Problem> {
+    let ReleaseRecord { service, stage, .. } = release;
+    let owners = settings.stages_of(cluster);
+    let reason = match settings.clusters_of(stage) {
+        _ if owners.contains(&stage) => return Ok(()),
+        None if owners.is_empty() => return Ok(()),
+        None => format!("reserves it for {}", listed(owners)),
+        Some([]) => format!("gives {stage} no clusters"),
+        Some(allowed) => format!("limits {stage} to {}", listed(allowed)),
+    };
+    let detail =
+        format!("{service} in {stage} may not use the cluster {cluster}: the server {reason}.");
+    Err(Problem::invalid("/clusters", detail).with_remedy(format!(
+        "Launch without it, or have it added to the clusters of {stage} in the server's settings."
+    )))
 }

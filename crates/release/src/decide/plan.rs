@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::adopt::{as_found, check_containers, workload_of};
-use super::launch::is_in_the_way;
+use super::launch::{check_cluster, is_in_the_way};
 use super::reasons::ReasonScope;
 use super::view::Viewer;
 use super::{diff, earlier_version, estimate, listed, pods, total};
@@ -123,6 +123,7 @@ impl Planner<'_> {
             )
             .with_remedy("Add it to the server's settings, or launch without it.")
         })?;
+        check_cluster(viewer.settings, &self.release, cluster)?;
         self.check_takeover(cluster, cache)?;
         let live = cache.workload(&self.name, self.release.details.is_deployment);
         let previous = latest

@@ -233,8 +233,11 @@ fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Problem {
             "Wait until one has.",
         ),
         (ErrorCode::RollingBack, _) => refuse("It is rolling back.", "Let the rollback finish."),
-        (ErrorCode::AlreadyPaused, _) => Problem::new(code, "It is already paused."),
-        (ErrorCode::NotPaused, _) => Problem::new(code, "It isn't paused."),
+        (ErrorCode::AlreadyPaused, _) => {
+            Problem::new(code, "It is already paused.").with_remedy("Resume it to continue.")
+        }
+        (ErrorCode::NotPaused, _) => Problem::new(code, "It isn't paused.")
+            .with_remedy("If it waits at a phase, promote it."),
         (ErrorCode::NotFailed, ReleaseState::Failed) if release.details.is_deployment => refuse(
             "A Deployment goes on by itself once its Pods are ready.",
             "Fix them, or roll back.",
@@ -242,7 +245,8 @@ fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Problem {
         (ErrorCode::NotFailed, ReleaseState::Failed) => {
             Problem::new(code, "It has not failed there.")
         }
-        (ErrorCode::NotFailed, _) => Problem::new(code, "No cluster has failed."),
+        (ErrorCode::NotFailed, _) => Problem::new(code, "No cluster has failed.")
+            .with_remedy("Its state says what it waits for."),
         (ErrorCode::NoEarlierVersion, _) => refuse("No earlier version ran here.", launch),
         (ErrorCode::NotLatest, _) => {
             refuse("A newer release was launched here.", "Roll that one back.")

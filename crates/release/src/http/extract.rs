@@ -127,7 +127,7 @@ impl<T: DeserializeOwned + Send> FromRequestParts<Server> for Segments<T> {
     async fn from_request_parts(request: &mut Parts, server: &Server) -> Result<Self, Problem> {
         match Path::from_request_parts(request, server).await {
             Ok(Path(segments)) => Ok(Self(segments)),
-            Err(_) => Err(errors::not_found(request.uri.clone()).await),
+            Err(_) => Err(errors::not_found(&request.uri)),
         }
     }
 }

@@ -34,10 +34,12 @@ pub(super) fn check_host(allowed: &[String], request: &Parts) -> Result<(), Prob
 
 /// Stops cross-site request forgery. Browsers send at least one of the two headers with a write;
 /// other clients send neither.
-pub(super) fn check_site(request: &Parts) -> Result<(), Problem> {
+pub(super) fn check_site(public_url: &str, request: &Parts) -> Result<(), Problem> {
     let same_origin =
         match (request.headers.get("sec-fetch-site"), request.headers.get(header::ORIGIN)) {
             (Some(site), _) => site == "same-origin" || site == "none",
+            // A proxy may have replaced the Host header, as nginx does by default.
+            (None, Some(origin)) if origin == public_url => true,
             (None, Some(origin)) => Uri::try_from(origin.as_bytes())
                 .is_ok_and(|origin| origin.authority().is_some_and(|it| it == authority(request))),
             (None, None) => true,

@@ -79,7 +79,7 @@ async fn admit_and_run(server: Server, request: Request, next: Next) -> Response
 
 async fn admit(server: &Server, request: &Parts, body: Body) -> Result<Body, Problem> {
     guard::check_host(&server.hosts, request)?;
-    guard::check_site(request)?;
+    guard::check_site(&server.releases.settings().public_url, request)?;
     // PostgreSQL can't even compare such text.
     if request.uri.path_and_query().is_some_and(|it| it.as_str().contains("%00")) {
         return Err(Problem::new(ErrorCode::Unreadable, "The URL contains a NUL character."));

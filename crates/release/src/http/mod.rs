@@ -104,7 +104,7 @@ impl Server {
         routes::router()
             .merge(sign_in::router())
             .merge(crate::page::router())
-            .fallback(errors::not_found)
+            .fallback(errors::unknown_path)
             .method_not_allowed_fallback(errors::method_not_allowed)
             .layer(axum::middleware::from_fn_with_state(self.clone(), middleware::handle))
             .with_state(self.clone())

@@ -25,6 +25,8 @@ use axum::routing::get;
 
 use crate::http::Server;
 
+pub(crate) use problem::problem_page;
+
 pub(crate) fn router() -> Router<Server> {
     Router::new()
         .route("/", get(overview::show))

@@ -22,6 +22,14 @@ struct ProblemScreen<'a> {
     release_path: Option<&'a str>,
 }
 
+/// The page for a request that reached no screen.
+pub(crate) fn problem_page(
+    problem: &Problem,
+    RequestId(request_id): RequestId,
+) -> Result<Response, Problem> {
+    render(&ProblemScreen { problem, request_id, submitted: None, release_path: None })
+}
+
 /// A middleware, so that handlers and extractors fail just as those of the API do.
 pub(super) async fn as_page(
     Extension(RequestId(request_id)): Extension<RequestId>,

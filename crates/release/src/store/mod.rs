@@ -54,12 +54,14 @@ impl Database {
         sqlx::any::install_default_drivers();
         let options = AnyPoolOptions::new().acquire_timeout(TIMEOUT);
         let postgres = matches!(location.split_once("://"), Some(("postgres" | "postgresql", _)));
+        let remedy = "Give the path of an SQLite file, or a postgres:// URL.";
         let mut lock = None;
         let pool = if postgres {
             options.connect(location).await
         } else if let Some((scheme, _)) = location.split_once("://") {
-            return Err(cannot_open(format!("{scheme}:// is not supported"))
-                .with_remedy("Give the path of an SQLite file, or a postgres:// URL."));
+            return Err(cannot_open(format!("{scheme}:// is not supported")).with_remedy(remedy));
+        } else if location.is_empty() {
+            return Err(cannot_open("its location is empty").with_remedy(remedy));
         } else if location == ":memory:" {
             // The data lives only as long as this one connection.
             let options = options.max_connections(1).idle_timeout(None).max_lifetime(None);

@@ -149,6 +149,12 @@ async fn lists_filter_and_page(rig: &Rig) {
 }
 
 #[tokio::test]
+async fn an_empty_location_is_refused() {
+    let problem = Database::open("").await.err().unwrap();
+    assert!(problem.detail.contains("location is empty"), "{problem}");
+}
+
+#[tokio::test]
 async fn a_second_server_on_an_sqlite_file_is_refused() {
     let file = TestDatabase::sqlite();
     let _first = Database::open(&file.location).await.unwrap();

@@ -81,6 +81,45 @@ async fn a_bad_launch_is_refused_with_its_place_and_a_remedy() {
 }
 
 #[tokio::test]
+async fn a_stage_launches_only_in_the_clusters_that_are_open_to_it() {
+    let stages = json!([
+        {"name": "dev"},
+        {"name": "canary", "clusters": ["us-1"]},
+        {"name": "prod", "clusters": ["us-*"]},
+        {"name": "retired", "clusters": []},
+    ]);
+    let rig =
+        Rig::with(&["lab", "us-1"], |it| it.stages = serde_json::from_value(stages).unwrap()).await;
+    let both = |stage: &str| LaunchRequest {
+        stage: stage.into(),
+        ..edited(request("web", stage, &["lab", "us-1"]), "dev:", &format!("{stage}:"))
+    };
+    for (stage, reason) in [
+        ("dev", "us-1: the server reserves it for canary and prod"),
+        ("unlisted", "us-1: the server reserves it for canary and prod"),
+        ("prod", "lab: the server limits prod to us-*"),
+        ("retired", "lab: the server gives retired no clusters"),
+    ] {
+        for kind in ["StatefulSet", "Deployment"] {
+            let launch = edited(both(stage), "StatefulSet", kind);
+            let problem = rig.releases.launch(&call(), &launch).await.unwrap_err();
+            assert_eq!(problem.detail, format!("web in {stage} may not use the cluster {reason}."));
+            assert_eq!(rig.releases.plan(&caller(), &launch).await.unwrap_err(), problem);
+        }
+    }
+    let audited = rig.database.sql("SELECT outcome FROM audit").await.unwrap();
+    assert_eq!(audited, ["refused"; 8]);
+
+    for (stage, cluster) in [("dev", "lab"), ("canary", "us-1"), ("prod", "us-1")] {
+        let launch = LaunchRequest { clusters: vec![cluster.into()], ..both(stage) };
+        assert_eq!(rig.launch(launch).await.targets[0].cluster, cluster);
+    }
+    let known = LaunchRequest { bedrock: None, images: [].into(), ..both("dev") };
+    let problem = rig.releases.launch(&call(), &known).await.unwrap_err();
+    assert!(problem.detail.contains("may not use the cluster us-1"), "{problem}");
+}
+
+#[tokio::test]
 async fn the_overview_puts_trouble_first_and_marks_what_is_behind() {
     let rig = Rig::start(&["a"]).await;
     let web = |version| {

@@ -87,3 +87,14 @@ async fn only_the_plan_on_screen_is_launched() {
     post(&launch("clusters=a"), 303, "").await;
     assert_eq!(rig.events().await.iter().filter(|it| it.kind == "release.launched").count(), 3);
 }
+
+#[tokio::test]
+async fn an_unknown_path_gets_a_page_unless_it_belongs_to_the_api() {
+    let rig = Rig::start(&[]).await;
+    for path in ["/nothing", "/releases", "/releases/1/pause/more", "/v1x"] {
+        check(&rig, path, "", 404, "Go to the overview").await;
+    }
+    for path in ["/v1", "/v1/nothing", "//v1/releases"] {
+        check(&rig, path, "", 404, r#""code":"NotFound""#).await;
+    }
+}

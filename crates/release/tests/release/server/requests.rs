@@ -61,6 +61,16 @@ async fn foreign_sites_and_host_names_are_refused_and_audited() {
 }
 
 #[tokio::test]
+async fn the_public_origin_may_write_through_a_proxy_that_replaces_the_host() {
+    let api = TestApi::start().await;
+    for (origin, code) in [(URL, "NotFound"), ("https://other.invalid", "CrossSite")] {
+        let headers = [("host", "127.0.0.1:8088"), ("origin", origin)];
+        let write = api.send(&secret("admin"), "POST /v1/releases/1/pause", &headers, "").await;
+        assert_eq!(write.text("code"), code);
+    }
+}
+
+#[tokio::test]
 async fn a_repeated_request_gets_the_first_answer() {
     let api = TestApi::start().await;
     let request = api.planned("search", "v1").await.to_string();
