@@ -172,6 +172,8 @@ dashboard:
 api:
   # Install the release API and page.
   enabled: false
+  # Where services are launched in this cluster. It must exist.
+  namespace: default
   # More than one needs PostgreSQL.
   replicaCount: 1
   # The address that people use, as in https://releases.example.org.

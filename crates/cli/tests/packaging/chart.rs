@@ -123,6 +123,8 @@ fn bad_values_are_refused_by_name() {
         ("--set rollout.featureGates=RolloutHistory=true,Typo=true", "Typo"),
         ("--set api.enabled=true", "api.settings.access"),
         (&format!("{API} --set api.replicaCount=2"), "api.postgres.existingSecret"),
+        (&format!("{API} --set api.namespace=ops"), "own namespace"),
+        (&format!("{API} --set api.settings.clusters[0].name=us"), "make them agree"),
         ("--kube-version 1.25.3", ">=1.29.0"),
     ] {
         let error = shell.try_run(&format!("{TEMPLATE} {flags}")).expect_err(flags);

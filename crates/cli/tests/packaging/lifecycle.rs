@@ -173,9 +173,14 @@ services:
             sluice releases promote $id --from-phase 50 --wait --timeout 3m"
         ));
     }
+    shell.run(
+        "sluice launch -f examples/bedrock.yaml --service bedrock-tester-sts --stage dev \
+            --image bedrock-tester:v1 --yes --wait --timeout 3m",
+    );
     // The API accepted the operator's token.
     shell.eventually(
-        "kubectl get statefulsetrollout set-dev -o jsonpath={.status.lastCallbackStageId} | grep .",
+        "kubectl get statefulsetrollout bedrock-tester-sts-dev \
+            -o jsonpath={.status.lastCallbackStageId} | grep .",
     );
 }
 

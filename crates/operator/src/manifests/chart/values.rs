@@ -139,6 +139,11 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             "Install monitoring/dashboard.json as a ConfigMap for Grafana's sidecar.",
         ),
         ("api.enabled", json!(false), "Install the release API and page."),
+        (
+            "api.namespace",
+            json!("default"),
+            "Where services are launched in this cluster. It must exist.",
+        ),
         ("api.replicaCount", json!(1), "More than one needs PostgreSQL."),
         ("api.url", json!(""), "The address that people use, as in https://releases.example.org."),
         (

@@ -19,7 +19,17 @@ data:
   {{- $_ := set $secrets "callback" .Values.callback.existingSecret }}
   {{- $_ := set $operators "secretFile" "/etc/sluice/callback/secret" }}
   {{- end }}
-  {{- $settings := merge (deepCopy $api.settings) (dict "access" (dict "operators" $operators)) | toYaml }}
+  {{- $settings := merge (deepCopy $api.settings) (dict "access" (dict "operators" $operators)) }}
+  {{- if not $api.kubeconfigSecret }}
+  {{- $cluster := merge ($settings.clusters | default (list dict) | first) (dict "name" .Values.clusterName "namespace" $api.namespace) }}
+  {{- if or (ne $cluster.name .Values.clusterName) (ne $cluster.namespace $api.namespace) (rest ($settings.clusters | default list)) }}
+  {{- fail "api.settings.clusters differs from clusterName or api.namespace: make them agree, or set api.kubeconfigSecret for other clusters" }}
+  {{- else if eq $api.namespace .Release.Namespace }}
+  {{- fail "api.namespace is Sluice's own namespace, where launched Pods could use its Secrets: choose another" }}
+  {{- end }}
+  {{- $_ := set $settings "clusters" (list $cluster) }}
+  {{- end }}
+  {{- $settings = toYaml $settings }}
   settings.yaml: | {{- $settings | nindent 4 }}
 ---
 apiVersion: apps/v1

@@ -6,9 +6,10 @@ automountServiceAccountToken: false
 {{- if not .Values.api.kubeconfigSecret }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
+kind: Role
 metadata:
   name: sluice-api
+  namespace: {{ quote .Values.api.namespace }}
   labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
 rules:
 - {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch, create, patch]}
@@ -18,6 +19,23 @@ rules:
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: sluice-api
+  namespace: {{ quote .Values.api.namespace }}
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: sluice-api}
+subjects:
+- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote .Release.Namespace }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sluice-api
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+rules:
 - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
