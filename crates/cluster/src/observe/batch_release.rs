@@ -140,6 +140,7 @@ pub fn observe(
             .and_then(|rollout| rollout.status.as_ref()?.inherited_replicas?.try_into().ok()),
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
+        cancelled: is_cancelled(&stores, seen),
         settings: *release_settings.settings,
     };
     Some(Observed {
@@ -184,6 +185,13 @@ fn find<'a>(
         object: snapshot.object,
     };
     Some(Found { live, body, pods: snapshot.pods })
+}
+
+fn is_cancelled(stores: &Stores, release: &Resource<BatchRelease>) -> bool {
+    let status = stores.owner_of(release).and_then(|rollout| rollout.status.as_ref());
+    status.filter(|status| status.phase == "Progressing").is_some_and(|status| {
+        status.conditions.iter().any(|it| it.type_ == "Progressing" && it.reason == "Cancelling")
+    })
 }
 
 /// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete, or

@@ -1,12 +1,13 @@
 //! Who has a release of a workload, as the caches show it: what a webhook asks about.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
+use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
 use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
 use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::{OwnedReplicaSets, annotation};
+use super::{OwnedReplicaSets, annotation, label};
+use crate::cached::replica_set::fingerprint;
 use crate::cached::{CachedReplicaSet, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
@@ -21,6 +22,8 @@ pub struct Surroundings {
     pub running: Option<bool>,
     /// Deployments: pod-template-hash of the ReplicaSet to go back to from `new`.
     pub stable_revision: Option<String>,
+    /// Deployments: the same, if `new` replaces the last finished revision and no label records one.
+    pub finished_revision: Option<String>,
 }
 
 /// Looks around a workload that is about to become `new` instead of `old`.
@@ -34,7 +37,12 @@ pub fn surroundings(
     let waiting = stores.waiting_for();
     if !waiting.is_empty() {
         let why = format!("not yet listed: {}", waiting.join(", "));
-        return Surroundings { around: Owners::Unknown(why), running: None, stable_revision: None };
+        return Surroundings {
+            around: Owners::Unknown(why),
+            running: None,
+            stable_revision: None,
+            finished_revision: None,
+        };
     }
     let leader = leader(&stores, workload, annotation(old, IN_PROGRESSING));
     let release = release(&stores, workload, annotation(old, CONTROL_INFO));
@@ -42,7 +50,23 @@ pub fn surroundings(
     let uid = old["metadata"]["uid"].as_str().unwrap_or_default();
     let sets: Vec<&CachedReplicaSet> = stores.replica_sets.owned_by(uid).collect();
     let OwnedReplicaSets { running, stable } = workload.kind.adapter(old).reader.before(&sets, new);
-    Surroundings { around, running, stable_revision: stable }
+    let finished_revision = leader.and_then(|leader| finished_revision(leader, &sets, old, new));
+    let stable_revision = finished_revision.clone().or(stable);
+    Surroundings { around, running, stable_revision, finished_revision }
+}
+
+/// A rollback gives the stable ReplicaSet the highest revision number. Until the aborted Pods are gone, only
+/// the Rollout's history tells which of the two is stable.
+fn finished_revision(
+    rollout: &Resource<Rollout>,
+    sets: &[&CachedReplicaSet],
+    old: &Value,
+    new: &Value,
+) -> Option<String> {
+    let finished = rollout.object.as_ref().ok()?.status.as_ref()?.history.finished.first()?;
+    let set = sets.iter().find(|set| set.hash() == finished && set.size > 0)?;
+    let is_at = |object: &Value| set.template == fingerprint(&object["spec"]["template"]);
+    (label(old, STABLE_REVISION).is_none() && is_at(old) && !is_at(new)).then(|| finished.clone())
 }
 
 /// The workloads that the Rollouts of a namespace name; none where that cannot be said yet.

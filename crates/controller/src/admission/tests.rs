@@ -87,6 +87,32 @@ async fn a_rollout_is_refused_with_the_originals_words_and_let_in_without_caches
     assert_eq!(allowed["allowed"], true, "a finalizer can always go");
 }
 
+#[tokio::test(start_paused = true)]
+async fn slack_annotations_without_effect_are_admitted_with_a_warning() {
+    use api::slack::{CHANNEL, LEVEL};
+    let warnings = ["--slack-token-file", "too long for a channel", "must be info, debug or none"];
+    for (annotations, expect) in [
+        (json!({LEVEL: "debug"}), [false, false, false]),
+        (json!({CHANNEL: "#rollouts"}), [true, false, false]),
+        (json!({CHANNEL: "c".repeat(129)}), [true, true, false]),
+        (json!({LEVEL: "loud"}), [false, false, true]),
+    ] {
+        let rollout = json!({
+            "apiVersion": "rollouts.kruise.io/v1beta1",
+            "kind": "Rollout",
+            "metadata": {"name": "web", "namespace": "shop", "annotations": annotations},
+            "spec": {
+                "workloadRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+                "strategy": {"canary": {"steps": [{"replicas": 1}]}},
+            },
+        });
+        let response = answer(ROLLOUTS, &json!({"operation": "CREATE", "object": rollout}));
+        assert_eq!(response["allowed"], true);
+        let text = response["warnings"].to_string();
+        assert_eq!(warnings.map(|it| text.contains(it)), expect, "{text}");
+    }
+}
+
 /// A Deployment in release.
 fn deployment(image: &str) -> Value {
     json!({

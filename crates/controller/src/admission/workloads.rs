@@ -1,7 +1,7 @@
 //! The mutating webhook for all workload kinds. It holds a change of a managed workload before the
 //! change is stored, and keeps later writes from lifting the hold.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID};
+use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
 use cluster::kind::Owns;
 use cluster::workload::{HoldRequest, KeepHeld, annotation, surroundings, template_differs};
 use cluster::{Key, Kind, WorkloadKey};
@@ -51,7 +51,11 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         }
         WorkloadVerdict::KeepHeld { restart, mark, control } => {
             let keep = KeepHeld { restart, mark, control, min_ready_gate };
-            let change = kind.keep_held(old, new, keep);
+            let mut change = kind.keep_held(old, new, keep);
+            if let Some(stable) = around.finished_revision.filter(|_| restart) {
+                // The hand-back of a rollback has removed the label, but not yet the mark.
+                change["metadata"]["labels"][STABLE_REVISION] = stable.into();
+            }
             // Warn a user who unpauses or lowers the partition, or they would wait for Pods in
             // vain.
             let taken_back = !restart && change["spec"].is_object();

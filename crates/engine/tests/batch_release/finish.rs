@@ -109,6 +109,14 @@ fn a_change_that_is_held_while_the_last_release_ends_stays_held() {
 }
 
 #[test]
+fn a_template_that_returns_during_its_rollback_stays_held() {
+    for fixture in [set(5), on_delete(5), daemons(5), deployment(5)] {
+        let returned = ending(fixture).with(|world| world.cancelled = true);
+        check(&returned, "Finalizing: release to what it is");
+    }
+}
+
+#[test]
 fn the_gate_keeps_a_workload_held_that_is_half_way_but_not_one_that_goes_back_or_is_through() {
     let kept = ending(set(5)).with(|world| world.keep_paused = true);
     check(&kept, "Finalizing: release to what it is");

@@ -103,6 +103,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         unseen: false,
         keep_paused: false,
         aborted: false,
+        cancelled: false,
         inherited_replicas: None,
         settings: Settings::default(),
     };

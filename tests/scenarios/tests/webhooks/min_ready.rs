@@ -103,3 +103,73 @@ fn abort_restores_the_deployment_without_an_operator() {
         Ok(())
     });
 }
+
+/// Rolls `app:v2` back and applies `next` meanwhile, under both strategies. To fix the moment, a failing webhook
+/// stalls one `operation` on the BatchRelease: the hand-back follows an UPDATE and precedes the DELETE.
+fn check_change_during_rollback(next: &str, operation: &str) {
+    let webhooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
+    let stall = json!({"metadata": {"name": "stall"}, "webhooks": [{
+        "name": "stall.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "clientConfig": {"service": {"namespace": NAMESPACE, "name": "none", "path": "/none"}},
+        "rules": [{
+            "apiGroups": ["rollouts.kruise.io"], "apiVersions": ["*"],
+            "resources": ["batchreleases"], "operations": [operation],
+        }],
+    }]});
+    for gate in [false, true] {
+        check(async |env, operator| {
+            let user = User::of(&operator.harness);
+            operator.start(gate).await;
+            let mut web = DEPLOYMENTS.manifest("web", 6);
+            web["spec"]["strategy"] =
+                json!({"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}});
+            env.create(DEPLOYMENTS, &web).await?;
+            let mut plan = rollout(DEPLOYMENTS);
+            plan["spec"]["strategy"]["canary"]["steps"][0]["replicas"] = json!(2);
+            env.create(RELEASED, &plan).await?;
+            tokio::time::sleep(Duration::from_secs(30)).await;
+            user.set_image(DEPLOYMENTS, "app:v2").await;
+            tokio::time::sleep(Duration::from_secs(60)).await;
+
+            send(&env.client, "POST", webhooks, &stall).await.expect("it is valid");
+            user.set_image(DEPLOYMENTS, "app:v1").await;
+            tokio::time::sleep(Duration::from_millis(200)).await;
+            user.set_image(DEPLOYMENTS, next).await;
+            send(&env.client, "DELETE", &format!("{webhooks}/stall"), &json!({}))
+                .await
+                .expect("it exists");
+            for _ in 0..10 {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                let spec = &user.workload(DEPLOYMENTS).await["spec"];
+                assert!(
+                    spec["paused"] == true || spec["minReadySeconds"] == i32::MAX - 1,
+                    "not held, gate {gate}"
+                );
+            }
+            tokio::time::sleep(Duration::from_secs(60)).await;
+            user.pods(next, 2 + usize::from(gate)).await;
+            user.pods("app:v1", 4).await;
+            Ok(())
+        });
+    }
+}
+
+#[test]
+fn a_new_version_before_the_hand_back_of_a_rollback_keeps_the_stable_pods() {
+    check_change_during_rollback("app:v3", "UPDATE");
+}
+
+#[test]
+fn a_new_version_at_the_hand_back_of_a_rollback_keeps_the_stable_pods() {
+    check_change_during_rollback("app:v3", "DELETE");
+}
+
+#[test]
+fn a_new_version_after_the_hand_back_of_a_rollback_keeps_the_stable_pods() {
+    check_change_during_rollback("app:v3", "CREATE");
+}
+
+#[test]
+fn the_aborted_version_is_held_if_it_returns_before_the_hand_back_of_a_rollback() {
+    check_change_during_rollback("app:v2", "UPDATE");
+}

@@ -138,3 +138,22 @@ fn rollouts_share_one_query_until_the_last_is_deleted() {
         assert_eq!(requests().await, 0);
     });
 }
+
+#[test]
+fn a_vanished_service_holds_every_phase_of_a_revision_but_not_its_rollback() {
+    in_virtual_time(async {
+        let (harness, services, _operator) = halfway().await;
+        services.consul.register("web", []);
+        for spec in [
+            json!({"percent": 99}),
+            json!({"rolloutIdentity": "again"}),
+            json!({"statefulset": {"spec": {"minReadySeconds": 1}}}),
+        ] {
+            patch(&harness, json!({"spec": spec})).await;
+            wait(30).await;
+            expect_held(&harness, "web has disappeared").await;
+        }
+        patch(&harness, gated("app:v1")).await;
+        until_done(&harness).await;
+    });
+}

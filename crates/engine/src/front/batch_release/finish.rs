@@ -37,7 +37,9 @@ pub(super) fn finish(
     // Reverting mid-release is a rollback and happens at once. After all Pods have moved, it is a new
     // release.
     let at_once = back && (!through(world, released) || original(body) == ON_DELETE);
-    let changed = body.in_progressing && other && !at_once;
+    // A template that returns during its own rollback starts again at the first step.
+    let returned = world.cancelled && !other && !back;
+    let changed = body.in_progressing && (returned || (other && !at_once));
     if replaced || changed || (world.keep_paused && release.immediate && !back) {
         if body.control != Control::Ours {
             return completed(status, world.explain(ReleaseCause::LeftHeld));

@@ -42,6 +42,8 @@ pub struct World {
     pub keep_paused: bool,
     /// `sluice abort` has handed the workload back, and the Rollout that owns this release has yet to end it.
     pub aborted: bool,
+    /// The Rollout is ending this release because of a rollback, so its remaining batches are not approved.
+    pub cancelled: bool,
     /// The initial size of the unfinished release that this one superseded. It also inherits that one's
     /// stable revision.
     pub inherited_replicas: Option<u32>,

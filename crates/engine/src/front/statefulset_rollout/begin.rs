@@ -50,7 +50,10 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
         }
     }
     status.deleted = false;
-    status.consul_services.clear();
+    // While a revision is partly rolled out, a new percent, size or identity must not hide a vanished service.
+    if foreign || world.pods.iter().all(|pod| pod.revision == status.update_revision) {
+        status.consul_services.clear();
+    }
     status.desired_hash.clone_from(&rollout.desired_hash);
     status.identity.clone_from(&rollout.identity);
     status.percent_requested = Some(rollout.percent.get());

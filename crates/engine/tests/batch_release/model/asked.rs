@@ -65,6 +65,7 @@ impl Cluster {
             unseen: self.unseen,
             keep_paused: false,
             aborted: false,
+            cancelled: false,
             inherited_replicas: None,
             settings: Settings::default(),
         }
