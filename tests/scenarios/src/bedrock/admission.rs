@@ -116,7 +116,7 @@ pub(crate) async fn a_direct_edit_is_warned_of_and_reverted_with_an_event(env: E
 pub(crate) async fn an_edit_that_stays_is_not_warned_of(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").without("replicas")).await?;
     for (name, spec) in
-        [("web/scale", json!({"replicas": 2})), ("web", json!({"revisionHistoryLimit": 3}))]
+        [("web/scale", json!({"replicas": 2})), ("web", json!({"minReadySeconds": 1}))]
     {
         same("warnings", env.patch_warnings(SETS, name, &json!({"spec": spec})).await?, "")?;
     }
