@@ -45,7 +45,11 @@ pub(crate) async fn a_pod_that_is_going_anyway_counts_as_moved(env: Env) -> Outc
     env.hold("web-0").await?;
     env.delete(crate::env::PODS, "web-0").await?;
     web.change(|r| r.percent(50).image("app:v2")).await?;
-    web.until_running("app:v2", 1).await?;
+    // Kubernetes 1.29 recreates web-3 only after web-0 is gone, so wait for the eviction alone.
+    let mut patience = env.patience(env.limit(120));
+    while web.running("app:v1").await?.iter().any(|name| name == "web-3") {
+        patience.rest(|| "web-3 is evicted".to_owned()).await?;
+    }
     let held = env.until(ROLLOUTS, "web", env.limit(60), "it waits for web-0", |r| {
         reason(r).contains("web-0")
     });
