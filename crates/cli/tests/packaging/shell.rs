@@ -2,9 +2,11 @@
 
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
@@ -107,7 +109,11 @@ pub(crate) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// A loopback address that nobody listens on.
+/// A loopback address that nobody listens on. Its port is below the ephemeral range, so the kernel
+/// does not give it away while the process that uses it restarts.
 pub(crate) fn free_address() -> String {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+    static NEXT: AtomicU32 = AtomicU32::new(0);
+    let first = 20_000 + std::process::id() % 400 * 25;
+    let next = || format!("127.0.0.1:{}", first + NEXT.fetch_add(1, Ordering::Relaxed));
+    std::iter::repeat_with(next).take(100).find(|it| TcpListener::bind(it).is_ok()).unwrap()
 }
