@@ -12,7 +12,7 @@ use crate::admission::WebhookCaller;
 use crate::behaviour::{Write, kruise};
 use crate::driver::{Conduct, Driver};
 use crate::http::access::Access;
-use crate::http::{Clock, Skin, router};
+use crate::http::{Clock, HttpState, router};
 use crate::json::json;
 use crate::object::{CRDS, NAMESPACES, NODES};
 use crate::server::Server;
@@ -105,7 +105,7 @@ impl SimCluster {
 
     /// The HTTP side; `kube::Client::new(router, ns)` takes it as it is.
     pub fn router(&self) -> Router {
-        router(Skin {
+        router(HttpState {
             server: self.server.clone(),
             clock: self.options.clock.clone(),
             address: self.options.address.clone(),

@@ -92,7 +92,7 @@ impl Feed {
             ..Delivery::default()
         };
         match self.threads.last_mut().filter(|it| it.delivery.rollout == next.rollout) {
-            Some(same) if same.covers(report.standing) => {
+            Some(same) if same.covers(report.state) => {
                 if same.delivery.requested_channel == report.channel {
                     return same.update(report);
                 }

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use crate::message::{Block, Message};
-use crate::report::{MovingPod, Report, Standing};
+use crate::report::{MovingPod, Report, ReportState};
 use crate::text::{clean, code, link, safe};
 
 const PAGE_PODS: usize = 50;
@@ -27,7 +27,7 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
     ];
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());
     let mut blocks = vec![
-        Block::Header(format!("{} {name}: {}", symbol(report.standing), headline(report))),
+        Block::Header(format!("{} {name}: {}", symbol(report.state), headline(report))),
         Block::Fields(fields.map(|(label, value)| format!("*{label}*\n{value}")).collect()),
         Block::Section(format!("{}\n{}", bar(report), counts(report))),
     ];
@@ -42,9 +42,9 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
 
 /// The Pods in motion, for the thread. Only a failure keeps them at the end, where they show what broke.
 pub fn pages(report: &Report) -> Vec<Message> {
-    let (title, mut pods) = match report.standing {
-        Standing::Failed => ("Pods in motion at the failure", &report.pods[..]),
-        standing if standing.is_final() => return Vec::new(),
+    let (title, mut pods) = match report.state {
+        ReportState::Failed => ("Pods in motion at the failure", &report.pods[..]),
+        state if state.is_final() => return Vec::new(),
         _ => ("Pods in motion", &report.pods[..]),
     };
     let lines: Vec<String> = pods.iter().map(pod_line).collect();
@@ -82,7 +82,7 @@ pub(crate) fn summary(report: &Report) -> String {
 
 /// What remains true of a rollout whose end nobody saw, not yet escaped.
 pub(crate) fn summary_without_result(report: &Report) -> String {
-    format!("{}: {}.", subject(report), Standing::Closed.words())
+    format!("{}: {}.", subject(report), ReportState::Closed.words())
 }
 
 /// A message of a summary alone.
@@ -103,23 +103,23 @@ pub(crate) fn take_groups(lines: &mut Vec<String>) -> Message {
     Message::plain(join(lines.drain(..count), "\n"))
 }
 
-fn symbol(standing: Standing) -> &'static str {
-    match standing {
-        Standing::Running => "🚀",
-        Standing::Paused => "⏸️",
-        Standing::AwaitingApproval => "✋",
-        Standing::Blocked => "🚧",
-        Standing::RollingBack | Standing::RolledBack => "⏪",
-        Standing::Done => "✅",
-        Standing::Failed => "❌",
-        Standing::Closed => "⏹️",
+fn symbol(state: ReportState) -> &'static str {
+    match state {
+        ReportState::Running => "🚀",
+        ReportState::Paused => "⏸️",
+        ReportState::AwaitingApproval => "✋",
+        ReportState::Blocked => "🚧",
+        ReportState::RollingBack | ReportState::RolledBack => "⏪",
+        ReportState::Done => "✅",
+        ReportState::Failed => "❌",
+        ReportState::Closed => "⏹️",
     }
 }
 
 fn headline(report: &Report) -> String {
-    match report.standing {
-        Standing::Done if report.percent < 100 => format!("done at {}%", report.percent),
-        standing => standing.words().to_owned(),
+    match report.state {
+        ReportState::Done if report.percent < 100 => format!("done at {}%", report.percent),
+        state => state.words().to_owned(),
     }
 }
 
@@ -149,15 +149,15 @@ fn bar(report: &Report) -> String {
 }
 
 fn counts(report: &Report) -> String {
-    let what = match report.standing {
-        Standing::RollingBack | Standing::RolledBack => "ready at the previous version",
-        Standing::Closed => "updated and ready when last seen",
+    let what = match report.state {
+        ReportState::RollingBack | ReportState::RolledBack => "ready at the previous version",
+        ReportState::Closed => "updated and ready when last seen",
         _ => "updated and ready",
     };
     let pods = if report.replicas == 1 { "Pod" } else { "Pods" };
     let counts = format!("{} of {} {pods} {what}", report.updated, report.replicas);
     match report.pods.len() {
-        moving @ 1.. if !report.standing.is_final() => format!("{counts}, {moving} in motion"),
+        moving @ 1.. if !report.state.is_final() => format!("{counts}, {moving} in motion"),
         _ => counts,
     }
 }
@@ -176,7 +176,7 @@ fn times(report: &Report, started: Timestamp) -> String {
         let fallback = at.strftime("%Y-%m-%d %H:%M UTC");
         format!("<!date^{}^{{date_short}} {{time}}|{fallback}>", at.as_second())
     };
-    if !report.standing.is_final() || report.standing == Standing::Closed {
+    if !report.state.is_final() || report.state == ReportState::Closed {
         return format!("Started {}", date(started));
     }
     match SignedDuration::from_secs(report.at.duration_since(started).as_secs()) {

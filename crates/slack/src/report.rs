@@ -17,7 +17,7 @@ pub struct Report {
     /// Its cluster and namespace.
     pub place: String,
     /// Where the rollout stands.
-    pub standing: Standing,
+    pub state: ReportState,
     /// Why, with the remedy.
     pub reason: String,
     /// The version being replaced.
@@ -61,7 +61,7 @@ pub struct MovingPod {
 
 /// The state of a rollout, as a channel's readers care about it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
+pub enum ReportState {
     /// Under way, or waiting for something that needs nobody.
     #[default]
     Running,
@@ -83,7 +83,7 @@ pub enum Standing {
     Closed,
 }
 
-impl Standing {
+impl ReportState {
     /// The state in words. Receipts store them, so they must not change.
     pub fn words(self) -> &'static str {
         match self {
@@ -113,6 +113,6 @@ impl Report {
     /// The state and step, without progress.
     pub(crate) fn situation(&self) -> String {
         let step = self.step.map(|(step, _)| format!(" in step {step}"));
-        format!("{}{}", self.standing.words(), step.unwrap_or_default())
+        format!("{}{}", self.state.words(), step.unwrap_or_default())
     }
 }

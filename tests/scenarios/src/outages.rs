@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::env::{DEPLOYMENTS, Env, Outcome, ensure, same, says};
-use crate::kit::Diary;
+use crate::kit::PodHistory;
 use crate::kit::min_ready::{at_first_step, deploy, is_raised, spec, window};
 
 /// An operator with its webhook.
@@ -37,7 +37,7 @@ pub async fn a_controller_outage_stops_at_the_current_window(
     let mut own = spec(10, 0, 2);
     own["minReadySeconds"] = json!(2);
     let (mut web, before) = deploy(env, own, &json!([8, "100%"])).await?;
-    let diary = Diary::begin(env, "app=web").await?;
+    let history = PodHistory::begin(env, "app=web").await?;
     web.slip("app:v2").await?;
     web.web.until("the window opens", 60, |it| window(it).is_string()).await?;
     operator.kill().await;
@@ -60,7 +60,7 @@ pub async fn a_controller_outage_stops_at_the_current_window(
     operator.start(true).await;
     web.stands(1, "app:v2", 8).await?;
     web.finishes("app:v2").await?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     ensure(fewest >= 8, || format!("only {fewest} Pods were ready"))?;
     web.is_restored(&before).await
 }

@@ -96,7 +96,7 @@ impl Task {
 
     fn is_old_news(&self, observation: &Observation) -> bool {
         let Observation::Report(report) = observation else { return false };
-        report.standing.is_final() && self.context.clock.now().duration_since(report.at) > OLD_NEWS
+        report.state.is_final() && self.context.clock.now().duration_since(report.at) > OLD_NEWS
     }
 
     fn store(&self, subject: &Subject, uid: Uid, receipt: Receipt) {

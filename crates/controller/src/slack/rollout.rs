@@ -11,7 +11,7 @@ use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, Status, StepSt
 use engine::quantity::IntOrPercent;
 use engine::world::Pod;
 use serde_json::json;
-use slack::{MovingPod, Observation, Report, Standing};
+use slack::{MovingPod, Observation, Report, ReportState};
 
 use super::{Task, count, replaced_version};
 
@@ -31,10 +31,10 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let step = steps.iter().zip(1..).find(|(_, number)| *number == canary.current_step);
     let step = step.map(|(step, _)| step).or(steps.last())?;
     let awaits_approval = canary.state == StepState::StepPaused && step.pause == Pause::Approval;
-    let (standing, reason) = standing(status, progressing.reason, awaits_approval, key)?;
+    let (state, reason) = state(status, progressing.reason, awaits_approval, key)?;
     // The caches can show the next template before the status does.
     let current = workload.seen() && workload.is_at(&canary.canary_revision);
-    if !current && !standing.is_final() {
+    if !current && !state.is_final() {
         return None;
     }
 
@@ -42,7 +42,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     pods.sort_by_key(|pod| pod.ordinal);
     let updated: BTreeSet<_> = workload.updated_pods.pods.iter().map(|pod| &pod.uid).collect();
     // A release only ends once all its Pods are updated.
-    let is_updated = |pod: &Pod| standing.is_final() || updated.contains(&pod.uid);
+    let is_updated = |pod: &Pod| state.is_final() || updated.contains(&pod.uid);
     let to = pod_version(&live.object["spec"]["template"]).version;
     // A rollback and the end change the revision or the time, but belong to the same message.
     let continues = matches!(progressing.reason, Reason::Cancelling | Reason::Completed);
@@ -51,15 +51,15 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let old = pods.iter().filter(|pod| !is_updated(pod));
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
-        standing,
+        state,
         reason,
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
         step: stepping.then(|| (canary.current_step, count(steps.iter()))),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,
-        updated: match standing {
-            Standing::Done if !current => canary.canary_ready_replicas,
+        updated: match state {
+            ReportState::Done if !current => canary.canary_ready_replicas,
             _ => count(pods.iter().filter(|pod| is_updated(pod) && is_ready(pod))),
         },
         pods: pods
@@ -67,18 +67,18 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
             .filter(|pod| !is_ready(pod))
             .map(|pod| moving(pod, is_updated(pod)))
             .collect(),
-        at: if standing.is_final() { progressing.since } else { task.context.clock.now() },
+        at: if state.is_final() { progressing.since } else { task.context.clock.now() },
         ..task.report(&observed.rollout.metadata, subscription)
     })))
 }
 
 /// The state and its explanation. The status's own message is worded for scripts.
-fn standing(
+fn state(
     status: &Status,
     stage: Reason,
     awaits_approval: bool,
     key: &Key,
-) -> Option<(Standing, String)> {
+) -> Option<(ReportState, String)> {
     let holding = |kind| status.condition(kind).filter(|it| it.holds);
     let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
     let blocked = holding(ConditionKind::Blocked).filter(|it| !it.reason.is_transient());
@@ -88,17 +88,17 @@ fn standing(
         // The status still describes the previous release.
         (Reason::Initializing | Reason::Disabled, _) => return None,
         (Reason::Completed, _) if holding(ConditionKind::Succeeded).is_some() => {
-            (Standing::Done, String::new())
+            (ReportState::Done, String::new())
         }
-        (Reason::Completed, _) => (Standing::RolledBack, message(ConditionKind::RolledBack)),
-        (_, Some(condition)) => (Standing::Blocked, condition.message.clone()),
-        (Reason::Cancelling, _) => (Standing::RollingBack, message(ConditionKind::RolledBack)),
-        (Reason::Paused, _) => (Standing::Paused, command("resume")),
-        _ if awaits_approval => (Standing::AwaitingApproval, command("approve")),
+        (Reason::Completed, _) => (ReportState::RolledBack, message(ConditionKind::RolledBack)),
+        (_, Some(condition)) => (ReportState::Blocked, condition.message.clone()),
+        (Reason::Cancelling, _) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
+        (Reason::Paused, _) => (ReportState::Paused, command("resume")),
+        _ if awaits_approval => (ReportState::AwaitingApproval, command("approve")),
         _ if status.canary.as_ref()?.state == StepState::StepPaused => {
-            (Standing::Running, status.message.clone())
+            (ReportState::Running, status.message.clone())
         }
-        _ => (Standing::Running, message(ConditionKind::Blocked)),
+        _ => (ReportState::Running, message(ConditionKind::Blocked)),
     })
 }
 

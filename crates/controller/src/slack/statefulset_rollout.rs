@@ -8,7 +8,7 @@ use engine::front::statefulset_rollout::{ConditionKind, Phase, Status};
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
-use slack::{MovingPod, Observation, Report, Standing};
+use slack::{MovingPod, Observation, Report, ReportState};
 
 use super::{Task, count, replaced_version};
 
@@ -34,20 +34,20 @@ pub(super) fn observe(
     // Only the template counts, so that scaling starts no message.
     let template = resource.spec.statefulset.template();
     let identity = json!([meta.uid, template, status.percent_requested, status.identity]);
-    let standing = standing(&status, task.context.clock.now())?;
+    let state = state(&status, task.context.clock.now())?;
     let old = status.pods.iter().filter(|pod| {
         matches!(pod.state, PodState::Old | PodState::OldUnready | PodState::Evicting)
     });
-    let at = match standing {
-        Standing::Done | Standing::RolledBack => status.last_progress,
-        Standing::Failed => {
+    let at = match state {
+        ReportState::Done | ReportState::RolledBack => status.last_progress,
+        ReportState::Failed => {
             since(&status, ConditionKind::Progressing, false).max(status.last_progress)
         }
         _ => None,
     };
     Some(Observation::Report(Box::new(Report {
         rollout: current.then(|| fingerprint(&identity)),
-        standing,
+        state,
         from: replaced_version(old.map(|pod| &*pod.version), &status.build.version),
         percent: status.percent_requested?.into(),
         replicas: status.replicas,
@@ -55,22 +55,24 @@ pub(super) fn observe(
         pods: status.pods.iter().filter_map(moving).collect(),
         at: at.or(status.last_updated)?,
         to: status.build.version,
-        reason: if standing == Standing::Done { String::new() } else { status.reason },
+        reason: if state == ReportState::Done { String::new() } else { status.reason },
         ..task.report(meta, subscription)
     })))
 }
 
-fn standing(status: &Status, now: Timestamp) -> Option<Standing> {
+fn state(status: &Status, now: Timestamp) -> Option<ReportState> {
     let blocked = since(status, ConditionKind::Blocked, true);
     Some(match (status.phase?, status.reason_code) {
-        (Phase::Done, _) => Standing::Done,
-        (Phase::Failed, Some(Reason::RolledBack)) => Standing::RolledBack,
-        (Phase::Failed, _) => Standing::Failed,
-        (Phase::Paused, Some(Reason::PauseRequested)) => Standing::Paused,
-        (Phase::Paused, _) => Standing::Blocked,
-        _ if blocked.is_some_and(|since| now.duration_since(since) >= LASTING) => Standing::Blocked,
-        _ if since(status, ConditionKind::RolledBack, true).is_some() => Standing::RollingBack,
-        _ => Standing::Running,
+        (Phase::Done, _) => ReportState::Done,
+        (Phase::Failed, Some(Reason::RolledBack)) => ReportState::RolledBack,
+        (Phase::Failed, _) => ReportState::Failed,
+        (Phase::Paused, Some(Reason::PauseRequested)) => ReportState::Paused,
+        (Phase::Paused, _) => ReportState::Blocked,
+        _ if blocked.is_some_and(|since| now.duration_since(since) >= LASTING) => {
+            ReportState::Blocked
+        }
+        _ if since(status, ConditionKind::RolledBack, true).is_some() => ReportState::RollingBack,
+        _ => ReportState::Running,
     })
 }
 

@@ -41,9 +41,9 @@ pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 /// The real server's limit on a request body.
 const BODY_LIMIT: usize = 3 * 1024 * 1024;
 
-/// The skin's state, shared by all requests.
+/// The HTTP layer's state, shared by all requests.
 #[derive(Clone)]
-pub struct Skin {
+pub struct HttpState {
     pub(crate) server: Arc<Server>,
     pub(crate) clock: Clock,
     /// What `/api` says that the address is.
@@ -111,23 +111,23 @@ impl Asked {
 }
 
 /// The Router that serves everything.
-pub fn router(skin: Skin) -> Router {
-    Router::new().fallback(handle).with_state(skin)
+pub fn router(state: HttpState) -> Router {
+    Router::new().fallback(handle).with_state(state)
 }
 
-async fn handle(State(skin): State<Skin>, request: Request) -> Response {
+async fn handle(State(state): State<HttpState>, request: Request) -> Response {
     let accept = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let form = route::negotiate(accept.unwrap_or_default(), false).unwrap_or(Form::Json);
     let query = route::query(request.uri().query().unwrap_or_default());
     let pretty = people::asks(request.headers(), &query);
     let watch = ListQuery::parse(&query).watch;
-    let answer = skin.handle(request, query).await;
+    let answer = state.handle(request, query).await;
     let endless = answer.is_ok() && watch;
     let answer = answer.unwrap_or_else(|error| respond::error(&error, form));
     if pretty && !endless { people::indented(answer).await } else { answer }
 }
 
-impl Skin {
+impl HttpState {
     async fn handle(
         &self,
         request: Request,

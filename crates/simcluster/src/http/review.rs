@@ -4,14 +4,14 @@ use axum::response::Response;
 use http::{Method, header};
 
 use super::discovery::Fleeting;
-use super::{Asked, Skin, respond};
+use super::{Asked, HttpState, respond};
 use crate::admission::user_info;
 use crate::authorization::{self, User, Wish};
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::server::options::WriteOptions;
 
-impl Skin {
+impl HttpState {
     /// Reviews of access and of oneself; they are answered and forgotten.
     pub(super) fn review(&self, what: &Fleeting, asked: &Asked) -> Result<Response, ApiError> {
         let (group, kind) = (what.group, what.kind);

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use axum::response::Response;
 use http::{Method, header};
 
-use super::{Asked, Skin, discovery, respond, text};
+use super::{Asked, HttpState, discovery, respond, text};
 use crate::error::ApiError;
 use crate::http::route::{self, Form, Target};
 use crate::json::json;
 use crate::openapi;
 
-impl Skin {
+impl HttpState {
     pub(crate) fn system(&self, target: &Target, asked: &Asked) -> Result<Response, ApiError> {
         let accept = asked.header(header::ACCEPT);
         let missing = || text(404, "404 page not found\n");

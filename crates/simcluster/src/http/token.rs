@@ -4,7 +4,7 @@ use axum::response::Response;
 use http::Method;
 use jiff::SignedDuration;
 
-use super::{Asked, Skin, respond};
+use super::{Asked, HttpState, respond};
 use crate::authorization::token;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
@@ -17,7 +17,7 @@ const HOUR: i64 = 3600;
 /// The shortest time that may be asked for.
 const LEAST: i64 = 600;
 
-impl Skin {
+impl HttpState {
     /// What a token is bound to has to be there.
     fn bound(&self, to: &Value, namespace: &str) -> Result<(), ApiError> {
         let (plural, namespace) = match to["kind"].as_str() {

@@ -13,7 +13,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::respond::{self, Include};
-use super::{Skin, route::Form};
+use super::{HttpState, route::Form};
 use crate::conversion;
 use crate::error::ApiError;
 use crate::json::{Value, json};
@@ -34,7 +34,7 @@ const CHUNK: usize = 64 * 1024;
 const LAST_BOOKMARK: Duration = Duration::from_secs(2);
 
 struct Watch {
-    skin: Skin,
+    state: HttpState,
     kind: Arc<Kind>,
     collection: Collection,
     namespace: Option<String>,
@@ -62,7 +62,7 @@ enum Waiting {
     Bookmark { cursor: u64, initial_events_end: bool },
 }
 
-impl Skin {
+impl HttpState {
     pub(crate) fn watch(
         &self,
         kind: &Arc<Kind>,
@@ -81,7 +81,7 @@ impl Skin {
         let seconds = |seconds| Duration::from_secs(u64::try_from(seconds).unwrap_or(0));
         let deadline = now + timeout.map_or(TIMEOUT, seconds);
         let mut watch = Watch {
-            skin: self.clone(),
+            state: self.clone(),
             kind: kind.clone(),
             collection,
             namespace,
@@ -186,7 +186,7 @@ impl Watch {
         if objects.is_empty() && waiting.is_empty() {
             return;
         }
-        let mut converted = match self.skin.server.in_version(&self.kind, objects).await {
+        let mut converted = match self.state.server.in_version(&self.kind, objects).await {
             Ok(converted) => converted.into_iter(),
             Err(error) => return self.push_error(&error),
         };
@@ -230,7 +230,7 @@ impl Watch {
 
     fn read_log(&mut self) {
         let (news, revision, oldest, served) = {
-            let inner = self.skin.server.lock();
+            let inner = self.state.server.lock();
             let store = &inner.store;
             let oldest = store.compacted(&self.collection);
             let Kind { group, version, plural, .. } = &*self.kind;
@@ -285,7 +285,7 @@ impl Watch {
         match self.form {
             Form::Partial => self.push_value(type_.as_str(), &respond::partial(&shown)),
             Form::Table => {
-                let now = (self.skin.clock)();
+                let now = (self.state.clock)();
                 let rows = std::slice::from_ref(&shown);
                 let mut table = respond::table(&self.kind, rows, self.include, now);
                 // Columns are said once; later events leave them out.
@@ -321,7 +321,7 @@ impl Watch {
         match self.form {
             Form::Partial => self.push_value("BOOKMARK", &respond::partial(&object)),
             Form::Table => {
-                let mut table = respond::table(&self.kind, &[], self.include, (self.skin.clock)());
+                let mut table = respond::table(&self.kind, &[], self.include, (self.state.clock)());
                 table["metadata"] = object["metadata"].clone();
                 self.push_value("BOOKMARK", &table);
             }

@@ -57,7 +57,7 @@ pub struct Inner {
     wakers: BTreeMap<Collection, Arc<Notify>>,
 }
 
-/// The API server without its HTTP skin. Shared; each call takes the lock for as long as it runs.
+/// The API server without its HTTP layer. Shared; each call takes the lock for as long as it runs.
 pub struct Server {
     inner: Mutex<Inner>,
     changed: Arc<Notify>,

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::message::Message;
 use crate::receipt::{Delivery, Problem};
 use crate::render;
-use crate::report::{Report, Standing};
+use crate::report::{Report, ReportState};
 
 pub(crate) use plan::{Call, Job};
 
@@ -87,14 +87,14 @@ impl Thread {
     }
 
     /// Whether a report on the same rollout belongs to this message. A result is never overwritten.
-    pub(crate) fn covers(&self, standing: Standing) -> bool {
-        let scaling = self.ended(Standing::Done) && standing == Standing::Running;
-        !self.delivery.is_final() || self.ended(standing) || scaling
+    pub(crate) fn covers(&self, state: ReportState) -> bool {
+        let scaling = self.ended(ReportState::Done) && state == ReportState::Running;
+        !self.delivery.is_final() || self.ended(state) || scaling
     }
 
     pub(crate) fn update(&mut self, mut report: Report) {
         let lacks_report = self.report.is_none() && !self.delivery.is_finished();
-        if self.delivery.is_final() && !(lacks_report && self.ended(report.standing)) {
+        if self.delivery.is_final() && !(lacks_report && self.ended(report.state)) {
             return;
         }
         if let Some(before) = self.report.clone().filter(|_| report.rollout.is_none()) {
@@ -109,8 +109,8 @@ impl Thread {
             }
             seen.clone_from(kept);
         }
-        if report.standing.is_final() {
-            self.set_result(report.standing);
+        if report.state.is_final() {
+            self.set_result(report.state);
             self.delivery.closing_text = render::summary(&report);
         } else {
             self.delivery.closing_text = render::summary_without_result(&report);
@@ -127,9 +127,9 @@ impl Thread {
             return;
         }
         if let Some(report) = self.report.clone() {
-            self.update(Report { standing: Standing::Closed, reason: why.to_owned(), ..report });
+            self.update(Report { state: ReportState::Closed, reason: why.to_owned(), ..report });
         } else {
-            self.set_result(Standing::Closed);
+            self.set_result(ReportState::Closed);
             self.delivery.closing_text = format!("{} {why}", self.delivery.closing_text);
             self.render();
         }
@@ -149,13 +149,13 @@ impl Thread {
         if channel.is_empty() { requested_channel } else { channel }
     }
 
-    fn ended(&self, standing: Standing) -> bool {
-        self.delivery.result == standing.words()
+    fn ended(&self, state: ReportState) -> bool {
+        self.delivery.result == state.words()
     }
 
-    fn set_result(&mut self, standing: Standing) {
-        self.stored &= self.ended(standing);
-        standing.words().clone_into(&mut self.delivery.result);
+    fn set_result(&mut self, state: ReportState) {
+        self.stored &= self.ended(state);
+        state.words().clone_into(&mut self.delivery.result);
     }
 
     fn situation(&self) -> String {

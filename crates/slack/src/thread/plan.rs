@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::{Search, Sent, Thread};
 use crate::message::Message;
 use crate::render;
-use crate::report::Standing;
+use crate::report::ReportState;
 use crate::web_api::Method;
 
 /// The least time between two edits of one message that only show progress.
@@ -117,7 +117,7 @@ impl Thread {
             return Some(Job::now(Call::SearchChannel, priority));
         }
         if self.delivery.ts.is_empty() {
-            let pointless = self.ended(Standing::Closed) && self.channel_search.is_none();
+            let pointless = self.ended(ReportState::Closed) && self.channel_search.is_none();
             let wanted = !pointless && (is_final || self.losses < 2);
             return wanted.then(|| Job::now(Call::PostOverview, priority));
         }
@@ -156,7 +156,7 @@ impl Thread {
     }
 
     pub(super) fn needs_person(&self) -> bool {
-        self.report.as_ref().is_some_and(|report| report.standing.needs_person())
+        self.report.as_ref().is_some_and(|report| report.state.needs_person())
     }
 
     /// Notes that `call` is under way, and returns its arguments.

@@ -6,7 +6,7 @@ use fakeservices::slack::check_message;
 use jiff::{SignedDuration, Timestamp};
 use proptest::prelude::*;
 use serde_json::Value;
-use slack::{MovingPod, Report, Standing, render};
+use slack::{MovingPod, Report, ReportState, render};
 
 use crate::report;
 
@@ -40,7 +40,7 @@ fn check_file(name: &str, report: Report) -> Vec<Value> {
 fn a_page_has_at_most_fifty_pods() {
     for (pods, pages) in [(1, 1), (50, 1), (51, 2), (1000, 20)] {
         assert_eq!(
-            check_file(&format!("pods-{pods}"), report(Standing::Running, pods)).len(),
+            check_file(&format!("pods-{pods}"), report(ReportState::Running, pods)).len(),
             1 + pages
         );
     }
@@ -48,31 +48,31 @@ fn a_page_has_at_most_fifty_pods() {
 
 #[test]
 fn each_state_has_its_file() {
-    for (standing, updated, moving, reason) in [
-        (Standing::Running, 310, 2, "waiting for 2 Pods"),
-        (Standing::Paused, 310, 0, "To continue: `sluice resume rollout/web -n shop`"),
-        (Standing::AwaitingApproval, 500, 0, "To continue: `sluice approve rollout/web -n shop`"),
+    for (state, updated, moving, reason) in [
+        (ReportState::Running, 310, 2, "waiting for 2 Pods"),
+        (ReportState::Paused, 310, 0, "To continue: `sluice resume rollout/web -n shop`"),
         (
-            Standing::Blocked,
+            ReportState::AwaitingApproval,
+            500,
+            0,
+            "To continue: `sluice approve rollout/web -n shop`",
+        ),
+        (
+            ReportState::Blocked,
             310,
             0,
             "PodDisruptionBudget web allows no eviction; raise maxUnavailable",
         ),
-        (Standing::RollingBack, 800, 2, ""),
-        (Standing::Done, 500, 0, ""),
-        (Standing::Failed, 0, 2, "Pod web-0 is not ready: ImagePullBackOff; correct the image"),
-        (Standing::RolledBack, 1000, 0, ""),
-        (Standing::Closed, 310, 2, "A newer rollout followed."),
+        (ReportState::RollingBack, 800, 2, ""),
+        (ReportState::Done, 500, 0, ""),
+        (ReportState::Failed, 0, 2, "Pod web-0 is not ready: ImagePullBackOff; correct the image"),
+        (ReportState::RolledBack, 1000, 0, ""),
+        (ReportState::Closed, 310, 2, "A newer rollout followed."),
     ] {
-        let step = (standing == Standing::AwaitingApproval).then_some((2, 3));
-        let report = Report {
-            percent: 50,
-            updated,
-            step,
-            reason: reason.into(),
-            ..report(standing, moving)
-        };
-        check_file(&standing.words().replace(' ', "-"), report);
+        let step = (state == ReportState::AwaitingApproval).then_some((2, 3));
+        let report =
+            Report { percent: 50, updated, step, reason: reason.into(), ..report(state, moving) };
+        check_file(&state.words().replace(' ', "-"), report);
     }
 }
 
@@ -92,7 +92,7 @@ proptest! {
         let messages = rendered(&Report {
             name: text(), place: text(), reason: text(), from: text(), to: text(),
             launched_by: text(), branch: text(), commit: text(), release_url: text(),
-            pods: vec![pod; pods], updated, replicas, ..report(Standing::AwaitingApproval, 0)
+            pods: vec![pod; pods], updated, replicas, ..report(ReportState::AwaitingApproval, 0)
         });
         let sections = messages[1..].iter().flat_map(|page| page["blocks"].as_array()).flatten();
         let lines = sections.filter_map(|it| it["text"]["text"].as_str()).flat_map(str::lines);

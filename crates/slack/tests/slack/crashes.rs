@@ -2,7 +2,7 @@
 
 use fakeservices::slack::Mishap;
 use slack::Report;
-use slack::Standing::{Done, Failed, Running};
+use slack::ReportState::{Done, Failed, Running};
 
 use crate::{Operator, POST, report, second};
 

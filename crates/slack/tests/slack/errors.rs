@@ -3,7 +3,7 @@
 use fakeservices::slack::{Mishap, TOKEN};
 use outbound::Secret;
 use slack::Report;
-use slack::Standing::{Done, Paused, Running};
+use slack::ReportState::{Done, Paused, Running};
 
 use crate::{CHANNEL, Operator, report};
 
@@ -68,9 +68,9 @@ async fn a_new_token_in_the_file_is_used_within_seconds() {
 async fn a_deleted_message_is_replaced_once_and_again_for_the_result() {
     let mut operator = Operator::new();
     operator.show(report(Running, 0)).await;
-    for (standing, expect) in [(Paused, &["paused"][..]), (Running, &[])] {
+    for (state, expect) in [(Paused, &["paused"][..]), (Running, &[])] {
         operator.slack.delete(&operator.slack.messages(CHANNEL)[0]);
-        operator.show(report(standing, 0)).await;
+        operator.show(report(state, 0)).await;
         operator.assert_channel(expect);
     }
     assert_eq!(operator.problem(), Some("MessageDeleted"));

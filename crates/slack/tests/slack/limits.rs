@@ -1,20 +1,20 @@
 //! Many rollouts share one workspace.
 
 use fakeservices::slack::Mishap;
-use slack::Standing::{Done, Paused, Running};
-use slack::{Report, Standing};
+use slack::ReportState::{Done, Paused, Running};
+use slack::{Report, ReportState};
 
 use crate::{Operator, UPDATE, report};
 
-fn numbered(number: u32, standing: Standing, updated: u32) -> Report {
-    Report { name: format!("app-{number}"), updated, ..report(standing, 0) }
+fn numbered(number: u32, state: ReportState, updated: u32) -> Report {
+    Report { name: format!("app-{number}"), updated, ..report(state, 0) }
 }
 
 #[tokio::test(start_paused = true)]
 async fn two_hundred_rollouts_that_end_together_each_get_their_final_message() {
     let mut operator = Operator::new();
-    for standing in [Running, Done] {
-        (0..200).for_each(|number| operator.observe(numbered(number, standing, 0)));
+    for state in [Running, Done] {
+        (0..200).for_each(|number| operator.observe(numbered(number, state, 0)));
         operator.run(240).await;
     }
     operator.assert_channel(&[": done"; 200]);

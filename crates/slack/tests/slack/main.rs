@@ -12,7 +12,7 @@ use std::time::Duration;
 use fakeservices::slack::{FakeSlack, Mishap, TOKEN};
 use outbound::{Client, Secret};
 use serde_json::Value;
-use slack::{MovingPod, Notifier, Observation, Receipt, Report, Standing, Workspace};
+use slack::{MovingPod, Notifier, Observation, Receipt, Report, ReportState, Workspace};
 use tokio::time::{Instant, timeout_at};
 
 const CHANNEL: &str = "#rollouts";
@@ -20,7 +20,7 @@ const POST: &str = "chat.postMessage";
 const UPDATE: &str = "chat.update";
 
 /// A rollout of 1,000 Pods, of which `moving` are in motion.
-fn report(standing: Standing, moving: u32) -> Report {
+fn report(state: ReportState, moving: u32) -> Report {
     let pod = |ordinal: u32| MovingPod {
         name: format!("web-{ordinal}"),
         state: "Starting".into(),
@@ -32,7 +32,7 @@ fn report(standing: Standing, moving: u32) -> Report {
         channel: CHANNEL.into(),
         name: "web".into(),
         place: "eu-1/shop".into(),
-        standing,
+        state,
         from: "v1".into(),
         to: "v2".into(),
         percent: 100,

@@ -1,6 +1,6 @@
 //! What the channel shows as a rollout goes on.
 
-use slack::Standing::{AwaitingApproval, Blocked, Done, Failed, Paused, RolledBack, Running};
+use slack::ReportState::{AwaitingApproval, Blocked, Done, Failed, Paused, RolledBack, Running};
 use slack::{Observation, Report};
 
 use crate::{Operator, POST, report, second};
@@ -46,7 +46,7 @@ async fn a_result_is_never_overwritten() {
 async fn an_end_without_a_rollout_only_continues_an_open_message() {
     let mut operator = Operator::new();
     let end = Report { rollout: None, to: "v1".into(), ..report(RolledBack, 0) };
-    for report in [end.clone(), report(Running, 0), end.clone(), Report { standing: Done, ..end }] {
+    for report in [end.clone(), report(Running, 0), end.clone(), Report { state: Done, ..end }] {
         operator.show(report).await;
     }
     operator.assert_channel(&["v1 to v2: rolled back"]);
@@ -78,10 +78,10 @@ async fn no_message_is_left_saying_that_it_rolls_out() {
 #[tokio::test(start_paused = true)]
 async fn people_are_alerted_once_to_each_state_that_needs_them() {
     let mut operator = Operator::new();
-    for (standing, step) in
+    for (state, step) in
         [(Running, 1), (Blocked, 1), (AwaitingApproval, 1), (Blocked, 1), (Blocked, 2)]
     {
-        operator.show(Report { step: Some((step, 2)), ..report(standing, 0) }).await;
+        operator.show(Report { step: Some((step, 2)), ..report(state, 0) }).await;
         operator.restart();
     }
     operator.show(report(Failed, 1)).await;
@@ -91,8 +91,8 @@ async fn people_are_alerted_once_to_each_state_that_needs_them() {
 #[tokio::test(start_paused = true)]
 async fn debug_adds_a_line_for_each_group() {
     let mut operator = Operator::new();
-    for (standing, moving) in [(Running, 2), (Running, 2), (Running, 3), (Done, 0)] {
-        operator.show(Report { debug: true, ..report(standing, moving) }).await;
+    for (state, moving) in [(Running, 2), (Running, 2), (Running, 3), (Done, 0)] {
+        operator.show(Report { debug: true, ..report(state, moving) }).await;
     }
     operator.assert_thread(&["group of 2: web-0, web-1", "group of 1: web-2"]);
 }

@@ -17,8 +17,8 @@ func check(t *testing.T, text string, want User) {
 }
 
 func TestAUserIsReadWithItsGroups(t *testing.T) {
-	check(t, "bob", User{Name: "bob", Identity: "bob"})
-	check(t, "bob=robert,dev,ops", User{Name: "bob", Identity: "robert", Groups: []string{"dev", "ops"}})
+	check(t, "backup", User{Name: "backup", Identity: "backup"})
+	check(t, "backup=robert,dev,ops", User{Name: "backup", Identity: "robert", Groups: []string{"dev", "ops"}})
 	check(t, "op=system:serviceaccount:ns:sluice", User{
 		Name: "op", Identity: "system:serviceaccount:ns:sluice",
 		Groups: []string{"system:serviceaccounts", "system:serviceaccounts:ns"},
@@ -26,7 +26,7 @@ func TestAUserIsReadWithItsGroups(t *testing.T) {
 }
 
 func TestAUserWithoutANameOrHalfAnAccountIsRefused(t *testing.T) {
-	for _, text := range []string{"", "=bob", "a/b", "op=system:serviceaccount:ns"} {
+	for _, text := range []string{"", "=backup", "a/b", "op=system:serviceaccount:ns"} {
 		if user, err := ParseUser(text); err == nil {
 			t.Errorf("%q was taken for %+v", text, user)
 		}

@@ -12,7 +12,7 @@ use crate::env::{
 };
 use crate::kinds::{self, put_over};
 use crate::kit::{
-    DONE, Diary, Steps, Workload, budget, condition, phase, pods, reason, rollout, steps,
+    DONE, PodHistory, Steps, Workload, budget, condition, phase, pods, reason, rollout, steps,
 };
 
 /// The usual number of Pods, that change in their place where that is enough, under these steps.
@@ -97,7 +97,7 @@ pub(crate) async fn a_cloneset_with_a_surge_is_never_short_of_a_pod(env: Env) ->
     let web = Workload::deploy(&env, CLONESETS, "web", spec).await?;
     let mut web = Steps::of(web, &json!([1, "50%", "100%"])).await?;
     let before = web.web.read().await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     web.change("app:slow-v2").await?;
     for (step, pods) in [(1, 1), (2, 2)] {
         web.stands(step, "app:slow-v2", pods).await?;
@@ -107,7 +107,7 @@ pub(crate) async fn a_cloneset_with_a_surge_is_never_short_of_a_pod(env: Env) ->
     web.ends(true).await?;
     web.all_run("app:slow-v2").await?;
     web.web.all_ready(4).await?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     same("the fewest Pods that were ready", fewest, 4)?;
     web.given_back(&before).await
 }
@@ -266,11 +266,11 @@ pub(crate) async fn what_is_opened_is_opened_in_slices_inside_the_budget(env: En
         let mut web = Steps::of(web, &json!(["100%"])).await?;
         let least = u32::try_from(all - 1).unwrap_or(0);
         env.create(BUDGETS, &budget("web").min_available(least)).await?;
-        let diary = Diary::begin(&env, "app=web").await?;
+        let history = PodHistory::begin(&env, "app=web").await?;
         web.change("app:v2").await?;
         web.ends(true).await?;
         web.all_run("app:v2").await?;
-        let fewest = diary.read().await?.fewest_healthy();
+        let fewest = history.read().await?.fewest_healthy();
         same(&format!("{kind:?}: the fewest that were ready"), fewest, all - 1)?;
         env.delete(BUDGETS, "web").await?;
         web.away().await?;

@@ -6,7 +6,7 @@ use crate::env::{DEPLOYMENTS, Env, Kind, Outcome, PODS, RELEASES, ensure, same, 
 use crate::kit::min_ready::{
     DEADLINE, MIN_READY, UNAVAILABLE, at_first_step, deploy, is_raised, spec, window,
 };
-use crate::kit::{Diary, Steps, condition};
+use crate::kit::{PodHistory, Steps, condition};
 
 const DAMAGED: &str = "MinReadyDegradedMissingAnnotations";
 
@@ -18,8 +18,8 @@ async fn annotate(web: &Steps, annotations: Value) -> Outcome {
     web.web.change(&json!({"metadata": {"annotations": annotations}})).await
 }
 
-async fn kept_ready(diary: &Diary, pods: usize) -> Outcome {
-    let fewest = diary.read().await?.fewest_healthy();
+async fn kept_ready(history: &PodHistory, pods: usize) -> Outcome {
+    let fewest = history.read().await?.fewest_healthy();
     ensure(fewest >= pods, || format!("only {fewest} Pods were ready, {pods} have to be"))
 }
 
@@ -50,7 +50,7 @@ pub(crate) async fn max_unavailable_advances_batch_by_batch_even_with_max_surge_
     env: Env,
 ) -> Outcome {
     let (mut web, before) = deploy(&env, spec(10, 0, 2), &json!([1, "60%", "100%"])).await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     web.slip("app:v2").await?;
     web.stands(1, "app:v2", 1).await?;
     same("the first window", window(&web.web.read().await?), &json!(1))?;
@@ -60,13 +60,13 @@ pub(crate) async fn max_unavailable_advances_batch_by_batch_even_with_max_surge_
     web.batch_has(1, 1).await?;
     web.batch_has(2, 5).await?;
     web.finishes("app:v2").await?;
-    kept_ready(&diary, 8).await?;
+    kept_ready(&history, 8).await?;
     web.is_restored(&before).await
 }
 
 pub(crate) async fn max_surge_stays_the_users_and_the_status_counts_it(env: Env) -> Outcome {
     let (mut web, before) = deploy(&env, spec(8, "25%", 0), &json!([1, "100%"])).await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     web.slip("app:v2").await?;
     let rollout = web.stands(1, "app:v2", 3).await?;
     says("the status", &message(&rollout), &["up to 3 Pods", "a surge of 2"])?;
@@ -79,7 +79,7 @@ pub(crate) async fn max_surge_stays_the_users_and_the_status_counts_it(env: Env)
         "25%",
     )?;
     web.finishes("app:v2").await?;
-    kept_ready(&diary, 8).await?;
+    kept_ready(&history, 8).await?;
     web.is_restored(&before).await
 }
 
@@ -88,10 +88,10 @@ pub(crate) async fn batch_readiness_waits_for_the_original_min_ready_seconds(env
     own["minReadySeconds"] = json!(6);
     let (mut web, _) = deploy(&env, own, &json!([2, "100%"])).await?;
     web.set(&json!({"strategy": {"canary": {"failureThreshold": 0}}})).await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     web.slip("app:v2").await?;
     web.stands(1, "app:v2", 2).await?;
-    let pages = diary.read().await?;
+    let pages = history.read().await?;
     let new = pages.lives().into_iter().filter(|pod| pod.image == "app:v2");
     let ready: Vec<_> = new.map(|pod| pages.ready_since(&pod.uid)).collect();
     let batch = &env.get(RELEASES, "web").await?["status"]["canaryStatus"];
@@ -115,7 +115,7 @@ pub(crate) async fn a_change_in_a_pause_starts_only_the_surge_and_reports_it(env
 
 pub(crate) async fn an_apply_changes_what_is_restored_but_not_the_pace(env: Env) -> Outcome {
     let (web, mut wanted) = at_first_step(&env).await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     let held = web.web.read().await?;
     for (field, value) in [
         ("minReadySeconds", json!(2)),
@@ -127,7 +127,7 @@ pub(crate) async fn an_apply_changes_what_is_restored_but_not_the_pace(env: Env)
         wanted["spec"][field] = value;
     }
     web.finishes("app:v2").await?;
-    kept_ready(&diary, 5).await?;
+    kept_ready(&history, 5).await?;
     web.is_restored(&wanted).await
 }
 
@@ -189,7 +189,7 @@ pub(crate) async fn a_continuous_release_opens_no_ungated_window_and_a_rollback_
     env: Env,
 ) -> Outcome {
     let (mut web, before) = deploy(&env, spec(8, 1, 2), &json!([1, 3, 5, "100%"])).await?;
-    let diary = Diary::begin(&env, "app=web").await?;
+    let history = PodHistory::begin(&env, "app=web").await?;
     web.slip("app:v2").await?;
     web.waits(1).await?;
     web.say(&json!({"nextStepIndex": 3})).await?;
@@ -199,7 +199,7 @@ pub(crate) async fn a_continuous_release_opens_no_ungated_window_and_a_rollback_
     web.stands(1, "app:v3", 2).await?;
     web.slip("app:v1").await?;
     web.is_back(&before).await?;
-    kept_ready(&diary, 6).await?;
+    kept_ready(&history, 6).await?;
     web.is_restored(&before).await
 }
 

@@ -5,27 +5,27 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, SETS, ensure, same, says};
-use crate::kit::{DONE, Diary, IN_PROGRESS, budget, condition, phase, reason, rollout, set};
+use crate::kit::{DONE, IN_PROGRESS, PodHistory, budget, condition, phase, reason, rollout, set};
 
 /// "Group size k = min(…, PDB's disruptionsAllowed, …)": never fewer Pods healthy than the budget
 /// wants, and as many at once as it allows.
 pub(crate) async fn the_budget_is_used_and_never_overrun(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(3)).await?;
     let mut web = env.deploy(rollout("web").replicas(9)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 6)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 6)
 }
 
 /// The same with `minAvailable` as a percentage.
 pub(crate) async fn min_available_is_kept(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").min_available("70%")).await?;
     let mut web = env.deploy(rollout("web").replicas(6)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 5)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 5)
 }
 
 /// "No PDB ⇒ one Pod at a time, and the reason says so."
@@ -33,26 +33,26 @@ pub(crate) async fn without_a_budget_one_pod_moves_at_a_time_and_the_reason_says
     env: Env,
 ) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2").pods_take("startup", "5s")).await?;
     let words = "no PodDisruptionBudget";
     web.until(60, "the reason names the want of a budget", |r| reason(r).contains(words)).await?;
     web.done().await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 3)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
 /// "The PDB is read at run time": a change of it changes the pace of a rollout under way.
 pub(crate) async fn a_budget_that_is_widened_on_the_way_is_used(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(8)).await?;
-    let slow_first = web.diary().await?;
+    let slow_first = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.until_running("app:v2", 1).await?;
     same("fewest healthy before", slow_first.read().await?.fewest_healthy(), 7)?;
     env.patch(BUDGETS, "web", &json!({"spec": {"maxUnavailable": 4}})).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.done().await?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     ensure((4..6).contains(&fewest), || format!("4 may go at once, {fewest} of 8 stayed"))
 }
 
@@ -75,12 +75,12 @@ pub(crate) async fn two_budgets_block_and_are_both_named(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").named("red").max_unavailable(1)).await?;
     env.create(BUDGETS, &budget("web").named("blue").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     let blocked = web.until(60, "blocked", |r| condition(r, "Blocked").is_some()).await?;
     says("the reason", reason(&blocked), &["red", "blue"])?;
     tokio::time::sleep(Duration::from_secs(15)).await;
-    same("Pods that went", diary.read().await?.went(), Vec::<String>::new())?;
+    same("Pods that went", history.read().await?.went(), Vec::<String>::new())?;
     env.delete(BUDGETS, "blue").await?;
     // Kubernetes counts a Pod that has become ready for one of its budgets alone: the other may be behind
     // until something about it changes.
@@ -99,12 +99,12 @@ pub(crate) async fn two_rollouts_under_one_budget_do_not_overrun_it(env: Env) ->
     let mut two = env.begin(rollout("two").replicas(4).label("tier", "shared")).await?;
     one.done().await?;
     two.done().await?;
-    let diary = Diary::begin(&env, "tier=shared").await?;
+    let history = PodHistory::begin(&env, "tier=shared").await?;
     one.change(|r| r.image("app:v2")).await?;
     two.change(|r| r.image("app:v2")).await?;
     one.done().await?;
     two.done().await?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     ensure(fewest >= 6, || format!("the shared budget wants 6 healthy Pods, there were {fewest}"))
 }
 
@@ -152,10 +152,10 @@ pub(crate) async fn a_blocked_rollout_is_still(env: Env) -> Outcome {
 pub(crate) async fn the_interval_spaces_out_pod_by_pod(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(3).interval(20)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    let departures = diary.read().await?.departures();
+    let departures = history.read().await?.departures();
     same("Pods that went", departures.len(), 3)?;
     for pair in departures.windows(2) {
         let apart = pair[1].seconds_after(&pair[0])?;
@@ -169,10 +169,10 @@ pub(crate) async fn the_interval_spaces_out_pod_by_pod(env: Env) -> Outcome {
 pub(crate) async fn healthy_pods_go_through_the_eviction_api(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    let departures = diary.read().await?.departures();
+    let departures = history.read().await?.departures();
     same("Pods that went", departures.len(), 4)?;
     ensure(departures.iter().all(|d| d.evicted), || format!("not all evicted: {departures:?}"))
 }
@@ -182,11 +182,11 @@ pub(crate) async fn healthy_pods_go_through_the_eviction_api(env: Env) -> Outcom
 pub(crate) async fn ordered_ready_moves_one_at_a_time_and_says_so(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4).ordered()).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2").pods_take("startup", "5s")).await?;
     web.until(60, "the reason says so", |r| reason(r).contains("OrderedReady")).await?;
     web.done().await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 3)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
 /// "A Pod counts … when it is Ready for the set's `minReadySeconds`", also for the next to go. (bug
@@ -196,10 +196,10 @@ pub(crate) async fn the_next_pod_waits_for_min_ready_seconds_of_the_one_before(
 ) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(3).min_ready(15)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    let pages = diary.read().await?;
+    let pages = history.read().await?;
     let departures = pages.departures();
     same("Pods that went", departures.len(), 3)?;
     let lives = pages.lives();

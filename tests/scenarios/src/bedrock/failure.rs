@@ -121,10 +121,10 @@ pub(crate) async fn crashing_pods_that_use_up_the_budget_take_the_fix(env: Env) 
     let mut web = env.deploy(rollout("web").replicas(6).deadline(30)).await?;
     web.change(|r| r.image("app:crash")).await?;
     web.failed().await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v3")).await?;
     web.done().await?;
-    let pages = diary.read().await?;
+    let pages = history.read().await?;
     let mut first: Vec<String> = pages.went().into_iter().take(2).collect();
     first.sort();
     same("those that go first", first, vec!["web-4", "web-5"])?;

@@ -6,10 +6,10 @@ use crate::kit::{budget, reason, rollout};
 /// "… then highest ordinal first."
 pub(crate) async fn the_highest_ordinal_goes_first(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
-    same("order", diary.read().await?.went(), vec!["web-3", "web-2", "web-1", "web-0"])
+    same("order", history.read().await?.went(), vec!["web-3", "web-2", "web-1", "web-0"])
 }
 
 /// "Pods at an old revision that are broken or not ready first." (bug report: bad stable blocks the
@@ -63,11 +63,11 @@ pub(crate) async fn a_pod_that_is_going_anyway_counts_as_moved(env: Env) -> Outc
 pub(crate) async fn no_pod_moves_twice(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(3)).await?;
     let mut web = env.deploy(rollout("web").replicas(9)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;
     web.rests(10).await?;
-    let mut went = diary.read().await?.went();
+    let mut went = history.read().await?.went();
     went.sort();
     let each: Vec<String> = (0..9).map(|ordinal| format!("web-{ordinal}")).collect();
     same("Pods that went", went, each)

@@ -16,10 +16,10 @@ pub(crate) async fn a_pause_holds_until_it_is_taken_back(env: Env) -> Outcome {
     web.change(|r| r.paused(true)).await?;
     let paused = web.phase(PAUSED, 60).await?;
     same("status.paused", &paused["status"]["paused"], true)?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     let before = web.pods().await?;
     tokio::time::sleep(Duration::from_secs(60)).await;
-    let fresh = diary.read().await?.departures();
+    let fresh = history.read().await?.departures();
     // One that was on its way when the pause was seen may still be going.
     let going = before.iter().filter(|pod| pod.terminating).count();
     ensure(fresh.len() <= going, || format!("Pods went in a pause: {fresh:?}"))?;

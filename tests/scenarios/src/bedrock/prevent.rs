@@ -41,11 +41,11 @@ pub(crate) async fn a_template_comes_with_its_hold(env: Env) -> Outcome {
 /// parallel."
 pub(crate) async fn groups_move_in_parallel_within_the_budget(env: Env) -> Outcome {
     let mut web = held(&env, 8).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.percent(75).image("app:v2")).await?;
     web.done().await?;
     web.rests(15).await?;
-    let pages = diary.read().await?;
+    let pages = history.read().await?;
     same("fewest healthy Pods", pages.fewest_healthy(), 6)?;
     let mut went = pages.went();
     went.sort();
@@ -182,11 +182,11 @@ pub(crate) async fn a_rollback_under_a_hold_moves_only_what_had_moved(env: Env) 
     web.change(|r| r.percent(50).image("app:v2")).await?;
     web.done().await?;
     let before = web.pods().await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.percent(100).image("app:v1")).await?;
     web.done().await?;
     web.only_moved(&before, &["web-2", "web-3"]).await?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     ensure(fewest >= 2, || format!("the budget wants 2 healthy Pods, there were {fewest}"))
 }
 
@@ -207,10 +207,10 @@ pub(crate) async fn a_hold_respects_where_ordinals_start(env: Env) -> Outcome {
 pub(crate) async fn a_hold_works_under_ordered_ready(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(3).ordered().leak("Prevent")).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.percent(66).image("app:v2")).await?;
     web.done().await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 2)?;
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 2)?;
     same("web-0", env.lose("web-0").await?.image.as_str(), "app:v1")
 }
 
@@ -221,7 +221,7 @@ pub(crate) async fn a_restart_by_kubectl_waits_behind_the_hold(env: Env) -> Outc
     web.done().await?;
     tokio::time::sleep(std::time::Duration::from_secs(15)).await;
     let before = web.pods().await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     let stamp = json!({"kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z"});
     let restart = json!({"spec": {"template": {"metadata": {"annotations": stamp}}}});
     env.patch(SETS, "web", &restart).await?;
@@ -232,7 +232,7 @@ pub(crate) async fn a_restart_by_kubectl_waits_behind_the_hold(env: Env) -> Outc
     web.until(180, "the new revision is rolled out", fresh).await?;
     web.rests(20).await?;
     web.only_moved(&before, &["web-1", "web-2", "web-3", "web-4", "web-5"]).await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 4)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 4)
 }
 
 /// A set that ran under RollingUpdate is adopted without a restart and held from its first template
@@ -253,10 +253,10 @@ pub(crate) async fn an_adopted_rolling_set_can_be_held(env: Env) -> Outcome {
 /// The interval spaces Pods out under a hold as well.
 pub(crate) async fn the_interval_spaces_pods_out_under_a_hold(env: Env) -> Outcome {
     let mut web = held(&env, 3).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.interval(20).image("app:v2")).await?;
     web.done().await?;
-    let departures = diary.read().await?.departures();
+    let departures = history.read().await?.departures();
     same("Pods that went", departures.len(), 3)?;
     for pair in departures.windows(2) {
         let apart = pair[1].seconds_after(&pair[0])?;

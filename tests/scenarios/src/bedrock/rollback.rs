@@ -24,11 +24,11 @@ pub(crate) async fn rolling_back_a_broken_image_moves_only_the_broken_pods(env: 
     web.change(|r| r.image("app:broken")).await?;
     web.failed().await?;
     let before = web.pods().await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v1")).await?;
     web.done().await?;
     web.only_moved(&before, &["web-3", "web-4"]).await?;
-    same("fewest healthy Pods", diary.read().await?.fewest_healthy(), 3)
+    same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
 /// "… with and without a budget."

@@ -103,13 +103,13 @@ pub(crate) async fn a_set_at_zero_replicas_is_done_and_comes_up_new(env: Env) ->
 pub(crate) async fn scaling_up_in_mid_rollout_keeps_the_budget(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     web.until_running("app:v2", 1).await?;
     web.change(|r| r.replicas(6)).await?;
     web.done().await?;
     same("new Pods", web.running("app:v2").await?.len(), 6)?;
-    let fewest = diary.read().await?.fewest_healthy();
+    let fewest = history.read().await?.fewest_healthy();
     ensure(fewest >= 3, || format!("only {fewest} of 4 healthy"))
 }
 

@@ -167,10 +167,10 @@ fn status_written(rollout: &Value) -> Option<i64> {
 pub(crate) async fn done_waits_for_min_ready_seconds(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(2).min_ready(20)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.image("app:v2")).await?;
     let done = status_written(&web.done().await?);
-    let pages = diary.read().await?;
+    let pages = history.read().await?;
     for pod in web.pods().await? {
         let soaked = done.zip(pages.ready_since(&pod.uid)).map(|(done, ready)| done - ready);
         // Both times are to the second.

@@ -112,11 +112,11 @@ pub(crate) async fn a_later_template_supersedes_the_one_before(env: Env) -> Outc
 pub(crate) async fn the_target_is_never_passed_on_the_way(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(8)).await?;
-    let diary = web.diary().await?;
+    let history = web.history().await?;
     web.change(|r| r.percent(40).image("app:v2")).await?;
     web.done().await?;
     web.rests(10).await?;
-    let lives = diary.read().await?.lives();
+    let lives = history.read().await?.lives();
     let moved = lives.iter().filter(|pod| pod.image == "app:v2").count();
     same("Pods that ever ran the new version", moved, 4)
 }

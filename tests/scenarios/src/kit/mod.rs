@@ -1,6 +1,6 @@
 //! Scenario building blocks: readable fixtures, a watched rollout, and a log of its Pods' changes.
 
-mod diary;
+mod history;
 mod fixture;
 pub(crate) mod min_ready;
 mod pod;
@@ -9,8 +9,8 @@ mod steps;
 mod warnings;
 mod web;
 
-pub(crate) use diary::Diary;
 pub(crate) use fixture::{Rollout, budget, rollout, set};
+pub(crate) use history::PodHistory;
 pub(crate) use pod::{Pod, pods, seconds};
 pub(crate) use release::{Release, Workload};
 pub(crate) use steps::{Steps, held, steps};

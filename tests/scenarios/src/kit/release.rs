@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::pod::{Pod, pods};
-use super::{Diary, condition};
+use super::{PodHistory, condition};
 use crate::env::{Env, Failure, Kind, Outcome, RELEASES, ensure, same};
 use crate::kinds::put_over;
 
@@ -14,7 +14,7 @@ pub(crate) struct Workload {
     pub(crate) env: Env,
     pub(crate) kind: Kind,
     pub(crate) name: String,
-    diary: Option<Diary>,
+    history: Option<PodHistory>,
 }
 
 impl Workload {
@@ -34,7 +34,7 @@ impl Workload {
 
     /// One that is there, once all its Pods are ready.
     pub(crate) async fn found(env: &Env, kind: Kind, name: &str) -> Result<Self, Failure> {
-        let workload = Self { env: env.clone(), kind, name: name.to_owned(), diary: None };
+        let workload = Self { env: env.clone(), kind, name: name.to_owned(), history: None };
         workload
             .until("all Pods are ready", 120, |it| {
                 let seen = it["status"]["observedGeneration"] == it["metadata"]["generation"];
@@ -56,7 +56,7 @@ impl Workload {
 
     /// From here on every Pod is written down.
     pub(crate) async fn watch(&mut self) -> Outcome {
-        self.diary = Some(Diary::begin(&self.env, &format!("app={}", self.name)).await?);
+        self.history = Some(PodHistory::begin(&self.env, &format!("app={}", self.name)).await?);
         Ok(())
     }
 
@@ -88,8 +88,8 @@ impl Workload {
     pub(crate) async fn running(&self, image: &str) -> Result<(usize, usize), Failure> {
         let now =
             self.pods().await?.into_iter().filter(|pod| pod.image == image && pod.ready).count();
-        let Some(diary) = &self.diary else { return Ok((now, now)) };
-        Ok((now, diary.read().await?.ever_of(image)))
+        let Some(history) = &self.history else { return Ok((now, now)) };
+        Ok((now, history.read().await?.ever_of(image)))
     }
 
     /// Exactly so many Pods of this image are there and ready, and no other ever was.

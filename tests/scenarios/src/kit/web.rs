@@ -4,8 +4,8 @@ use std::cell::Cell;
 
 use serde_json::Value;
 
-use super::diary::Diary;
 use super::fixture::Rollout;
+use super::history::PodHistory;
 use super::pod::{Pod, names, pods};
 use super::{DONE, FAILED};
 use crate::env::{Env, Failure, Outcome, ROLLOUTS, Refused, SETS, ensure, same};
@@ -86,9 +86,9 @@ impl Web {
         Ok(names(self.pods().await?.iter().filter(|pod| pod.image == image)))
     }
 
-    /// A diary of the Pods, from now on.
-    pub(crate) async fn diary(&self) -> Result<Diary, Failure> {
-        Diary::begin(&self.env, &format!("app={}", self.name)).await
+    /// A history of the Pods, from now on.
+    pub(crate) async fn history(&self) -> Result<PodHistory, Failure> {
+        PodHistory::begin(&self.env, &format!("app={}", self.name)).await
     }
 
     /// Waits until the status speaks of the newest generation and `what` holds of the rollout.
@@ -167,11 +167,11 @@ impl Web {
 
     /// Makes sure that for so many seconds none of the Pods is disturbed.
     pub(crate) async fn rests(&self, seconds: u64) -> Outcome {
-        let diary = self.diary().await?;
+        let history = self.history().await?;
         tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
         same(
             "Pods that went while nothing was to move",
-            diary.read().await?.went(),
+            history.read().await?.went(),
             Vec::<String>::new(),
         )
     }

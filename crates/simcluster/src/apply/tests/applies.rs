@@ -7,33 +7,33 @@ use crate::json::{Value, json};
 #[test]
 fn an_apply_owns_exactly_what_it_says_and_drops_what_it_no_longer_says() {
     let map = kind("", "v1", "configmaps");
-    let alice = writer("alice", "v1");
+    let argo = writer("argo", "v1");
     let one =
-        apply(&map, None, &config(json!({"x": "1", "y": "1"})), &alice, false).expect("applies");
-    check(&one, &[("alice Apply", json!({"f:data": {"f:x": {}, "f:y": {}}}))]);
-    let later = Writer { now: "2027-01-01T00:00:00Z".parse().expect("a time"), ..alice };
+        apply(&map, None, &config(json!({"x": "1", "y": "1"})), &argo, false).expect("applies");
+    check(&one, &[("argo Apply", json!({"f:data": {"f:x": {}, "f:y": {}}}))]);
+    let later = Writer { now: "2027-01-01T00:00:00Z".parse().expect("a time"), ..argo };
     let same = apply(&map, Some(&one), &config(json!({"x": "1", "y": "1"})), &later, false);
     assert_eq!(same.expect("applies"), one);
     let two = apply(&map, Some(&one), &config(json!({"x": "1"})), &later, false).expect("applies");
-    check(&two, &[("alice Apply", json!({"f:data": {"f:x": {}}}))]);
+    check(&two, &[("argo Apply", json!({"f:data": {"f:x": {}}}))]);
     assert_eq!(two["data"], json!({"x": "1"}));
 }
 
 #[test]
 fn a_conflict_names_owner_and_field_and_force_takes_it() {
     let map = kind("", "v1", "configmaps");
-    let one = apply(&map, None, &config(json!({"x": "1"})), &writer("alice", "v1"), false)
+    let one = apply(&map, None, &config(json!({"x": "1"})), &writer("argo", "v1"), false)
         .expect("applies");
-    let bob = writer("bob", "v1");
+    let backup = writer("backup", "v1");
     let wanted = config(json!({"x": "2"}));
-    let refused = apply(&map, Some(&one), &wanted, &bob, false).expect_err("conflicts");
-    assert_eq!(refused.message, "Apply failed with 1 conflict: conflict with \"alice\": .data.x");
+    let refused = apply(&map, Some(&one), &wanted, &backup, false).expect_err("conflicts");
+    assert_eq!(refused.message, "Apply failed with 1 conflict: conflict with \"argo\": .data.x");
     assert_eq!(
         refused.causes,
-        [Cause::new("FieldManagerConflict", "conflict with \"alice\"", ".data.x")]
+        [Cause::new("FieldManagerConflict", "conflict with \"argo\"", ".data.x")]
     );
-    let two = apply(&map, Some(&one), &wanted, &bob, true).expect("forced");
-    check(&two, &[("bob Apply", json!({"f:data": {"f:x": {}}}))]);
+    let two = apply(&map, Some(&one), &wanted, &backup, true).expect("forced");
+    check(&two, &[("backup Apply", json!({"f:data": {"f:x": {}}}))]);
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn several_conflicts_are_listed_by_owner() {
     let mut one = config(json!({"x": "1", "y": "1"}));
     track(&map, None, &mut one, &writer("kubectl-edit", "v1"));
     let wanted = config(json!({"x": "2", "y": "2"}));
-    let refused = apply(&map, Some(&one), &wanted, &writer("bob", "v1"), false);
+    let refused = apply(&map, Some(&one), &wanted, &writer("backup", "v1"), false);
     assert_eq!(
         refused.expect_err("conflicts").message,
         "Apply failed with 2 conflicts: conflicts with \"kubectl-edit\" using v1:\n- .data.x\n\
@@ -53,18 +53,18 @@ fn several_conflicts_are_listed_by_owner() {
 #[test]
 fn a_field_that_another_also_owns_survives_its_removal() {
     let map = kind("", "v1", "configmaps");
-    let (alice, bob) = (writer("alice", "v1"), writer("bob", "v1"));
+    let (argo, backup) = (writer("argo", "v1"), writer("backup", "v1"));
     let both = config(json!({"x": "1", "y": "1"}));
-    let one = apply(&map, None, &both, &alice, false).expect("applies");
-    let two = apply(&map, Some(&one), &config(json!({"y": "1"})), &bob, false).expect("shares");
-    let three = apply(&map, Some(&two), &config(json!({"x": "1"})), &alice, false).expect("drops");
+    let one = apply(&map, None, &both, &argo, false).expect("applies");
+    let two = apply(&map, Some(&one), &config(json!({"y": "1"})), &backup, false).expect("shares");
+    let three = apply(&map, Some(&two), &config(json!({"x": "1"})), &argo, false).expect("drops");
     assert_eq!(three["data"], json!({"x": "1", "y": "1"}));
     check(
         &three,
         &[
-            // Bob's changed nothing: without a time, it comes first.
-            ("bob Apply", json!({"f:data": {"f:y": {}}})),
-            ("alice Apply", json!({"f:data": {"f:x": {}}})),
+            // Backup's changed nothing: without a time, it comes first.
+            ("backup Apply", json!({"f:data": {"f:y": {}}})),
+            ("argo Apply", json!({"f:data": {"f:x": {}}})),
         ],
     );
 }
@@ -119,8 +119,9 @@ fn kubectl_may_take_over_what_its_annotation_says_it_set() {
     );
     let other = apply(&map, Some(&stored), &config(json!({"y": "2"})), &kubectl, false);
     assert_eq!(other.expect_err("conflicts").causes.len(), 1);
-    let bob = apply(&map, Some(&stored), &config(json!({"x": "2"})), &writer("bob", "v1"), false);
-    assert_eq!(bob.expect_err("conflicts").causes.len(), 1);
+    let backup =
+        apply(&map, Some(&stored), &config(json!({"x": "2"})), &writer("backup", "v1"), false);
+    assert_eq!(backup.expect_err("conflicts").causes.len(), 1);
 }
 
 #[test]

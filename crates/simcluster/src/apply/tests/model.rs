@@ -49,7 +49,7 @@ proptest::proptest! {
     #[test]
     fn forced_applies_follow_the_model(
         steps in proptest::collection::vec(
-            (proptest::sample::select(vec!["ann", "bob", "cat"]),
+            (proptest::sample::select(vec!["ann", "backup", "cat"]),
              proptest::collection::btree_map("[abc]", "[12]", 0..3)),
             1..8,
         )

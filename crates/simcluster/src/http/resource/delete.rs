@@ -39,7 +39,7 @@ impl Call<'_> {
         let (key, now) = (self.key(name), self.now());
         let user = &self.asked.user;
         let (deleted, warnings) =
-            self.skin.server.remove(&self.kind, &key, &options, user, now).await?;
+            self.state.server.remove(&self.kind, &key, &options, user, now).await?;
         let response = match deleted {
             Deleted::Object(object) => self.show(200, &self.served(object).await?),
             Deleted::Gone(object) => {
@@ -66,7 +66,7 @@ impl Call<'_> {
         let query = self.query();
         let now = self.now();
         let namespace = self.kind.namespaced.then_some(self.namespace.as_deref()).flatten();
-        let server = &self.skin.server;
+        let server = &self.state.server;
         let page = server.lock().list(&self.kind, namespace, &query)?;
         for object in &page.items {
             let (key, user) = (Key::of(self.kind.collection(), object), &self.asked.user);

@@ -30,7 +30,7 @@ impl Call<'_> {
         if !matches!(self.asked.method, Method::GET | Method::HEAD) {
             return Err(ApiError::method_not_allowed());
         }
-        let pod = self.skin.server.lock().get(&self.kind, &self.key(name))?;
+        let pod = self.state.server.lock().get(&self.kind, &self.key(name))?;
         let container = self.container(&pod, name)?;
         let Some(node) = pod["spec"]["nodeName"].as_str() else { return Ok(text(200, "")) };
         let mut asked: Vec<(&str, &str)> = self
@@ -57,7 +57,7 @@ impl Call<'_> {
         if !matches!(self.asked.method, Method::GET | Method::POST) {
             return Err(ApiError::method_not_allowed());
         }
-        let pod = self.skin.server.lock().get(&self.kind, &self.key(name))?;
+        let pod = self.state.server.lock().get(&self.kind, &self.key(name))?;
         if sub != "portforward" {
             self.container(&pod, name)?;
         }
@@ -99,7 +99,7 @@ impl Call<'_> {
             [] => String::new(),
         };
         let name = &scheme_and_port(name);
-        let found = self.skin.server.lock().get(&self.kind, &self.key(name))?;
+        let found = self.state.server.lock().get(&self.kind, &self.key(name))?;
         match self.kind.plural.as_str() {
             "nodes" => Err(ApiError::bad_request(no_host(name))),
             "services" => {

@@ -13,7 +13,7 @@ use http::{Method, header};
 
 use super::respond::{self, Include};
 use super::route::{self, Form, Resource};
-use super::{Asked, Skin, discovery};
+use super::{Asked, HttpState, discovery};
 use crate::error::ApiError;
 use crate::json::Value;
 use crate::kind::Kind;
@@ -26,14 +26,14 @@ use crate::server::write::Outcome;
 
 /// One request about a kind, with everything that was read from it.
 struct Call<'a> {
-    skin: &'a Skin,
+    state: &'a HttpState,
     asked: &'a Asked,
     kind: Arc<Kind>,
     namespace: Option<String>,
     form: Form,
 }
 
-impl Skin {
+impl HttpState {
     pub(crate) async fn resource(
         &self,
         resource: Resource,
@@ -78,7 +78,7 @@ impl Skin {
         }
         let form = route::negotiate(asked.header(header::ACCEPT), false)?;
         let warning = deprecated(&kind).map(str::to_owned);
-        let call = Call { skin: self, asked, kind, namespace, form };
+        let call = Call { state: self, asked, kind, namespace, form };
         let response = match (resource.name, resource.subresource) {
             (name, None) if resource.watch => call.old_watch(name),
             (_, Some(_)) if resource.watch => Err(ApiError::no_such_resource()),
@@ -122,7 +122,7 @@ impl Call<'_> {
     }
 
     fn now(&self) -> jiff::Timestamp {
-        (self.skin.clock)()
+        (self.state.clock)()
     }
 
     async fn collection(&self) -> Result<Response, ApiError> {
@@ -135,8 +135,8 @@ impl Call<'_> {
                     return self.watch(&query);
                 }
                 let namespace = self.kind.namespaced.then_some(self.namespace.as_deref()).flatten();
-                let mut page = self.skin.server.lock().list(&self.kind, namespace, &query)?;
-                page.items = self.skin.server.in_version(&self.kind, page.items).await?;
+                let mut page = self.state.server.lock().list(&self.kind, namespace, &query)?;
+                page.items = self.state.server.in_version(&self.kind, page.items).await?;
                 Ok(respond::list(&self.kind, &page, self.form, self.include(), self.now()))
             }
             Method::POST if !all_namespaces => self.create().await,
@@ -152,7 +152,7 @@ impl Call<'_> {
                  application/vnd.kubernetes.protobuf;stream=watch",
             ));
         }
-        self.skin.watch(&self.kind, self.namespace.clone(), query, self.form, self.include())
+        self.state.watch(&self.kind, self.namespace.clone(), query, self.form, self.include())
     }
 
     /// A watch by the path that clients used before `?watch=true`, of a collection or of one object.
@@ -177,7 +177,7 @@ impl Call<'_> {
             Method::GET => {
                 // `watch` means nothing here, as for the real server.
                 let object = {
-                    let inner = self.skin.server.lock();
+                    let inner = self.state.server.lock();
                     inner.reached(self.query().version()?)?;
                     inner.get(&self.kind, &self.key(name))?
                 };
@@ -204,9 +204,9 @@ impl Call<'_> {
             }
             "scale" if self.kind.scale.is_some() => self.scale(name).await,
             "eviction" if pods => self.evict(name).await,
-            "binding" if pods => self.skin.bind(self.asked, &self.key(name), true),
+            "binding" if pods => self.state.bind(self.asked, &self.key(name), true),
             "token" if self.kind.group.is_empty() && self.kind.plural == "serviceaccounts" => {
-                self.skin.token(self.asked, &self.kind, &self.key(name))
+                self.state.token(self.asked, &self.kind, &self.key(name))
             }
             "ephemeralcontainers" if pods => self.object(name, Part::Ephemeral).await,
             "resize" if pods => self.object(name, Part::Resize).await,
@@ -234,7 +234,7 @@ impl Call<'_> {
 
     /// An object in the version of the request.
     async fn served(&self, object: Object) -> Result<Object, ApiError> {
-        let converted = self.skin.server.in_version(&self.kind, vec![object.clone()]).await?;
+        let converted = self.state.server.in_version(&self.kind, vec![object.clone()]).await?;
         let object = converted.into_iter().next().unwrap_or(object);
         Ok(convert::served(&self.kind, &object))
     }

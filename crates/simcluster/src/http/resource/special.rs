@@ -11,7 +11,7 @@ use crate::http::respond;
 use crate::http::route::Form;
 use crate::http::route::Resource;
 use crate::http::typed;
-use crate::http::{Asked, Skin};
+use crate::http::{Asked, HttpState};
 use crate::kind::Kind;
 use crate::object::{self, Key, PODS};
 use crate::server::options::DeleteOptions;
@@ -23,7 +23,7 @@ impl Call<'_> {
     pub(super) async fn scale(&self, name: &str) -> Result<Response, ApiError> {
         let how = match self.asked.method {
             Method::GET => {
-                let object = self.skin.server.lock().get(&self.kind, &self.key(name))?;
+                let object = self.state.server.lock().get(&self.kind, &self.key(name))?;
                 let shown = self.served(object).await?;
                 let scale = scale::of(&self.kind, &shown)?;
                 if self.form == Form::Table {
@@ -39,7 +39,7 @@ impl Call<'_> {
         let options = self.write_options()?;
         let (key, now) = (self.key(name), self.now());
         let outcome = self
-            .skin
+            .state
             .server
             .submit(&self.kind, &options, now, |inner| {
                 inner.prepare_scale(&self.kind, &key, &how, &options, now)
@@ -57,14 +57,14 @@ impl Call<'_> {
         let body = typed::read(self.asked, "Eviction", true)?;
         let written = self.write_options()?;
         let kind = Kind::behind("policy", "v1", "Eviction");
-        decode::check_other(&self.skin.server.lock(), &kind, &body.value)?;
+        decode::check_other(&self.state.server.lock(), &kind, &body.value)?;
         let (mut body, told) = decode::read(&kind, &body, &written)?;
         let (key, now) = (self.key(name), self.now());
         meta::place(&kind, &mut body, &key.namespace)?;
         let mut options = DeleteOptions::read(&body["deleteOptions"]);
         options.dry_run |= written.dry_run;
         let warnings = self
-            .skin
+            .state
             .server
             .judge(|_| {
                 Some(Subject {
@@ -75,13 +75,13 @@ impl Call<'_> {
                 })
             })
             .await?;
-        self.skin.server.write(|inner| inner.evict(&key, &body, &options, now))?;
+        self.state.server.write(|inner| inner.evict(&key, &body, &options, now))?;
         let warnings = [told, warnings].concat();
         Ok(respond::with_warnings(respond::json(201, &eviction::accepted()), &warnings))
     }
 }
 
-impl Skin {
+impl HttpState {
     /// `/bindings`, as `pods/NAME/binding` was once called.
     pub(super) fn binding(&self, place: &Resource, asked: &Asked) -> Result<Response, ApiError> {
         let namespace = place.namespace.as_deref().unwrap_or_default();

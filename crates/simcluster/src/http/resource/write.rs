@@ -25,7 +25,7 @@ impl Call<'_> {
             return Err(typed::unrecognized(self.asked, &kind.kind, &why));
         }
         {
-            let inner = self.skin.server.lock();
+            let inner = self.state.server.lock();
             decode::check_kind(kind, &body.value, |api_version, kind| {
                 inner.registry.by_kind(api_version, kind).is_some()
             })?;
@@ -47,7 +47,7 @@ impl Call<'_> {
         let now = self.now();
         let namespace = self.namespace.as_deref().unwrap_or_default();
         let mut outcome = self
-            .skin
+            .state
             .server
             .submit(&self.kind, &options, now, |inner| {
                 let attempt =
@@ -65,7 +65,7 @@ impl Call<'_> {
         let (object, warnings) = self.read_body(&options)?;
         let key = self.key(name);
         let mut outcome = self
-            .skin
+            .state
             .server
             .submit(&self.kind, &options, self.now(), |inner| {
                 let attempt =
@@ -96,7 +96,7 @@ impl Call<'_> {
         let options = self.write_options()?;
         let (key, now) = (self.key(name), self.now());
         let outcome = self
-            .skin
+            .state
             .server
             .submit(&self.kind, &options, now, |inner| {
                 let attempt = inner.prepare_patch(&self.kind, &key, part, &patch, &options, now)?;

@@ -1,5 +1,4 @@
-//! A diary of Pods: every change of every Pod in order, as a watch tells it, so that what happens
-//! between two looks is seen too.
+//! Records every change of every Pod from a watch, so that nothing between two polls is missed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,7 +26,7 @@ struct Entry {
 }
 
 /// Watches from its making until it is dropped.
-pub(crate) struct Diary {
+pub(crate) struct PodHistory {
     env: Env,
     /// Path and query of the Pods.
     path: String,
@@ -38,7 +37,7 @@ pub(crate) struct Diary {
     task: JoinHandle<()>,
 }
 
-impl Drop for Diary {
+impl Drop for PodHistory {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -71,7 +70,7 @@ pub(crate) struct Pages {
     listed: usize,
 }
 
-impl Diary {
+impl PodHistory {
     /// Begins with the Pods that match `selector` now.
     pub(crate) async fn begin(env: &Env, selector: &str) -> Result<Self, Failure> {
         let path = format!("{}?labelSelector={selector}", env.path(PODS, ""));
