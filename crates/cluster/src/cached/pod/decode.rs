@@ -1,4 +1,6 @@
-//! Cached Pods, decoded straight into the engine's type so that a full Pod is never stored.
+//! Reads readiness, restarts and failures from a Pod's JSON.
+
+use std::collections::BTreeMap;
 
 use api::bedrock::version::image_version;
 use engine::front::batch_release::PodMarks;
@@ -6,59 +8,13 @@ use engine::world::{Pod, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
 
-use super::meta::{Owner, null_is_empty};
+use super::CachedPod;
+use crate::cached::meta::{Owner, null_is_empty};
 use crate::key::Key;
-use crate::watch::{Source, Watched};
-
-/// A Pod and its controller.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-#[serde(from = "Raw")]
-pub struct CachedPod {
-    /// Its namespace and name.
-    pub key: Key,
-    /// The controller owner reference, if any.
-    pub owner: Option<Owner>,
-    /// The Pod as the engine sees it.
-    pub pod: Pod,
-    /// Its batch release labels.
-    pub marks: PodMarks,
-    /// Its annotation `controller.kubernetes.io/pod-deletion-cost`.
-    pub cost: Option<i32>,
-    /// The `controller-revision-hash` label of a Deployment's Pod. OpenKruise sets it, but it is
-    /// not that Pod's revision.
-    pub aliases: String,
-    /// Its address in the other IP family, in a dual-stack cluster.
-    pub second_ip: Option<Box<str>>,
-    /// The address of its node.
-    pub host_ip: Option<Box<str>>,
-}
-
-impl CachedPod {
-    /// The API endpoint to list and watch.
-    pub const SOURCE: Source = Source::of("pods", &["/api/v1"]);
-}
-
-impl Watched for CachedPod {
-    fn resource_version(&self) -> &str {
-        &self.pod.resource_version
-    }
-}
-
-impl CachedPod {
-    /// Whether `other` is equal in every field that affects a decision.
-    pub fn is_equivalent(&self, other: &Self) -> bool {
-        let same_version =
-            Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
-        (&self.owner, &self.marks, self.cost, &self.aliases)
-            == (&other.owner, &other.marks, other.cost, &other.aliases)
-            && (&self.second_ip, &self.host_ip) == (&other.second_ip, &other.host_ip)
-            && same_version == other.pod
-    }
-}
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-struct Raw {
+pub(super) struct Raw {
     metadata: RawMeta,
     spec: RawSpec,
     status: RawStatus,
@@ -113,6 +69,9 @@ struct RawAnnotations {
 #[serde(rename_all = "camelCase")]
 struct RawInPlace {
     update_timestamp: Timestamp,
+    /// The containers that the update replaces, as they were before it.
+    #[serde(default, deserialize_with = "null_is_empty")]
+    last_container_statuses: BTreeMap<String, RawContainerStatus>,
 }
 
 #[derive(Default, Deserialize)]
@@ -125,6 +84,7 @@ struct RawSpec {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct RawContainer {
+    name: String,
     image: String,
 }
 
@@ -168,6 +128,9 @@ struct RawCondition {
 #[serde(default, rename_all = "camelCase")]
 struct RawContainerStatus {
     name: String,
+    image: String,
+    #[serde(rename = "imageID")]
+    image_id: String,
     ready: bool,
     restart_count: u32,
     state: RawState,
@@ -267,9 +230,30 @@ impl Raw {
         // During Kruise's in-place update, Ready may still describe the old containers.
         let in_place = match self.condition("InPlaceUpdateReady") {
             Some(condition) => is_true(&condition).then_some(condition.last_transition_time)?,
+            None if self.awaits_new_image() => return None,
             None => None,
         };
         Some(since.max(in_place).unwrap_or_default())
+    }
+
+    /// Kruise's record of its last in-place update.
+    fn in_place(&self) -> Option<RawInPlace> {
+        serde_json::from_str(&self.metadata.annotations.in_place).ok()
+    }
+
+    /// Whether Kruise has changed a container's image and the kubelet has yet to restart it. A Pod without the
+    /// readiness gate stays Ready until then, although it already has the new revision.
+    fn awaits_new_image(&self) -> bool {
+        let Some(update) = self.in_place() else { return false };
+        self.status.container_statuses.iter().any(|status| {
+            let before = update.last_container_statuses.get(&status.name);
+            let spec = self.spec.containers.iter().find(|it| it.name == status.name);
+            let started = status.state.running.as_ref().and_then(|it| it.started_at);
+            // The ID alone is not enough: two tags can name one image.
+            before.is_some_and(|it| it.image_id == status.image_id)
+                && spec.is_some_and(|it| it.image != status.image)
+                && started < Some(update.update_timestamp)
+        })
     }
 
     /// The latest exit of a container that should keep running.
@@ -297,11 +281,7 @@ impl Raw {
     /// Whether a container that ran between these times predates Kruise's last in-place update. Such an
     /// update kills the container and raises `restartCount`, just as a crash does.
     fn replaced_in_place(&self, started: Option<Timestamp>, finished: Option<Timestamp>) -> bool {
-        let Ok(RawInPlace { update_timestamp }) =
-            serde_json::from_str(&self.metadata.annotations.in_place)
-        else {
-            return false;
-        };
+        let Some(RawInPlace { update_timestamp, .. }) = self.in_place() else { return false };
         if let Some(started) = started {
             return started < update_timestamp;
         }
@@ -378,91 +358,4 @@ impl RawContainerStatus {
 
 fn trouble(reason: &str, message: &str) -> Trouble {
     Trouble { reason: reason.to_owned(), message: message.to_owned() }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    fn at(second: i64) -> Timestamp {
-        Timestamp::from_second(1_800_000_000 + second).unwrap()
-    }
-
-    fn decode(annotations: &Value, status: &Value) -> Pod {
-        let pod = json!({"metadata": {"annotations": annotations}, "status": status});
-        serde_json::from_value::<CachedPod>(pod).unwrap().pod
-    }
-
-    fn restarted(started: Option<i64>, finished: i64) -> Value {
-        let exit =
-            json!({"exitCode": 143, "startedAt": started.map(at), "finishedAt": at(finished)});
-        let state = json!({"running": {"startedAt": at(finished + 1)}});
-        json!({"restartCount": 2, "state": state, "lastState": {"terminated": exit}})
-    }
-
-    #[test]
-    fn the_ip_address_is_kept() {
-        assert_eq!(
-            decode(&json!({}), &json!({"podIP": "10.0.0.7"})).ip.as_deref(),
-            Some("10.0.0.7")
-        );
-        assert_eq!(decode(&json!({}), &json!({})).ip, None);
-    }
-
-    #[test]
-    fn restarts_of_containers_and_sidecars_count_but_not_those_of_a_completed_init_container() {
-        let restart = |list: &str, container: &Value| {
-            decode(&json!({}), &json!({list: [container]})).restart.map(|it| it.at)
-        };
-        let mut container = restarted(Some(1), 5);
-        assert_eq!(restart("containerStatuses", &container), Some(at(5)));
-        assert_eq!(restart("initContainerStatuses", &container), Some(at(5)));
-        container["lastState"] = json!({});
-        assert_eq!(restart("containerStatuses", &container), Some(at(6)));
-        container["restartCount"] = json!(0);
-        assert_eq!(restart("containerStatuses", &container), None);
-        let mut init = restarted(Some(1), 5);
-        init["state"] = json!({"terminated": {"exitCode": 0, "finishedAt": at(9)}});
-        assert_eq!(restart("initContainerStatuses", &init), None);
-    }
-
-    #[test]
-    fn an_in_place_update_is_no_crash_but_an_exit_after_it_is() {
-        let state = json!({"updateTimestamp": at(10)}).to_string();
-        let annotations = json!({"apps.kruise.io/inplace-update-state": state});
-        let gate =
-            json!({"type": "InPlaceUpdateReady", "status": "True", "lastTransitionTime": at(15)});
-        for (started, finished, crash) in
-            [(Some(1), 12, false), (None, 12, false), (Some(13), 14, true), (None, 20, true)]
-        {
-            let status =
-                json!({"conditions": [gate], "containerStatuses": [restarted(started, finished)]});
-            let pod = decode(&annotations, &status);
-            assert_eq!((pod.restart.is_some(), pod.trouble.is_some()), (crash, crash), "{status}");
-        }
-    }
-
-    #[test]
-    fn a_pod_that_is_updated_in_place_is_ready_when_kruise_says_so_too() {
-        fn check(in_place: Option<(&str, &str)>, expect: Option<&str>) {
-            let at = |time: &str| format!("2026-01-01T00:00:{time}Z");
-            let mut conditions =
-                vec![json!({"type": "Ready", "status": "True", "lastTransitionTime": at("05")})];
-            conditions.extend(in_place.map(|(status, time)| {
-                json!({"type": "InPlaceUpdateReady", "status": status, "lastTransitionTime": at(time)})
-            }));
-            let pod: Value =
-                json!({"metadata": {"name": "shop-x"}, "status": {"conditions": conditions}});
-            let seen: CachedPod = serde_json::from_value(pod).unwrap();
-            let expect: Option<Timestamp> = expect.map(|time| at(time).parse().unwrap());
-            assert_eq!(seen.pod.ready_since, expect, "{in_place:?}");
-        }
-        check(None, Some("05"));
-        check(Some(("True", "01")), Some("05"));
-        // The kubelet has not updated Ready yet.
-        check(Some(("False", "09")), None);
-        check(Some(("True", "09")), Some("09"));
-    }
 }

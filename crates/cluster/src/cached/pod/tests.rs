@@ -1,0 +1,109 @@
+//! Decoding of restarts and in-place updates.
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use super::*;
+
+fn at(second: i64) -> Timestamp {
+    Timestamp::from_second(1_800_000_000 + second).unwrap()
+}
+
+fn decode(annotations: &Value, status: &Value) -> Pod {
+    let pod = json!({"metadata": {"annotations": annotations}, "status": status});
+    serde_json::from_value::<CachedPod>(pod).unwrap().pod
+}
+
+fn restarted(started: Option<i64>, finished: i64) -> Value {
+    let exit = json!({"exitCode": 143, "startedAt": started.map(at), "finishedAt": at(finished)});
+    let state = json!({"running": {"startedAt": at(finished + 1)}});
+    json!({"restartCount": 2, "state": state, "lastState": {"terminated": exit}})
+}
+
+#[test]
+fn the_ip_address_is_kept() {
+    assert_eq!(decode(&json!({}), &json!({"podIP": "10.0.0.7"})).ip.as_deref(), Some("10.0.0.7"));
+    assert_eq!(decode(&json!({}), &json!({})).ip, None);
+}
+
+#[test]
+fn restarts_of_containers_and_sidecars_count_but_not_those_of_a_completed_init_container() {
+    let restart = |list: &str, container: &Value| {
+        decode(&json!({}), &json!({list: [container]})).restart.map(|it| it.at)
+    };
+    let mut container = restarted(Some(1), 5);
+    assert_eq!(restart("containerStatuses", &container), Some(at(5)));
+    assert_eq!(restart("initContainerStatuses", &container), Some(at(5)));
+    container["lastState"] = json!({});
+    assert_eq!(restart("containerStatuses", &container), Some(at(6)));
+    container["restartCount"] = json!(0);
+    assert_eq!(restart("containerStatuses", &container), None);
+    let mut init = restarted(Some(1), 5);
+    init["state"] = json!({"terminated": {"exitCode": 0, "finishedAt": at(9)}});
+    assert_eq!(restart("initContainerStatuses", &init), None);
+}
+
+#[test]
+fn an_in_place_update_is_no_crash_but_an_exit_after_it_is() {
+    let state = json!({"updateTimestamp": at(10)}).to_string();
+    let annotations = json!({"apps.kruise.io/inplace-update-state": state});
+    let gate =
+        json!({"type": "InPlaceUpdateReady", "status": "True", "lastTransitionTime": at(15)});
+    for (started, finished, crash) in
+        [(Some(1), 12, false), (None, 12, false), (Some(13), 14, true), (None, 20, true)]
+    {
+        let status =
+            json!({"conditions": [gate], "containerStatuses": [restarted(started, finished)]});
+        let pod = decode(&annotations, &status);
+        assert_eq!((pod.restart.is_some(), pod.trouble.is_some()), (crash, crash), "{status}");
+    }
+}
+
+#[test]
+fn without_the_readiness_gate_an_in_place_update_is_ready_once_the_new_image_runs() {
+    let state =
+        json!({"updateTimestamp": at(10), "lastContainerStatuses": {"app": {"imageID": "old"}}});
+    for (case, image, id, started, ready) in [
+        ("the kubelet has not noticed", "app:v1", "old", 1, false),
+        ("restarted", "app:v2", "new", 12, true),
+        ("the node's clock is behind", "registry.example/app:v2", "new", 8, true),
+        ("another tag of the same image", "app:v1", "old", 12, true),
+        ("reverted before the kubelet noticed", "app:v2", "old", 1, true),
+    ] {
+        let pod = json!({
+            "metadata": {"annotations": {"apps.kruise.io/inplace-update-state": state.to_string()}},
+            "spec": {"containers": [{"name": "proxy", "image": "proxy"}, {"name": "app", "image": "app:v2"}]},
+            "status": {
+                "conditions": [{"type": "Ready", "status": "True"}],
+                "containerStatuses": [
+                    {"name": "app", "image": image, "imageID": id, "state": {"running": {"startedAt": at(started)}}},
+                    {"name": "proxy", "image": "proxy:latest", "state": {"running": {"startedAt": at(1)}}},
+                ],
+            },
+        });
+        let cached: CachedPod = serde_json::from_value(pod).unwrap();
+        assert_eq!(cached.pod.ready_since.is_some(), ready, "{case}");
+    }
+}
+
+#[test]
+fn a_pod_that_is_updated_in_place_is_ready_when_kruise_says_so_too() {
+    fn check(in_place: Option<(&str, &str)>, expect: Option<&str>) {
+        let at = |time: &str| format!("2026-01-01T00:00:{time}Z");
+        let mut conditions =
+            vec![json!({"type": "Ready", "status": "True", "lastTransitionTime": at("05")})];
+        conditions.extend(in_place.map(|(status, time)| {
+            json!({"type": "InPlaceUpdateReady", "status": status, "lastTransitionTime": at(time)})
+        }));
+        let pod: Value =
+            json!({"metadata": {"name": "shop-x"}, "status": {"conditions": conditions}});
+        let seen: CachedPod = serde_json::from_value(pod).unwrap();
+        let expect: Option<Timestamp> = expect.map(|time| at(time).parse().unwrap());
+        assert_eq!(seen.pod.ready_since, expect, "{in_place:?}");
+    }
+    check(None, Some("05"));
+    check(Some(("True", "01")), Some("05"));
+    // The kubelet has not updated Ready yet.
+    check(Some(("False", "09")), None);
+    check(Some(("True", "09")), Some("09"));
+}
