@@ -3,9 +3,8 @@
 //! An object is validated in the API version of the request, so that messages name the fields that
 //! the user wrote.
 
-use api::batches::{ValidationContext, ValidationOptions, validate};
+use api::batches::{ValidationContext, validate};
 use api::slack::CHANNEL;
-use api::{Finding, Severity};
 use serde_json::Value;
 
 use super::answer::{ReviewResult, denial, is_subresource, words};
@@ -25,7 +24,9 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     }
     let namespace = request["namespace"].as_str().unwrap_or_default();
     let others = cluster::workload::claims(&admission.triggers.caches, namespace);
-    let findings = found(object, old, &others, admission.rules);
+    let before = old.is_object().then_some(old);
+    let context = ValidationContext { before, others: &others, rules: admission.rules };
+    let findings = validate(object, &context);
     let kind = object["kind"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     if let Some(message) = denial(kind, name, &findings) {
@@ -46,24 +47,4 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         warnings.push(format!("only the {kind} itself was checked: the operator has just started"));
     }
     ReviewResult::warned(warnings)
-}
-
-fn found(
-    object: &Value,
-    old: &Value,
-    others: &[api::batches::WorkloadClaim],
-    rules: ValidationOptions,
-) -> Vec<Finding> {
-    let before = old.is_object().then_some(old);
-    let mut findings = validate(object, &ValidationContext { before, others, rules });
-    // Two Rollouts for one workload may have been created while the webhook was down. Allow
-    // disabling one to resolve the conflict.
-    let disabled = object["spec"]["disabled"] == true;
-    for finding in &mut findings {
-        if disabled && before.is_some() && finding.message.starts_with("This rollout conflict with")
-        {
-            finding.severity = Severity::Warning;
-        }
-    }
-    findings
 }

@@ -141,7 +141,10 @@ fn conflict(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Find
             && other.workload.is_same_workload(&workload)
     });
     if let Some(other) = other {
-        out.push(Finding::error(
+        // Both may have been created while the webhook was down. Disabling one resolves the conflict.
+        let disabling = context.before.is_some() && view.root["spec"]["disabled"] == true;
+        let finding = if disabling { Finding::warning } else { Finding::error };
+        out.push(finding(
             view.workload_path(),
             format!(
                 "This rollout conflict with Rollout({}/{}), one workload only have less than one \

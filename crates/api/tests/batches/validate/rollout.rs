@@ -134,6 +134,18 @@ fn what_nobody_can_mean_is_refused() {
 }
 
 #[test]
+fn a_conflicting_rollout_can_be_disabled_but_not_created() {
+    let others = [WorkloadClaim::of(&with(beta(), "/metadata/name", json!("other"))).unwrap()];
+    let (enabled, disabled) = (beta(), with(beta(), "/spec/disabled", json!(true)));
+    for (before, after, errors) in
+        [(Some(&enabled), &disabled, 0), (Some(&disabled), &enabled, 1), (None, &disabled, 1)]
+    {
+        let context = ValidationContext { before, others: &others, ..ValidationContext::default() };
+        assert_eq!(said(after, &context, Severity::Error).len(), errors);
+    }
+}
+
+#[test]
 fn one_workload_has_one_rollout() {
     let mine = with(beta(), "/metadata/namespace", json!("shop"));
     let claim = |namespace: &str, name: &str, api_version: &str, workload: &str| {
