@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sqlx::any::AnyPoolOptions;
-use sqlx::{Any, AnyPool, Executor, Transaction};
+use sqlx::{Any, AnyConnection, AnyPool, Connection, Executor, Transaction};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::{ErrorCode, Problem};
@@ -57,7 +57,16 @@ impl Database {
         let remedy = "Give the path of an SQLite file, or a postgres:// URL.";
         let mut lock = None;
         let pool = if postgres {
-            options.connect(location).await
+            match options.connect(location).await {
+                Err(sqlx::Error::PoolTimedOut) => {
+                    let seconds = TIMEOUT.as_secs();
+                    return Err(cannot_open(format!(
+                        "PostgreSQL accepted no connection in {seconds} s"
+                    ))
+                    .with_remedy("Check that it is running, and the URL's host and port."));
+                }
+                connected => connected,
+            }
         } else if let Some((scheme, _)) = location.split_once("://") {
             return Err(cannot_open(format!("{scheme}:// is not supported")).with_remedy(remedy));
         } else if location.is_empty() {
@@ -75,7 +84,17 @@ impl Database {
                     Box::pin(async move { connection.execute(pragmas).await.map(drop) })
                 },
             );
-            options.connect(&format!("sqlite:{}?mode=rwc", verbs::session::escaped(location))).await
+            let url = format!("sqlite:{}?mode=rwc", verbs::session::escaped(location));
+            // The pool retries a failing `after_connect`, and then reports only that it timed out.
+            let probe = async {
+                let mut connection = AnyConnection::connect(&url).await?;
+                connection.execute(pragmas).await?;
+                connection.close().await
+            };
+            probe
+                .await
+                .map_err(|error| cannot_open(format!("{location}: {error}")).with_remedy(remedy))?;
+            options.connect(&url).await
         };
         let database =
             Self { pool: pool.map_err(cannot_open)?, postgres, writer: Arc::default(), lock };

@@ -155,6 +155,24 @@ async fn an_empty_location_is_refused() {
 }
 
 #[tokio::test]
+async fn a_file_that_is_no_database_is_named_and_left_alone() {
+    let file = TestDatabase::sqlite();
+    std::fs::write(&file.location, "clusters: []\n").unwrap();
+    let problem = Database::open(&file.location).await.err().unwrap();
+    assert!(problem.detail.contains(&file.location), "{problem}");
+    assert!(problem.detail.contains("not a database"), "{problem}");
+    assert_eq!(std::fs::read_to_string(&file.location).unwrap(), "clusters: []\n");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_postgres_is_reported_without_the_password() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("postgres://sluice:hidden@{}/sluice", silent.local_addr().unwrap());
+    let problem = Database::open(&url).await.err().unwrap().to_string();
+    assert!(problem.contains("accepted no connection") && !problem.contains("hidden"), "{problem}");
+}
+
+#[tokio::test]
 async fn a_second_server_on_an_sqlite_file_is_refused() {
     let file = TestDatabase::sqlite();
     let _first = Database::open(&file.location).await.unwrap();
