@@ -9,9 +9,11 @@ use http::uri::{Authority, Uri};
 use super::extract::header_text;
 use crate::{ErrorCode, Problem, ReleaseSettings};
 
-pub(super) fn allowed_hosts(settings: &ReleaseSettings, mut hosts: Vec<String>) -> Arc<[String]> {
-    let urls = settings.callback_url.iter().chain([&settings.public_url]);
-    hosts.extend(urls.filter_map(|url| Some(url.parse::<Uri>().ok()?.host()?.to_owned())));
+pub(super) fn allowed_hosts(settings: &ReleaseSettings, extra: &[String]) -> Arc<[String]> {
+    // Only the name counts, also where `extra` has a port or a whole URL.
+    let urls = settings.callback_url.iter().chain([&settings.public_url]).chain(extra);
+    let mut hosts: Vec<String> =
+        urls.filter_map(|url| Some(url.trim().parse::<Uri>().ok()?.host()?.to_owned())).collect();
     hosts.extend(["localhost", "127.0.0.1", "[::1]"].map(String::from));
     hosts.into()
 }

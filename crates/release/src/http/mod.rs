@@ -60,7 +60,7 @@ impl Server {
     pub fn new(releases: Releases) -> Self {
         Self {
             access: Arc::new(Access::open(releases.clone())),
-            hosts: guard::allowed_hosts(releases.settings(), Vec::new()),
+            hosts: guard::allowed_hosts(releases.settings(), &[]),
             metrics: Arc::default(),
             refusals: Arc::default(),
             stopping: watch::Sender::new(false),
@@ -79,7 +79,7 @@ impl Server {
     ) -> Result<Self, String> {
         Ok(Self {
             access: Arc::new(Access::new(releases.clone(), settings.access, client)?),
-            hosts: guard::allowed_hosts(releases.settings(), settings.allowed_hosts),
+            hosts: guard::allowed_hosts(releases.settings(), &settings.allowed_hosts),
             ..Self::new(releases)
         })
     }

@@ -106,7 +106,8 @@ impl TestApi {
         });
         let access = serde_json::from_value(access).unwrap();
         let provider = Provider::new(rig.releases.now());
-        let settings = ServerSettings { access, allowed_hosts: Vec::new() };
+        let hosts = ["name.example", "port.example:8443", " https://url.example/"];
+        let settings = ServerSettings { access, allowed_hosts: hosts.map(String::from).into() };
         let server =
             Server::with(rig.releases.clone(), settings.clone(), &provider.client()).unwrap();
         let client = outbound::Client::over(server.router());

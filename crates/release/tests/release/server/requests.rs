@@ -52,6 +52,9 @@ async fn foreign_sites_and_host_names_are_refused_and_audited() {
         (("sec-fetch-site", "same-origin"), "NotFound"),
         (("origin", URL), "NotFound"),
         (("host", "[::1]:8088"), "NotFound"),
+        (("host", "name.example"), "NotFound"),
+        (("host", "port.example:8443"), "NotFound"),
+        (("host", "url.example"), "NotFound"),
     ] {
         let write = api.send(&secret("admin"), "POST /v1/releases/1/pause", &[header], "").await;
         assert_eq!((write.text("code"), api.audited(&write).await.len()), (code, 1), "{header:?}");
