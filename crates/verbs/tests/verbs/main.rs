@@ -1,5 +1,5 @@
 //! The library against a fake API server. The verbs' messages are tested with the commands, in `cli`; their
-//! effect on a running operator in `tests/scenarios/tests/webhooks`.
+//! effect on a running operator in `tests/scenarios/tests/embedded/webhooks`.
 
 mod adopt;
 mod find;
