@@ -11,7 +11,8 @@ minor=${minor%%.*}
 # Clients stumble over a server without a version.
 package=k8s.io/component-base/version
 mkdir -p "$out"
-go build -v -mod=readonly -buildvcs=false -o "$out/controlplane" -ldflags "-s -w \
+# The compiler spends much of its time collecting garbage.
+GOGC=400 go build -v -mod=readonly -buildvcs=false -o "$out/controlplane" -ldflags "-s -w \
   -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=$minor \
   -X $package.gitTreeState=clean" .
 ln -f "$out/controlplane" "$out/kubectl"

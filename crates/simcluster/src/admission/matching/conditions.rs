@@ -1,6 +1,9 @@
 //! `matchConditions`, in CEL: of those writes that its rules and selectors name, the ones that a webhook wants
 //! to hear of.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
 use kube_cel::KubeCelExt;
 use kube_cel::cel::objects::Key;
 use kube_cel::cel::{Context, Program, Value as Cel};
@@ -34,7 +37,7 @@ pub(super) fn hold(hook: &Value, subject: &Subject) -> bool {
 
 /// Whether a condition holds; `None` where that cannot be told.
 fn tell(condition: &Value, object: &Value, old: &Value, request: &Value) -> Option<bool> {
-    let program = Program::compile(condition["expression"].as_str()?).ok()?;
+    let program = compiled(condition["expression"].as_str()?)?;
     let mut context = Context::default().with_all();
     for (name, value) in [("object", object), ("oldObject", old), ("request", request)] {
         context.add_variable_from_value(name, cel(value));
@@ -43,6 +46,14 @@ fn tell(condition: &Value, object: &Value, old: &Value, request: &Value) -> Opti
         Ok(Cel::Bool(holds)) => Some(holds),
         _ => None,
     }
+}
+
+/// Parsing costs far more than evaluating, and the same few expressions apply to every write.
+fn compiled(expression: &str) -> Option<Arc<Program>> {
+    static PROGRAMS: Mutex<BTreeMap<String, Option<Arc<Program>>>> = Mutex::new(BTreeMap::new());
+    let mut programs = PROGRAMS.lock().unwrap_or_else(PoisonError::into_inner);
+    let compile = || Program::compile(expression).ok().map(Arc::new);
+    programs.entry(expression.to_owned()).or_insert_with(compile).clone()
 }
 
 /// Keys as they stand: those of a schema's fields would be escaped, and nothing is known of a schema here.
