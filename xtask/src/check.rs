@@ -1,72 +1,34 @@
-//! `cargo xtask test`: every stage in turn, the first failure ends it.
+//! `cargo xtask test`: its stages, its flags and its summary.
 
-use crate::run::{Ending, Run};
-use crate::stage::{Outcome, Output};
-use crate::{differential, floors, go, interrupt, real, stage, suite, workspace};
+use crate::command::{self, Output};
+use crate::run::{self, Run};
+use crate::stage::{self, Stage};
+use crate::{differential, floors, go, guard, interrupt, real, suite, workspace};
 use anyhow::{Context, bail};
 use std::process::ExitCode;
 
-/// What a stage does: cargo with arguments, a check of this program, or something of its own.
-enum Work {
-    Cargo(&'static [&'static str]),
-    Own(fn() -> anyhow::Result<()>),
-    With(fn(&mut Run) -> Result<Ending, String>),
-}
-
-/// The test that plays `kubectl` on the embedded cluster, in real time. It belongs to 'differential'.
-const SESSIONS: &str = "the_embedded_cluster_says_what_the_real_one_says";
-
-/// Cheap ones first, so that a slip shows in seconds.
-const STAGES: &[(&str, Work)] = &[
-    ("format", Work::Cargo(&["fmt", "--all", "--", "--check", "--color", "never"])),
-    ("floors", Work::Own(floors::check)),
-    (
-        "clippy",
-        Work::Cargo(&[
-            "clippy",
-            "--workspace",
-            "--all-targets",
-            "--locked",
-            "--",
-            "--deny",
-            "warnings",
-        ]),
-    ),
-    ("build", Work::With(build)),
-    (
-        "tests",
-        Work::Cargo(&[
-            "test",
-            "--workspace",
-            "--lib",
-            "--bins",
-            "--tests",
-            "--locked",
-            "--",
-            "--skip",
-            SESSIONS,
-        ]),
-    ),
-    ("doc tests", Work::Cargo(&["test", "--workspace", "--doc", "--locked"])),
-    ("go", Work::With(go::own_tests)),
-    ("facts", Work::With(go::facts)),
-    ("real", Work::With(real::stage)),
-    ("faults", Work::With(suite::faults)),
-    ("packaging", Work::With(suite::packaging)),
-    ("oldest", Work::With(real::oldest)),
-    ("differential", Work::With(differential::stage)),
+/// Cheap stages come first, so that a slip shows in seconds.
+const STAGES: &[Stage] = &[
+    Stage::new("format", |_| cargo("fmt --all -- --check --color never")),
+    Stage::new("floors", |_| floors::check()),
+    Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
+    Stage::new("clippy", |_| cargo("clippy --workspace --all-targets --locked -- --deny warnings")),
+    Stage::new("build", |run| run.binaries().map(drop)),
+    Stage::new("tests in virtual time", suite::virtual_time).in_background(),
+    Stage::new("doc tests", suite::docs),
+    // Waits for the control plane's build, which would slow down the tests that have real deadlines.
+    Stage::new("go", go::own_tests),
+    Stage::new("facts", go::facts).in_background(),
+    Stage::new("tests in real time", suite::real_time),
+    Stage::new("faults", suite::faults),
+    Stage::new("packaging", suite::packaging),
+    Stage::new("real", real::stage),
+    Stage::new("oldest", real::oldest),
+    Stage::new("differential", differential::stage),
 ];
 
-/// Those that begin with a program in Go, which is built beside whatever comes first.
-const ON_CONTROL_PLANE: &[&str] =
-    &["build", "go", "facts", "real", "faults", "packaging", "oldest", "differential"];
-
-/// Everything is built before anything is run, so that tests have the machine to themselves.
-fn build(run: &mut Run) -> Result<Ending, String> {
-    run.built()?;
-    // Why there may be none is told where it is wanted.
-    let _ = run.control_plane()?;
-    Ok(Ending::Passed)
+fn cargo(arguments: &str) -> anyhow::Result<()> {
+    command::run(command::cargo().args(arguments.split(' ')), Output::Captured)?.check().map(drop)
 }
 
 /// Which stages run.
@@ -79,7 +41,7 @@ struct Choice<'a> {
 }
 
 impl<'a> Choice<'a> {
-    /// By the flags of the command: `--skip` and `--only`, each with the beginning of a name.
+    /// Parses the flags. `--skip` and `--only` take a prefix of a stage's name.
     fn read(flags: &[&'a str]) -> anyhow::Result<Self> {
         let mut choice = Self::default();
         let mut rest = flags;
@@ -94,8 +56,8 @@ impl<'a> Choice<'a> {
                 bail!("test takes --skip STAGE, --only STAGE, --faults and --all, not {flag:?}");
             };
             rest = after;
-            if !STAGES.iter().any(|(stage, _)| stage.starts_with(name)) {
-                let names: Vec<&str> = STAGES.iter().map(|(stage, _)| *stage).collect();
+            if !STAGES.iter().any(|stage| stage.name.starts_with(name)) {
+                let names: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
                 bail!("no stage begins with {name:?}; there are: {}", names.join(", "));
             }
             if *flag == "--skip" {
@@ -118,80 +80,46 @@ impl<'a> Choice<'a> {
     }
 }
 
-/// Runs the stages that the flags leave.
-pub(crate) fn chosen(flags: &[&str]) -> anyhow::Result<ExitCode> {
+/// Runs the chosen stages. The last line is always `N passed, N failed`. A failure outside any test, such as a
+/// compile error, counts as one.
+pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     let choice = Choice::read(flags)?;
     interrupt::listen()?;
-    let digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
-    let mut run = Run::new(choice.all_faults, choice.forces("differential"), digest);
+    let mut run = Run::default();
     run.all = choice.all;
-    let code = stages(&choice, &mut run);
-    run.stop();
-    let Run { tally, .. } = run;
+    run.all_faults = choice.all_faults;
+    run.force_differential = choice.forces("differential");
+    run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
+
+    let started = command::now();
+    let (chosen, others): (Vec<_>, Vec<_>) = STAGES.iter().partition(|it| choice.runs(it.name));
+    let result = stage::run_all(&chosen, &run, guard::stop_all);
+    let mut tally = *run.tally();
+    match result {
+        Ok(skipped) => {
+            if !others.is_empty() {
+                let names: Vec<&str> = others.iter().map(|stage| stage.name).collect();
+                println!("not selected: {}", names.join(", "));
+            }
+            for line in &skipped {
+                println!("skipped {line}");
+            }
+            let (passed, all) = (chosen.len() - skipped.len(), STAGES.len());
+            println!("{passed} of {all} stages passed after {}", command::elapsed(started));
+        }
+        Err(error) => {
+            if interrupt::code().is_none() {
+                println!("{error:#}\n{error} after {}", command::elapsed(started));
+            }
+            tally.failed = tally.failed.max(1);
+        }
+    }
+    let logs = run::logs();
+    if std::fs::remove_dir(&logs).is_err() && logs.is_dir() {
+        println!("logs and cluster state are in {}", logs.display());
+    }
     println!("{} passed, {} failed", tally.passed, tally.failed);
-    Ok(interrupt::code().unwrap_or(code))
-}
-
-/// Runs them. The last line printed after this is `N passed, N failed`, alone; a stage that fails
-/// without a failed test (a format slip, a crate that doesn't compile) counts as one failure. A stage
-/// that is left out counts nothing, and is named at the end.
-fn stages(choice: &Choice<'_>, run: &mut Run) -> ExitCode {
-    let begun = stage::watch();
-    let (mut asked, mut missing) = (Vec::new(), Vec::new());
-    if ON_CONTROL_PLANE.iter().any(|stage| choice.runs(stage)) {
-        run.build_control_plane();
-    }
-    for (number, (name, work)) in STAGES.iter().enumerate() {
-        if !choice.runs(name) {
-            asked.push(*name);
-            continue;
-        }
-        println!("[{}/{}]  {:>7}  {name}", number + 1, STAGES.len(), stage::elapsed(begun));
-        match one(work, run) {
-            Ok(Ending::Passed) => run.forget(name),
-            Ok(Ending::LeftOut(why)) => missing.push(format!("left out: {name}, {why}")),
-            Err(output) => {
-                if interrupt::code().is_none() {
-                    println!("{}", output.trim_end());
-                }
-                println!("{name} failed after {}", stage::elapsed(begun));
-                if let Some(logs) = run.logs() {
-                    println!("its logs, and the state of the cluster, are in {}", logs.display());
-                }
-                run.tally.failed = run.tally.failed.max(1);
-                return ExitCode::FAILURE;
-            }
-        }
-    }
-    if !asked.is_empty() {
-        println!("left out: {}", asked.join(", "));
-    }
-    for line in &missing {
-        println!("{line}");
-    }
-    let ran = STAGES.len() - asked.len() - missing.len();
-    println!("{ran} of {} stages passed after {}", STAGES.len(), stage::elapsed(begun));
-    ExitCode::SUCCESS
-}
-
-/// One stage; the error is all that it printed.
-fn one(work: &Work, run: &mut Run) -> Result<Ending, String> {
-    let words = |error: anyhow::Error| format!("{error:#}");
-    interrupt::refuse().map_err(words)?;
-    match work {
-        Work::Own(check) => check().map_err(words)?,
-        Work::Cargo(arguments) => {
-            let outcome = stage::run(stage::cargo().args(*arguments).envs(run.env()), Output::Held);
-            let Outcome { success, output, tally } = outcome.map_err(words)?;
-            run.tally.passed += tally.passed;
-            run.tally.failed += tally.failed;
-            if !success {
-                return Err(output);
-            }
-        }
-        Work::With(work) => return work(run),
-    }
-    Ok(Ending::Passed)
+    Ok(interrupt::code().unwrap_or(ExitCode::from(u8::from(tally.failed > 0))))
 }
 
 #[cfg(test)]
@@ -202,27 +130,14 @@ mod tests {
     fn flags_pick_the_stages_that_run() {
         fn check(flags: &[&str], expect: &[&str]) {
             let choice = Choice::read(flags).unwrap();
-            let runs = STAGES.iter().map(|(name, _)| *name).filter(|name| choice.runs(name));
+            let runs = STAGES.iter().map(|stage| stage.name).filter(|name| choice.runs(name));
             assert_eq!(runs.collect::<Vec<_>>(), expect, "{flags:?}");
         }
-        let all = [
-            "format",
-            "floors",
-            "clippy",
-            "build",
-            "tests",
-            "doc tests",
-            "go",
-            "facts",
-            "real",
-            "faults",
-            "packaging",
-            "oldest",
-            "differential",
-        ];
+        let all: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
         check(&[], &all);
         check(&["--faults"], &all);
         check(&["--only", "real", "--only", "facts"], &["facts", "real"]);
+        check(&["--only", "tests"], &["tests in virtual time", "tests in real time"]);
         check(&["--only", "diff"], &["differential"]);
         check(&["--skip", "f", "--only", "fa"], &[]);
     }
@@ -235,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stage_that_there_is_not_is_named() {
+    fn an_unknown_stage_or_flag_is_named() {
         let error = Choice::read(&["--only", "reel"]).unwrap_err().to_string();
         assert!(error.starts_with("no stage begins with \"reel\""), "{error}");
         let error = Choice::read(&["--fast"]).unwrap_err().to_string();

@@ -1,62 +1,30 @@
 //! The real control plane of `tests/controlplane`: built incrementally, and kept up for a developer.
 
-use crate::stage::{self, Outcome, Output};
+use crate::command::{self, Output};
+use crate::run::Skipped;
 use crate::{go, workspace};
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread::JoinHandle;
 
 /// Where `tests/controlplane/build.sh` puts its binaries, and `cluster up` its state.
 const FOLDER: &str = "target/controlplane";
 
-/// Without it nothing of ours that runs a control plane can be built.
+/// Why stages are skipped on a machine without Go.
 pub(crate) const WITHOUT_GO: &str = "no Go toolchain: add `go` to PATH (https://go.dev/dl; the version is in \
      tests/controlplane/go.mod), or a ready-made `controlplane` to $KUBEBUILDER_ASSETS";
 
-/// The program, made current. The inner error says why it can't be had here, the outer one what
-/// doesn't build.
-///
-/// Ready-made components in `KUBEBUILDER_ASSETS` are taken by the program itself.
-fn program() -> Result<Result<PathBuf, String>, String> {
-    if !go::is_there()? {
+/// Builds the binary if it is out of date. Fails with [`Skipped`] if Go or its modules are not available.
+pub(crate) fn build() -> anyhow::Result<PathBuf> {
+    if !go::is_installed()? {
         let assets = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
-        let ready = assets.map(|folder| folder.join("controlplane"));
-        let ready = ready.filter(|program| program.is_file());
-        return Ok(ready.ok_or_else(|| WITHOUT_GO.to_owned()));
+        let prebuilt = assets.map(|folder| folder.join("controlplane")).filter(|it| it.is_file());
+        return prebuilt.ok_or_else(|| Skipped(WITHOUT_GO.to_owned()).into());
     }
-    let begun = stage::watch();
-    if let Some(why) = go::fetch()? {
-        return Ok(Err(why));
-    }
+    go::fetch()?;
     let script = Command::new(workspace::root().join("tests/controlplane/build.sh"));
-    let built = stage::run(&script, Output::Beside("control plane"));
-    let Outcome { success, output, .. } = built.map_err(|error| format!("{error:#}"))?;
-    if !success {
-        return Err(format!("tests/controlplane/build.sh:\n{output}"));
-    }
-    stage::say(begun, "the control plane's program is built");
-    Ok(Ok(workspace::root().join(FOLDER).join("controlplane")))
-}
-
-/// The program on its way.
-pub(crate) struct Building(JoinHandle<Result<Result<PathBuf, String>, String>>);
-
-/// Begins to build it beside whatever else is done.
-pub(crate) fn build() -> Building {
-    Building(std::thread::spawn(program))
-}
-
-impl Building {
-    /// Waits for it; errors as [`build`]'s program has them.
-    pub(crate) fn wait(self) -> Result<Result<PathBuf, String>, String> {
-        self.0.join().unwrap_or_else(|_| Err("building the control plane panicked".to_owned()))
-    }
-
-    /// Waits until nothing of it runs; what became of it is of no interest any more.
-    pub(crate) fn abandon(self) {
-        drop(self.0.join());
-    }
+    command::run(&script, Output::Captured)?.check().context("tests/controlplane/build.sh")?;
+    Ok(workspace::root().join(FOLDER).join("controlplane"))
 }
 
 /// A command of the program on the control plane that lives in a directory.
@@ -73,14 +41,9 @@ pub(crate) fn kubectl(program: &Path, directory: &Path) -> Command {
     command
 }
 
-/// For a developer, who has asked for it: there has to be one.
-fn wanted() -> anyhow::Result<PathBuf> {
-    program().and_then(|program| program).map_err(|why| anyhow!(why))
-}
-
 /// `cargo xtask cluster up`: starts one that outlives this task; further flags are the program's.
 pub(crate) fn up(flags: &[&str]) -> anyhow::Result<()> {
-    let program = wanted()?;
+    let program = build()?;
     let directory = workspace::root().join(FOLDER).join("dev");
     succeed(command(&program, "up", &directory).arg("--detach").args(flags))?;
     println!("
@@ -100,7 +63,7 @@ cargo xtask cluster down",
 pub(crate) fn down() -> anyhow::Result<()> {
     // Whatever has brought it up can take it down.
     let there = workspace::root().join(FOLDER).join("controlplane");
-    let program = if there.is_file() { there } else { wanted()? };
+    let program = if there.is_file() { there } else { build()? };
     succeed(&mut command(&program, "down", &workspace::root().join(FOLDER).join("dev")))
 }
 

@@ -3,10 +3,11 @@
 //! It runs no code of the product, so it is skipped until a test cluster changes. A passing run records a digest
 //! of their sources in a file that is committed, which lets a fresh clone skip it too.
 
-use crate::run::{Ending, Run};
-use crate::stage::Output;
-use crate::suite::{at_home, on_control_plane};
+use crate::command::{self, Output};
+use crate::run::{Run, Skipped};
+use crate::suite::on_control_plane;
 use crate::workspace;
+use anyhow::{Context, bail};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -18,32 +19,28 @@ const RECORD: &str = "xtask/differential.digest";
 const OVERRIDES: [&str; 3] = ["SLUICE_DIFFERENTIAL_", "SLUICE_KUBECTL", "KUBEBUILDER_ASSETS"];
 
 /// Runs the stage, if it is due.
-pub(crate) fn stage(run: &mut Run) -> Result<Ending, String> {
+pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
     let record = workspace::root().join(RECORD);
     let unchanged = std::fs::read_to_string(&record).is_ok_and(|text| text.trim() == run.digest);
     if unchanged && !run.force_differential {
         let why = "the test clusters are unchanged since it last passed; --all runs it";
-        return Ok(Ending::LeftOut(why.to_owned()));
+        bail!(Skipped(why.to_owned()));
     }
-    for (index, part) in ["requests", "workloads", "kubectl"].into_iter().enumerate() {
-        let name = format!("differential-{part}");
-        let ending = on_control_plane(run, &name, |run, program, directory| {
-            let mut test = at_home(&run.built()?.beside[index], "tests/differential");
-            test.arg("--nocapture").env("SLUICE_CONTROLPLANE", program).env("TMPDIR", directory);
-            Ok((test, Output::Held))
+    for part in ["live", "workloads", "kubectl"] {
+        on_control_plane(run, &format!("differential-{part}"), Output::Captured, |_| {
+            let source = format!("tests/differential/tests/{part}.rs");
+            let mut test = run.binaries()?.test(&source)?.command();
+            test.arg("--nocapture");
+            Ok(test)
         })?;
-        if matches!(ending, Ending::LeftOut(_)) {
-            return Ok(ending);
-        }
     }
     let overridden = std::env::vars_os()
         .any(|(name, _)| OVERRIDES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)));
     if !unchanged && !overridden {
-        std::fs::write(record, format!("{}\n", run.digest))
-            .map_err(|error| format!("{RECORD}: {error}"))?;
-        println!("                {RECORD} is updated: commit it");
+        std::fs::write(record, format!("{}\n", run.digest)).context(RECORD)?;
+        command::print(&format!("{RECORD} is updated: commit it"));
     }
-    Ok(Ending::Passed)
+    Ok(())
 }
 
 /// A digest of the names and contents of the test clusters' sources.

@@ -1,9 +1,10 @@
 //! The Go module `tests/controlplane`: its toolchain, its modules, and its own tests.
 
-use crate::run::{Ending, Run};
-use crate::stage::{self, Outcome, Output};
+use crate::command::{self, Outcome, Output};
+use crate::run::{self, Run, Skipped};
 use crate::tally::{self, Tally};
-use crate::{interrupt, workspace};
+use crate::{guard, workspace};
+use anyhow::{Context, bail, ensure};
 use std::io::ErrorKind;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -11,13 +12,11 @@ use std::time::Duration;
 
 const FOLDER: &str = "tests/controlplane";
 
-/// Packages that are compiled in seconds. The others link Kubernetes: a look at all that they use
-/// would take minutes, and the build says already whether they compile.
+/// Packages that compile in seconds. The others link Kubernetes, which would take minutes to vet.
 const LIGHT: [&str; 4] =
     ["./internal/audit", "./internal/kubelet", "./internal/pki", "./internal/plane"];
 
-/// What go says of a network that isn't there, of a proxy that has a bad day, or of a release of
-/// itself that it can't get: like the lack of a toolchain, no fault of what is tested.
+/// Errors from the network, the proxy or a toolchain download. They skip the stages instead of failing them.
 const UNREACHABLE: &[&str] = &[
     "dial tcp",
     "no such host",
@@ -47,31 +46,31 @@ fn go(arguments: &[&str]) -> Command {
 }
 
 /// Whether there is a toolchain at all.
-pub(crate) fn is_there() -> Result<bool, String> {
+pub(crate) fn is_installed() -> anyhow::Result<bool> {
     // Outside of the module, so that no other release is fetched.
     let asked = Command::new("go").arg("version").stdout(Stdio::null()).status();
     match asked {
         Ok(status) => Ok(status.success()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-        Err(error) => Err(format!("go version: {error}")),
+        Err(error) => Err(error).context("go version"),
     }
 }
 
-/// Fetches what the module needs, and isn't there. `Some` says why that can't be had here.
-pub(crate) fn fetch() -> Result<Option<String>, String> {
+/// Downloads missing modules. Fails with [`Skipped`] if the network is the problem.
+pub(crate) fn fetch() -> anyhow::Result<()> {
     let list = go(&["list", "-mod=readonly", "-deps", "-test", "-f", "{{/* nothing */}}", "./..."]);
     for round in 1.. {
-        let Outcome { success, output, .. } = quietly(&list, Output::Beside("Go modules"))?;
+        let Outcome { success, output } = command::run(&list, Output::Captured)?;
         if success {
             break;
         }
-        let Some(why) = unreachable(&output) else { return Err(output) };
+        let Some(why) = unreachable(&output) else { bail!(output) };
         if round == TRIES {
-            return Ok(Some(format!("Go can't fetch what the module needs: {why}")));
+            bail!(Skipped(format!("Go cannot download its modules: {why}")));
         }
-        stage::rest(Duration::from_secs(5) * round);
+        command::sleep(Duration::from_secs(5) * round);
     }
-    Ok(None)
+    Ok(())
 }
 
 /// The line that speaks of an unreachable network, if that is all that is wrong.
@@ -85,75 +84,55 @@ fn unreachable(output: &str) -> Option<&str> {
 }
 
 /// The stage 'go': format, vet, and the tests that need no control plane.
-pub(crate) fn own_tests(run: &mut Run) -> Result<Ending, String> {
-    if let Some(why) = run.without_go()? {
-        return Ok(Ending::LeftOut(why));
-    }
-    // The one that comes with this very toolchain.
-    let root = quietly(&go(&["env", "GOROOT"]), Output::Held)?;
-    let mut look = Command::new(Path::new(root.output.trim()).join("bin/gofmt"));
-    look.args(["-l", "."]).current_dir(workspace::root().join(FOLDER));
-    let look = quietly(&look, Output::Held)?;
-    if !look.success || !look.output.trim().is_empty() {
-        return Err(format!("not formatted (gofmt -l in {FOLDER}):\n{}", look.output));
-    }
-    let vet = quietly(&go(&[&["vet", "-mod=readonly"], &LIGHT[..]].concat()), Output::Held)?;
-    if !vet.success {
-        return Err(vet.output);
-    }
-    let tests = [&["test", "-mod=readonly", "-vet=off", "-count=1", "-v"], &LIGHT[..]].concat();
-    let outcome = quietly(&go(&tests), Output::Held)?;
-    counted(run, outcome)
+pub(crate) fn own_tests(run: &Run) -> anyhow::Result<()> {
+    run.require_go()?;
+    // Use the gofmt of the module's toolchain.
+    let root = captured(&go(&["env", "GOROOT"]))?.check()?;
+    let mut gofmt = Command::new(Path::new(root.trim()).join("bin/gofmt"));
+    gofmt.args(["-l", "."]).current_dir(workspace::root().join(FOLDER));
+    let unformatted = captured(&gofmt)?.check()?;
+    ensure!(unformatted.trim().is_empty(), "not formatted (gofmt -l in {FOLDER}):\n{unformatted}");
+    captured(go(&["vet", "-mod=readonly"]).args(LIGHT))?.check()?;
+    count(run, captured(go_test().args(LIGHT))?)
 }
 
-/// The stage 'facts': what `docs/kubernetes-facts.md` says, replayed on a control plane, and that a
-/// control plane keeps what scenarios lean on.
-pub(crate) fn facts(run: &mut Run) -> Result<Ending, String> {
-    if let Some(why) = run.without_go()? {
-        return Ok(Ending::LeftOut(why));
-    }
-    let program = match run.control_plane()? {
-        Ok(program) => program,
-        Err(why) => return Ok(Ending::LeftOut(why)),
-    };
-    let directory = run.directory("facts")?;
-    let tests = |only: &str| {
-        let mut tests =
-            go(&["test", "-mod=readonly", "-vet=off", "-count=1", "-v", "-timeout=20m"]);
-        tests.args(["-run", only, "./internal/whole"]);
-        tests.env("CONTROLPLANE", &program).env("TMPDIR", &directory);
-        tests
-    };
-    let first = quietly(&tests("."), Output::Held)?;
-    let failed = tally::failed_of_go(&first.output);
-    if first.success || failed.is_empty() || interrupt::refuse().is_err() {
-        return counted(run, first);
-    }
-    // These say something of Kubernetes and of the machine, nothing of Sluice: once is bad luck.
-    println!("{}", first.output.trim_end());
-    println!("second try: {}", failed.join(", "));
-    run.tally.passed += Tally::of_go(&first.output).passed;
-    let again = quietly(&tests(&format!("^({})$", failed.join("|"))), Output::Held)?;
-    counted(run, again)
+/// The stage 'facts': checks `docs/kubernetes-facts.md`, and the behaviour that the scenarios rely on.
+pub(crate) fn facts(run: &Run) -> anyhow::Result<()> {
+    run.require_go()?;
+    run::with_directory("facts", |directory| {
+        let test = |only: &str| {
+            let mut tests = go_test();
+            tests.args(["-timeout=20m", "-run", only, "./internal/whole"]);
+            captured(tests.env("CONTROLPLANE", run.control_plane()?).env("TMPDIR", directory))
+        };
+        let first = test(".")?;
+        let failed = tally::failed_of_go(&first.output);
+        if first.success || failed.is_empty() || guard::is_stopping() {
+            return count(run, first);
+        }
+        // These test Kubernetes and the machine, not Sluice, so one failure is bad luck.
+        command::print(first.output.trim_end());
+        command::print(&format!("second try: {}", failed.join(", ")));
+        run.tally().passed += Tally::of_go(&first.output).passed;
+        count(run, test(&format!("^({})$", failed.join("|")))?)
+    })
 }
 
-fn counted(run: &mut Run, outcome: Outcome) -> Result<Ending, String> {
-    let Outcome { success, output, .. } = outcome;
-    let tally = Tally::of_go(&output);
-    run.tally.passed += tally.passed;
-    run.tally.failed += tally.failed;
-    if !success {
-        return Err(output);
-    }
-    // A pattern that fits nothing passes with go.
-    if tally.passed == 0 {
-        return Err(format!("no test ran:\n{output}"));
-    }
-    Ok(Ending::Passed)
+fn go_test() -> Command {
+    go(&["test", "-mod=readonly", "-vet=off", "-count=1", "-v"])
 }
 
-fn quietly(command: &Command, shown: Output) -> Result<Outcome, String> {
-    stage::run(command, shown).map_err(|error| format!("{error:#}"))
+fn count(run: &Run, outcome: Outcome) -> anyhow::Result<()> {
+    let tally = Tally::of_go(&outcome.output);
+    *run.tally() += tally;
+    let output = outcome.check()?;
+    // `go test` passes if its pattern matches nothing.
+    ensure!(tally.passed > 0, "no test ran:\n{output}");
+    Ok(())
+}
+
+fn captured(command: &Command) -> anyhow::Result<Outcome> {
+    command::run(command, Output::Captured)
 }
 
 #[cfg(test)]

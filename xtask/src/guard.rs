@@ -1,11 +1,9 @@
-//! A guard keeps a command and all that comes of it: when the task that asked for it is gone, however
-//! it went, signal 9 included, the whole family goes.
+//! A guard runs a command and stops its whole process tree when xtask exits, even on SIGKILL.
 //!
-//! It is this program once more, in between: it holds one end of a pipe (its standard input) whose
-//! other end nobody but the task has. On Linux it also adopts what the family leaves behind, so that a
-//! grandchild in a session of its own doesn't outlive it either.
+//! The guard is a second xtask process whose standard input is a pipe from the first, and it acts on EOF. On Linux
+//! it is also a subreaper, so it finds descendants that have started their own session.
 
-use crate::{interrupt, stage};
+use crate::command;
 use anyhow::Context;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -15,54 +13,45 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How long a family has to end by itself: a control plane ends its parts one after another.
+/// Time between SIGTERM and SIGKILL. A control plane stops its components one by one.
 const GRACE: Duration = Duration::from_secs(20);
-const LOOK: Duration = Duration::from_millis(50);
+const POLL: Duration = Duration::from_millis(50);
 
-/// The task's ends of the pipes, by the guard's process. Without its end a guard ends its family.
+/// The guards' standard inputs, by PID. Closing one stops that guard's command.
 static LIFELINES: Mutex<BTreeMap<u32, ChildStdin>> = Mutex::new(BTreeMap::new());
+static STOPPING: AtomicBool = AtomicBool::new(false);
 
 fn lifelines() -> MutexGuard<'static, BTreeMap<u32, ChildStdin>> {
     LIFELINES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A command that runs under a guard. Dropping it ends the command and all that came of it.
+/// A command that runs under a guard. Dropping it stops the command and its descendants.
 pub(crate) struct Guarded {
     guard: Child,
     ended: bool,
 }
 
 impl Guarded {
-    /// Starts a command; where its output goes is said by `out` and `errors`, its input is empty.
+    /// Starts a command with empty input.
     pub(crate) fn start(
         command: &Command,
         out: impl Into<Stdio>,
         errors: impl Into<Stdio>,
     ) -> anyhow::Result<Self> {
         let named = || format!("{command:?}");
-        let mut guard = Command::new(this_program()?);
-        guard.arg(TASK).arg(command.get_program()).args(command.get_args());
-        if let Some(directory) = command.get_current_dir() {
-            guard.current_dir(directory);
-        }
-        for (name, value) in command.get_envs() {
-            match value {
-                Some(value) => guard.env(name, value),
-                None => guard.env_remove(name),
-            };
-        }
+        let mut guard = command::wrap(this_program()?, &[TASK], command);
         guard.stdin(Stdio::piped()).stdout(out).stderr(errors);
-        apart(&mut guard);
-        // One that was interrupted starts nothing more; asked under the lock that ends them all.
+        own_process_group(&mut guard);
+        // Checked under the lock, so that no command starts after `stop_all`.
         let mut lifelines = lifelines();
-        interrupt::refuse()?;
+        anyhow::ensure!(!is_stopping(), "the run is stopping");
         let mut guard = guard.spawn().with_context(named)?;
         let lifeline = guard.stdin.take().expect("it was piped a moment ago");
         lifelines.insert(guard.id(), lifeline);
         Ok(Self { guard, ended: false })
     }
 
-    /// Waits until the command and its family have ended; the status is the command's.
+    /// Waits until the command and its descendants have exited; the status is the command's.
     pub(crate) fn wait(mut self) -> anyhow::Result<ExitStatus> {
         let status = self.guard.wait().context("waiting for a command")?;
         self.ended = true;
@@ -80,15 +69,20 @@ impl Drop for Guarded {
     }
 }
 
-/// Has every guard end its family; whoever waits for one sees it end.
-pub(crate) fn end_all() {
+/// Stops every guarded command, and refuses new ones.
+pub(crate) fn stop_all() {
+    STOPPING.store(true, Ordering::SeqCst);
     lifelines().clear();
 }
 
-/// The task of this program that is a guard.
+pub(crate) fn is_stopping() -> bool {
+    STOPPING.load(Ordering::SeqCst)
+}
+
+/// The hidden task that runs a guard.
 pub(crate) const TASK: &str = "guard";
 
-/// This very program, also when cargo has built another one in its place by now.
+/// The running xtask binary, even if cargo has since replaced the file.
 pub(crate) fn this_program() -> anyhow::Result<PathBuf> {
     let running = PathBuf::from("/proc/self/exe");
     if running.exists() {
@@ -97,21 +91,21 @@ pub(crate) fn this_program() -> anyhow::Result<PathBuf> {
     std::env::current_exe().context("the program that runs")
 }
 
-/// A process group of its own: Ctrl-C at the terminal reaches the task alone, which sees to the rest.
-fn apart(command: &mut Command) {
+/// Keeps Ctrl-C from reaching the command, so that xtask can stop everything in order.
+fn own_process_group(command: &mut Command) {
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(command, 0);
     #[cfg(not(unix))]
     let _ = command;
 }
 
-/// Runs a command as its guard, and ends as it ended.
-pub(crate) fn keep(words: &[OsString]) -> anyhow::Result<ExitCode> {
+/// The guard's main function. Returns the command's exit code.
+pub(crate) fn run(words: &[OsString]) -> anyhow::Result<ExitCode> {
     let [program, arguments @ ..] = words else { anyhow::bail!("{TASK} takes a command") };
-    family::adopt();
+    process_tree::adopt();
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null());
-    apart(&mut command);
+    own_process_group(&mut command);
     let mut child = command.spawn().with_context(|| program.display().to_string())?;
     let alone = Arc::new(AtomicBool::new(false));
     let closed = Arc::clone(&alone);
@@ -121,44 +115,45 @@ pub(crate) fn keep(words: &[OsString]) -> anyhow::Result<ExitCode> {
     });
     let mut asked = None;
     let code = loop {
-        if let Some(code) = family::ended(&mut child)? {
+        if let Some(code) = process_tree::ended(&mut child)? {
             break code;
         }
         match asked {
             None if alone.load(Ordering::Relaxed) => {
-                family::ask(child.id());
-                asked = Some(stage::watch());
+                process_tree::terminate(child.id());
+                asked = Some(command::now());
             }
-            Some(since) if since.elapsed() > GRACE => family::kill(child.id()),
+            Some(since) if since.elapsed() > GRACE => process_tree::kill(child.id()),
             _ => {}
         }
-        stage::rest(LOOK);
+        command::sleep(POLL);
     };
-    family::sweep(child.id());
+    process_tree::sweep(child.id());
     Ok(ExitCode::from(code))
 }
 
-/// What the system knows of processes that came of one.
+/// Signals and reaps a command's descendants.
 #[cfg(target_os = "linux")]
-mod family {
-    use super::{GRACE, LOOK};
-    use crate::stage;
+mod process_tree {
+    use super::{GRACE, POLL};
+    use crate::command;
     use anyhow::Context;
     use rustix::process::{
         Pid, Signal, WaitOptions, kill_process, kill_process_group, set_child_subreaper, wait,
     };
     use std::process::Child;
 
-    /// From now on, who loses its parent and came of this process is this process's child.
+    /// Makes this process the parent of its orphaned descendants.
     pub(super) fn adopt() {
-        // Without it, grandchildren in groups of their own are on their own, as elsewhere.
+        // If this fails, only the command's process group is stopped.
         let _ = set_child_subreaper(Some(rustix::process::getpid()));
     }
 
-    /// The command's exit code, or 128 and its signal, as a shell has it, once it has ended. Those
-    /// that were adopted are let go as they end, as `init` would: somebody may wait for that.
+    /// The command's exit code, or 128 plus its signal, once it has exited. Also reaps orphans, as `init` would.
     pub(super) fn ended(child: &mut Child) -> anyhow::Result<Option<u8>> {
-        while let Some((process, status)) = wait(WaitOptions::NOHANG).context("a family's end")? {
+        while let Some((process, status)) =
+            wait(WaitOptions::NOHANG).context("waiting for a child")?
+        {
             if u32::try_from(process.as_raw_nonzero().get()) == Ok(child.id()) {
                 let signal = status.terminating_signal().map(|signal| 128 + signal);
                 let code = status.exit_status().or(signal).unwrap_or(1);
@@ -168,9 +163,9 @@ mod family {
         Ok(None)
     }
 
-    pub(super) fn ask(group: u32) {
+    pub(super) fn terminate(group: u32) {
         to_group(group, Signal::TERM);
-        // One that is stopped takes it when it goes on.
+        // A stopped process handles the signal only once it continues.
         to_group(group, Signal::CONT);
     }
 
@@ -184,9 +179,9 @@ mod family {
         }
     }
 
-    /// Ends whoever is left: gently, since it may be about to take others down itself.
+    /// Stops the remaining descendants, with SIGTERM first so that they can stop their own.
     pub(super) fn sweep(_group: u32) {
-        let begun = stage::watch();
+        let begun = command::now();
         let mut asked = Vec::new();
         loop {
             while let Ok(Some(_)) = wait(WaitOptions::NOHANG) {}
@@ -204,11 +199,11 @@ mod family {
                     asked.push(process);
                 }
             }
-            stage::rest(LOOK);
+            command::sleep(POLL);
         }
     }
 
-    /// The children of this process, adopted ones and ended ones among them.
+    /// The children of this process, including orphans and zombies.
     fn children() -> Vec<Pid> {
         let own = rustix::process::getpid().as_raw_nonzero().get();
         let all = std::fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -223,9 +218,9 @@ mod family {
     }
 }
 
-/// Elsewhere the group of the command is all that is known.
+/// Other systems reach only the command's process group.
 #[cfg(not(target_os = "linux"))]
-mod family {
+mod process_tree {
     use std::process::Child;
 
     pub(super) fn adopt() {}
@@ -236,7 +231,7 @@ mod family {
         Ok(Some(code.unwrap_or(1)))
     }
 
-    pub(super) fn ask(group: u32) {
+    pub(super) fn terminate(group: u32) {
         signal("-TERM", group);
     }
 

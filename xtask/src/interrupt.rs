@@ -1,7 +1,7 @@
-//! Signals that ask this program to end: what runs is taken down first, logs are named, then it ends.
+//! Handles SIGINT, SIGTERM and SIGHUP during a test run.
 
 use crate::guard;
-use anyhow::{Context, bail};
+use anyhow::Context;
 use std::future::poll_fn;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -9,10 +9,9 @@ use std::task::Poll;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The first signal that came; 0 for none.
-static CAME: AtomicI32 = AtomicI32::new(0);
+static RECEIVED: AtomicI32 = AtomicI32::new(0);
 
-/// Listens from now on. At the first signal everything under a guard ends; at the second one this
-/// program ends at once, and the guards see to the rest.
+/// The first signal stops all guarded commands. The second exits at once and leaves the cleanup to the guards.
 pub(crate) fn listen() -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.context("a runtime for signals")?;
@@ -24,9 +23,9 @@ pub(crate) fn listen() -> anyhow::Result<()> {
     std::thread::spawn(move || {
         runtime.block_on(async {
             let first = any(&mut signals).await;
-            CAME.store(first, Ordering::SeqCst);
-            eprintln!("interrupted: ending what runs");
-            guard::end_all();
+            RECEIVED.store(first, Ordering::SeqCst);
+            eprintln!("interrupted: stopping all stages");
+            guard::stop_all();
             let second = any(&mut signals).await;
             std::process::exit(128 + second);
         });
@@ -45,16 +44,8 @@ async fn any(signals: &mut [(SignalKind, Signal)]) -> i32 {
     .await
 }
 
-/// An error once a signal has come.
-pub(crate) fn refuse() -> anyhow::Result<()> {
-    if CAME.load(Ordering::SeqCst) != 0 {
-        bail!("interrupted");
-    }
-    Ok(())
-}
-
 /// The exit code for a run that a signal ended, as a shell has it; `None` if none came.
 pub(crate) fn code() -> Option<ExitCode> {
-    let signal = CAME.load(Ordering::SeqCst);
+    let signal = RECEIVED.load(Ordering::SeqCst);
     (signal != 0).then(|| ExitCode::from(u8::try_from(128 + signal).unwrap_or(u8::MAX)))
 }

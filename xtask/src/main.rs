@@ -1,6 +1,8 @@
-//! The tasks of a developer: test, floors, generate, simulate, cluster, image, dist.
+//! Developer tasks: test, floors, generate, simulate, cluster, image, dist.
 
+mod binaries;
 mod check;
+mod command;
 mod controlplane;
 mod differential;
 mod floors;
@@ -37,8 +39,8 @@ const USAGE: &str = "usage: cargo xtask TASK
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
     let outcome = match arguments.as_slice() {
-        // Not for people: this program runs itself.
-        [task, words @ ..] if task == guard::TASK => guard::keep(words),
+        // Internal: xtask runs these as its own subprocesses.
+        [task, words @ ..] if task == guard::TASK => guard::run(words),
         [task, words @ ..] if task == real::TASK => real::task(words).map(|()| ExitCode::SUCCESS),
         all => run(all),
     };
@@ -55,8 +57,8 @@ fn run(arguments: &[OsString]) -> anyhow::Result<ExitCode> {
     let words: Option<Vec<&str>> = arguments.iter().map(|word| word.to_str()).collect();
     let words = words.context("arguments have to be text")?;
     match words.as_slice() {
-        ["test", flags @ ..] => return check::chosen(flags),
-        ["simulate", rest @ ..] => return stage::forward(&["simulation"], rest),
+        ["test", flags @ ..] => return check::run(flags),
+        ["simulate", rest @ ..] => return command::forward(&["simulation"], rest),
         ["cluster", "up", flags @ ..] => controlplane::up(flags)?,
         ["cluster", "down"] => controlplane::down()?,
         [task @ ("image" | "dist"), flags @ ..] => package::run(task, flags)?,
@@ -65,7 +67,7 @@ fn run(arguments: &[OsString]) -> anyhow::Result<ExitCode> {
             println!("the floors hold");
         }
         ["floors", "--write"] => floors::write()?,
-        ["generate"] => return stage::forward(&["operator", "--example", "generate"], &[]),
+        ["generate"] => return command::forward(&["operator", "--example", "generate"], &[]),
         ["help" | "--help" | "-h"] => println!("{USAGE}"),
         [] => bail!("{USAGE}"),
         [unknown, ..] => bail!("no such task or flag: {unknown}\n{USAGE}"),

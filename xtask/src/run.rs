@@ -1,119 +1,105 @@
-//! What the stages of one run share: the programs that were built, the directory of their logs.
+//! State that the stages of a test run share: options, binaries, test counts and log directories.
 
-use crate::controlplane::{self, Building};
-use crate::real::built::{self, Built};
+use crate::binaries::Binaries;
+use crate::command::{self, Output};
 use crate::tally::Tally;
-use crate::{go, guard};
+use crate::{controlplane, go};
+use anyhow::{Context, anyhow, bail};
+use std::fmt;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-/// How a stage ended, if nothing failed.
-pub(crate) enum Ending {
-    Passed,
-    /// Nothing ran; the words say why, and what to add.
-    LeftOut(String),
+/// The error of a stage that cannot or need not run, with the reason. It does not fail the run.
+#[derive(Debug, Clone)]
+pub(crate) struct Skipped(pub(crate) String);
+
+impl fmt::Display for Skipped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
 }
 
-/// One run of the test command.
+impl std::error::Error for Skipped {}
+
+/// One run of `cargo xtask test`.
 #[derive(Default)]
 pub(crate) struct Run {
-    pub(crate) tally: Tally,
-    /// Whether every play of faults is asked for.
+    /// Whether 'faults' injects every fault.
     pub(crate) all_faults: bool,
     /// Whether the slow tests run too.
     pub(crate) all: bool,
     /// Whether 'differential' runs even if nothing has changed.
     pub(crate) force_differential: bool,
-    /// Of the test clusters' sources, taken before anything is built from them.
+    /// Digest of the test clusters' sources, taken before anything is built from them.
     pub(crate) digest: String,
-    built: Option<Built>,
-    building: Option<Building>,
-    control_plane: Option<Result<PathBuf, String>>,
-    directory: Option<PathBuf>,
+    tally: Mutex<Tally>,
+    binaries: OnceLock<anyhow::Result<Binaries>>,
+    control_plane: OnceLock<anyhow::Result<PathBuf>>,
 }
 
 impl Run {
-    pub(crate) fn new(all_faults: bool, force_differential: bool, digest: String) -> Self {
-        Self { all_faults, force_differential, digest, ..Self::default() }
+    /// The tests counted so far.
+    pub(crate) fn tally(&self) -> MutexGuard<'_, Tally> {
+        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The environment of every test.
-    pub(crate) fn env(&self) -> Option<(&'static str, &'static str)> {
-        self.all.then_some(("SLUICE_TEST_ALL", "1"))
-    }
-
-    /// Begins to build the control plane's program, beside whatever comes first.
-    pub(crate) fn build_control_plane(&mut self) {
-        if self.building.is_none() && self.control_plane.is_none() {
-            self.building = Some(controlplane::build());
+    /// Runs Rust tests, counts them and returns their output.
+    pub(crate) fn test(&self, tests: &mut Command, output: Output) -> anyhow::Result<String> {
+        tests.envs(self.all.then_some(("SLUICE_TEST_ALL", "1")));
+        let outcome = command::run(tests, output)?;
+        *self.tally() += Tally::of_rust(&outcome.output);
+        if !outcome.success && output == Output::Shown {
+            bail!("its output is above");
         }
+        outcome.check()
     }
 
-    /// The control plane's program; the inner error says why there is none here, the outer one what
-    /// doesn't build.
-    pub(crate) fn control_plane(&mut self) -> Result<Result<PathBuf, String>, String> {
-        if self.control_plane.is_none() {
-            self.build_control_plane();
-            let building = self.building.take().expect("it was begun a moment ago");
-            self.control_plane = Some(building.wait()?);
+    /// The Rust binaries, built on first use.
+    pub(crate) fn binaries(&self) -> anyhow::Result<&Binaries> {
+        shared(self.binaries.get_or_init(Binaries::build))
+    }
+
+    /// The control plane binary, built on first use.
+    pub(crate) fn control_plane(&self) -> anyhow::Result<&Path> {
+        Ok(shared(self.control_plane.get_or_init(controlplane::build))?)
+    }
+
+    /// Skips the stage unless Go and its modules are available.
+    pub(crate) fn require_go(&self) -> anyhow::Result<()> {
+        if !go::is_installed()? {
+            bail!(Skipped(controlplane::WITHOUT_GO.to_owned()));
         }
-        Ok(self.control_plane.clone().expect("it was set a moment ago"))
+        self.control_plane().map(drop)
     }
+}
 
-    /// Why nothing that is written in Go can be run; `None` if it can.
-    pub(crate) fn without_go(&mut self) -> Result<Option<String>, String> {
-        if !go::is_there()? {
-            return Ok(Some(controlplane::WITHOUT_GO.to_owned()));
-        }
-        // Modules are fetched before the program is built.
-        Ok(self.control_plane()?.err())
-    }
+/// Hands the result of a build to one of the stages that wait for it.
+fn shared<T>(result: &anyhow::Result<T>) -> anyhow::Result<&T> {
+    result.as_ref().map_err(|error| match error.downcast_ref::<Skipped>() {
+        Some(skipped) => skipped.clone().into(),
+        None => anyhow!("{error:#}"),
+    })
+}
 
-    /// Our own programs.
-    pub(crate) fn built(&mut self) -> Result<&Built, String> {
-        if self.built.is_none() {
-            self.built = Some(built::programs()?);
-        }
-        Ok(self.built.as_ref().expect("it was set a moment ago"))
-    }
+/// The directory with the logs of this run's control planes.
+pub(crate) fn logs() -> PathBuf {
+    std::env::temp_dir().join(format!("sluice-test-{}", std::process::id()))
+}
 
-    /// A new directory for a stage, that only this user can read: private keys are going to lie there.
-    pub(crate) fn directory(&mut self, stage: &str) -> Result<PathBuf, String> {
-        let base = std::env::temp_dir().join(format!("sluice-test-{}", std::process::id()));
-        let path = base.join(stage);
-        let mut builder = std::fs::DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-        let made = builder.recursive(true).create(&path);
-        made.map_err(|error| format!("{}: {error}", path.display()))?;
-        println!("                logs and state are in {}", path.display());
-        self.directory = Some(base);
-        Ok(path)
-    }
-
-    /// What is left of a stage that passed is only a nuisance.
-    pub(crate) fn forget(&self, stage: &str) {
-        if let Some(base) = &self.directory {
-            // A stage in several parts has a directory for each.
-            for entry in base.read_dir().into_iter().flatten().flatten() {
-                if entry.file_name().to_string_lossy().starts_with(stage) {
-                    let _ = std::fs::remove_dir_all(entry.path());
-                }
-            }
-            // It stays while another stage's is in it.
-            let _ = std::fs::remove_dir(base);
-        }
-    }
-
-    /// Where logs were left.
-    pub(crate) fn logs(&self) -> Option<&Path> {
-        self.directory.as_deref().filter(|base| base.is_dir())
-    }
-
-    /// Ends whatever is still under way.
-    pub(crate) fn stop(&mut self) {
-        guard::end_all();
-        if let Some(building) = self.building.take() {
-            building.abandon();
-        }
-    }
+/// Calls `work` with a new directory for logs and state, which is kept only if `work` fails.
+pub(crate) fn with_directory<T>(
+    name: &str,
+    work: impl FnOnce(&Path) -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let path = logs().join(name);
+    let mut builder = std::fs::DirBuilder::new();
+    // It will hold private keys.
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(&path).with_context(|| path.display().to_string())?;
+    command::print(&format!("logs and state are in {}", path.display()));
+    let result = work(&path)?;
+    let _ = std::fs::remove_dir_all(path);
+    Ok(result)
 }

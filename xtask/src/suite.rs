@@ -1,74 +1,106 @@
-//! Stages that are one program of tests on a control plane of its own.
+//! The stages that run Rust test binaries.
 
-use crate::run::{Ending, Run};
-use crate::stage::{self, Outcome, Output};
-use crate::workspace;
+use crate::binaries::TestBinary;
+use crate::command::{self, Output};
+use crate::run::{self, Run};
+use crate::tally::Tally;
+use anyhow::{Context, ensure};
 use std::path::Path;
 use std::process::Command;
 
-/// What is played of the faults when not all of them are asked for.
-/// Those whose moments depend least on how busy the machine is.
-pub(crate) const SOME_FAULTS: &str = "killed,cut";
+/// Packages whose tests are CPU-bound and never wait for a real clock, so a lack of CPU cannot fail them.
+const VIRTUAL_TIME: [&str; 5] = [
+    "crates/engine",
+    "crates/simcluster",
+    "tests/differential",
+    "tests/scenarios",
+    "tests/simulation",
+];
+
+/// Runs `kubectl` against the embedded cluster in real time, as part of 'differential'.
+const KUBECTL_SESSIONS: &str = "the_embedded_cluster_says_what_the_real_one_says";
+
+/// The default faults: those whose timing depends least on the machine's load.
+const SOME_FAULTS: &str = "killed,cut";
+
+/// The stage 'tests in real time'.
+pub(crate) fn real_time(run: &Run) -> anyhow::Result<()> {
+    let mut tests = run.binaries()?.tests.iter().filter(|test| !in_virtual_time(test));
+    tests.try_for_each(|test| run_binary(run, test, test.command()))
+}
+
+/// The stage 'tests in virtual time'. At the lowest priority, it gets the CPU time that the other stages leave.
+pub(crate) fn virtual_time(run: &Run) -> anyhow::Result<()> {
+    let mut tests = run.binaries()?.tests.iter().filter(|test| in_virtual_time(test));
+    tests.try_for_each(|test| {
+        let mut nice = command::wrap("nice", &["-n", "19"], &test.command());
+        // Either would turn on the tests against a real cluster, which have their own stages.
+        nice.env_remove("SLUICE_CONTROLPLANE").env_remove("SLUICE_SCENARIOS_KUBECONFIG");
+        nice.args(["--skip", KUBECTL_SESSIONS]);
+        run_binary(run, test, nice)
+    })
+}
+
+fn in_virtual_time(test: &TestBinary) -> bool {
+    VIRTUAL_TIME.iter().any(|package| test.source.starts_with(package))
+}
+
+fn run_binary(run: &Run, test: &TestBinary, mut command: Command) -> anyhow::Result<()> {
+    let (started, source) = (command::now(), test.source.display());
+    let output = run.test(&mut command, Output::Captured).with_context(|| source.to_string())?;
+    let passed = Tally::of_rust(&output).passed;
+    if passed > 0 {
+        command::progress(started, &format!("{passed} passed in {source}"));
+    }
+    Ok(())
+}
+
+/// The stage 'doc tests'.
+pub(crate) fn docs(run: &Run) -> anyhow::Result<()> {
+    let arguments = ["test", "--workspace", "--doc", "--locked"];
+    run.test(command::cargo().args(arguments), Output::Captured).map(drop)
+}
 
 /// The stage 'faults': parts of the cluster and the operator fail.
-pub(crate) fn faults(run: &mut Run) -> Result<Ending, String> {
-    on_control_plane(run, "faults", |run, program, directory| {
-        let built = run.built()?.clone();
-        let mut test = at_home(&built.faults, "tests/scenarios");
-        test.arg("--nocapture")
-            .env("SLUICE_CONTROLPLANE", program)
-            .env("SLUICE_BIN", &built.sluice)
-            .env("TMPDIR", directory);
+pub(crate) fn faults(run: &Run) -> anyhow::Result<()> {
+    let output = on_control_plane(run, "faults", Output::Shown, |_| {
+        let binaries = run.binaries()?;
+        let mut test = binaries.test("tests/scenarios/tests/faults/main.rs")?.command();
+        test.arg("--nocapture").env("SLUICE_BIN", &binaries.sluice);
         if !run.all_faults && std::env::var_os("SLUICE_FAULTS_ONLY").is_none() {
             test.env("SLUICE_FAULTS_ONLY", SOME_FAULTS);
         }
-        Ok((test, Output::Shown))
-    })
+        Ok(test)
+    })?;
+    // The tests also pass if they skip every fault.
+    let injected = output.lines().any(|line| line.trim_start().starts_with("ok "));
+    ensure!(injected, "no fault was injected");
+    Ok(())
 }
 
 /// The stage 'packaging': the chart is installed, upgraded and removed.
-pub(crate) fn packaging(run: &mut Run) -> Result<Ending, String> {
-    on_control_plane(run, "packaging", |run, program, _| {
-        let mut test = at_home(&run.built()?.packaging, "crates/cli");
+pub(crate) fn packaging(run: &Run) -> anyhow::Result<()> {
+    on_control_plane(run, "packaging", Output::Captured, |_| {
+        let mut test = run.binaries()?.test("crates/cli/tests/packaging/main.rs")?.command();
         // They mostly wait.
-        test.args(["lifecycle::", "--test-threads=4"]).env("SLUICE_CONTROLPLANE", program);
-        Ok((test, Output::Held))
+        test.args(["lifecycle::", "--test-threads=4"]);
+        Ok(test)
     })
+    .map(drop)
 }
 
-/// A program of tests as cargo runs it.
-pub(crate) fn at_home(program: &Path, package: &str) -> Command {
-    let mut command = Command::new(program);
-    command.current_dir(workspace::root().join(package));
-    command
-}
-
-/// Runs what `command` makes of the control plane's program and a new directory.
+/// Runs tests that start their own control planes, and returns their output. `tests` gets the log directory.
 pub(crate) fn on_control_plane(
-    run: &mut Run,
+    run: &Run,
     name: &str,
-    command: impl FnOnce(&mut Run, &Path, &Path) -> Result<(Command, Output), String>,
-) -> Result<Ending, String> {
-    let program = match run.control_plane()? {
-        Ok(program) => program,
-        Err(why) => return Ok(Ending::LeftOut(why)),
-    };
-    run.built()?;
-    let directory = run.directory(name)?;
-    let (mut command, shown) = command(run, &program, &directory)?;
-    // The API server's CPU bounds these stages: trade memory for fewer garbage collections.
-    command.envs(run.env()).env("GOGC", "400");
-    let outcome = stage::run(&command, shown).map_err(|error| format!("{error:#}"))?;
-    let Outcome { success, output, tally } = outcome;
-    run.tally.passed += tally.passed;
-    run.tally.failed += tally.failed;
-    if success {
-        // Without its setting such a program passes, and has tried nothing.
-        let verdict = |line: &str| line.trim_start().starts_with("ok ");
-        let tried = name != "faults" || output.lines().any(verdict);
-        let nothing = || format!("{name}: nothing was tried:\n{output}");
-        return if tried { Ok(Ending::Passed) } else { Err(nothing()) };
-    }
-    // What was shown as it came is not shown again.
-    Err(if shown == Output::Shown { String::new() } else { output })
+    output: Output,
+    tests: impl FnOnce(&Path) -> anyhow::Result<Command>,
+) -> anyhow::Result<String> {
+    let control_plane = run.control_plane()?;
+    run::with_directory(name, |directory| {
+        let mut tests = tests(directory)?;
+        tests.env("SLUICE_CONTROLPLANE", control_plane).env("TMPDIR", directory);
+        // The API server's CPU bounds these stages: trade memory for fewer garbage collections.
+        run.test(tests.env("GOGC", "400"), output)
+    })
 }

@@ -1,4 +1,4 @@
-//! Counting tests in what `cargo test` prints.
+//! Counts tests in the output of libtest and `go test`.
 
 /// How many tests passed and failed, summed over all test binaries.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -7,13 +7,19 @@ pub(crate) struct Tally {
     pub(crate) failed: u64,
 }
 
+impl std::ops::AddAssign for Tally {
+    fn add_assign(&mut self, other: Self) {
+        self.passed += other.passed;
+        self.failed += other.failed;
+    }
+}
+
 impl Tally {
-    /// Takes in one line; all but the result lines of libtest count nothing.
-    pub(crate) fn take(&mut self, line: &str) {
-        if let Some(result) = Self::of(line) {
-            self.passed += result.passed;
-            self.failed += result.failed;
-        }
+    /// The sum of libtest's result lines.
+    pub(crate) fn of_rust(output: &str) -> Self {
+        let mut sum = Self::default();
+        output.lines().filter_map(Self::of).for_each(|result| sum += result);
+        sum
     }
 
     /// The counts of a line such as
@@ -26,7 +32,7 @@ impl Tally {
         Some(Self { passed: count("passed")?, failed: count("failed")? })
     }
 
-    /// The counts of what `go test -v` printed: tests with parts count as their parts.
+    /// The counts in the output of `go test -v`. A test with subtests counts as those.
     pub(crate) fn of_go(output: &str) -> Self {
         let ended = |line: &str, word: &str| {
             let (name, _) = line.trim().strip_prefix(word)?.rsplit_once(" (")?;
@@ -45,28 +51,11 @@ impl Tally {
     }
 }
 
-/// The whole tests that failed, in what `go test -v` printed.
+/// The top-level tests that failed, in the output of `go test -v`.
 pub(crate) fn failed_of_go(output: &str) -> Vec<String> {
-    // Parts are indented.
+    // Subtests are indented.
     let failed = output.lines().filter_map(|line| line.strip_prefix("--- FAIL: "));
     failed.filter_map(|rest| rest.rsplit_once(" (")).map(|(name, _)| name.to_owned()).collect()
-}
-
-/// The name of the test binary in a line such as
-/// `Running unittests src/lib.rs (target/debug/deps/engine-0123456789abcdef)`.
-pub(crate) fn binary(line: &str) -> Option<String> {
-    let line = line.trim();
-    if let Some(name) = line.strip_prefix("Doc-tests ") {
-        return Some(name.to_owned());
-    }
-    let rest = line.strip_prefix("Running ")?;
-    let (source, path) = rest.strip_suffix(')')?.rsplit_once(" (")?;
-    let file = path.rsplit(['/', '\\']).next()?;
-    let name = file.rsplit_once('-').map_or(file, |(name, _hash)| name);
-    Some(match source.strip_prefix("unittests ") {
-        Some(_) => name.to_owned(),
-        None => source.to_owned(),
-    })
 }
 
 #[cfg(test)]
@@ -109,29 +98,11 @@ FAIL
 
     #[test]
     fn the_sum_is_over_all_binaries() {
-        let mut tally = Tally::default();
-        for line in [
+        let lines = [
             "     Running unittests src/lib.rs (target/debug/deps/api-1)",
             "test result: ok. 5 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out",
             "test result: FAILED. 1 passed; 1 failed; 0 ignored; 0 measured; 0 filtered out",
-        ] {
-            tally.take(line);
-        }
-        assert_eq!(tally, Tally { passed: 6, failed: 1 });
-    }
-
-    #[test]
-    fn a_running_line_names_its_binary() {
-        fn check(line: &str, expect: Option<&str>) {
-            assert_eq!(binary(line).as_deref(), expect, "{line}");
-        }
-        check(
-            "     Running unittests src/lib.rs (target/debug/deps/engine-0123456789abcdef)",
-            Some("engine"),
-        );
-        check("     Running tests/seeds.rs (target/debug/deps/seeds-0123)", Some("tests/seeds.rs"));
-        check("   Doc-tests api", Some("api"));
-        check("   Compiling engine v0.1.0 (crates/engine)", None);
-        check("test result: ok. 1 passed; 0 failed", None);
+        ];
+        assert_eq!(Tally::of_rust(&lines.join("\n")), Tally { passed: 6, failed: 1 });
     }
 }

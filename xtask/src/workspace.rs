@@ -1,6 +1,6 @@
 //! The workspace as cargo sees it: its crates, what each uses, its source files.
 
-use crate::stage;
+use crate::command;
 use anyhow::{Context, bail};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +87,7 @@ pub(crate) fn reaches(name: &str) -> anyhow::Result<BTreeSet<String>> {
 
 /// Cargo's standard output; all that it said when it fails.
 fn quiet(arguments: &[&str]) -> anyhow::Result<String> {
-    let output = stage::cargo()
+    let output = command::cargo()
         .args(arguments)
         .output()
         .with_context(|| format!("cargo {}", arguments.join(" ")))?;

@@ -1,9 +1,8 @@
-//! The order in which scenarios begin where many run side by side and time is real.
+//! The order in which scenarios start on a real cluster.
 
 use crate::Scenario;
 
-/// Those that take 100 s and more, the longest first, by what the tests on the embedded cluster say with
-/// `--nocapture`: on a real cluster that isn't short of time they take as long as in virtual time.
+/// Scenarios that take 100 s or more, longest first. The embedded tests print their times with `--nocapture`.
 const LONGEST: &[&str] = &[
     "a_fix_at_one_pod_or_none_stays_within_its_step",
     "a_night_at_one_pod_keeps_the_stable_version",
@@ -22,6 +21,7 @@ const LONGEST: &[&str] = &[
     "a_strategy_that_is_applied_in_mid_release_is_held_again",
     "a_change_on_top_begins_anew",
     "min_ready_seconds_are_kept_and_waited_for",
+    "a_workload_whose_rollout_is_torn_away_stays_and_is_told_of",
     "a_manifest_that_is_applied_again_lets_nothing_go",
     "scaling_a_step_that_is_on_its_way_ends_at_the_share",
     "a_percentage_then_a_number_then_all",
@@ -50,9 +50,11 @@ const LONGEST: &[&str] = &[
     "a_jump_to_nowhere_goes_nowhere",
 ];
 
-/// The longest first, so that nobody waits in the end for a few that began last; the others as they came.
+/// Sorts the longest first, so that the run does not end waiting for a few that started late.
 pub fn longest_first(mut scenarios: Vec<Scenario>) -> Vec<Scenario> {
     let place = |scenario: &Scenario| LONGEST.iter().position(|name| *name == scenario.name);
+    // The registry ends with the batch releases, which take longer because they cover several kinds.
+    scenarios.reverse();
     scenarios.sort_by_key(|scenario| place(scenario).unwrap_or(LONGEST.len()));
     scenarios
 }

@@ -4,7 +4,7 @@ mod dist;
 mod image;
 mod sbom;
 
-use crate::{stage, workspace};
+use crate::{command, workspace};
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -70,7 +70,7 @@ impl Binary {
 
 /// Builds a static binary, which needs no base image.
 fn build(target: &str) -> anyhow::Result<PathBuf> {
-    let status = stage::cargo()
+    let status = command::cargo()
         .args(["build", "--release", "--locked", "--package", "sluice", "--target", target])
         .env("RUSTFLAGS", "-C target-feature=+crt-static")
         .env("CARGO_PROFILE_RELEASE_DEBUG", "false")

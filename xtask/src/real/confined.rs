@@ -1,13 +1,10 @@
-//! Operators that serve one namespace each, with the rights of `sluice install --namespace-only` in it
-//! and none beside: a scenario for each.
+//! Runs some scenarios under `sluice install --namespace-only`, each with its own namespace and operator.
 
-use super::far_side::{Operator, Plane, Serves, tail};
-use super::{Given, suite};
+use super::processes::{Operator, Plane, Scope, tail};
+use super::{Paths, suite};
 use anyhow::Context;
 
-/// One for each thing that an operator does: making and adopting a set, evicting, deleting by UID,
-/// lowering a partition, reading budgets, telling Events, taking a rollout that is created again. Those of
-/// `discovery` run here because these operators have no fake services.
+/// Together they use each of an operator's permissions. Those of `discovery` need an operator without services.
 const SCENARIOS: [&str; 10] = [
     "discovery::services_without_a_consul_gate_nothing_and_this_is_said",
     "discovery::a_channel_without_a_token_is_told_nothing_and_this_is_said",
@@ -25,19 +22,24 @@ fn namespaces() -> impl Iterator<Item = String> {
     (0..SCENARIOS.len()).map(|number| format!("confined-{number}"))
 }
 
-/// Who they are to the control plane: flags of its `up`.
+/// The flags of `controlplane up` that create their kubeconfigs.
 pub(super) fn users() -> Vec<String> {
-    namespaces().map(|name| format!("--user={name}={}", Serves::one(&name).account())).collect()
+    namespaces()
+        .map(|name| format!("--user={name}={}", Scope::one_namespace(&name).account()))
+        .collect()
 }
 
-/// Runs them; their accounts.
-pub(super) fn run(given: &Given, plane: &Plane) -> anyhow::Result<Vec<String>> {
+pub(super) fn accounts() -> impl Iterator<Item = String> {
+    namespaces().map(|name| Scope::one_namespace(&name).account())
+}
+
+pub(super) fn run(paths: &Paths, plane: &Plane) -> anyhow::Result<()> {
     let mut operators = Vec::new();
     for namespace in namespaces() {
-        let serves = Serves::one(&namespace);
+        let scope = Scope::one_namespace(&namespace);
         plane.create_namespace(&namespace)?;
-        plane.install(&given.sluice, &serves)?;
-        operators.push(Operator::start(given, plane, &serves)?);
+        plane.install(&paths.sluice, &scope)?;
+        operators.push(Operator::start(paths, plane, &scope)?);
     }
     let all: Vec<String> = namespaces().collect();
     let settings = [
@@ -45,12 +47,11 @@ pub(super) fn run(given: &Given, plane: &Plane) -> anyhow::Result<Vec<String>> {
         ("SLUICE_SCENARIOS_ONLY", SCENARIOS.join(",")),
     ];
     let settings = settings.each_ref().map(|(name, value)| (*name, value.as_str()));
-    let outcome = suite(given, plane, &settings);
+    let outcome = suite(paths, plane, &settings);
     for operator in &mut operators {
         operator
             .still_runs()
-            .with_context(|| format!("its last words:\n{}", tail(&operator.log)))?;
+            .with_context(|| format!("the end of the operator's log:\n{}", tail(&operator.log)))?;
     }
-    outcome?;
-    Ok(namespaces().map(|name| Serves::one(&name).account()).collect())
+    outcome.map(drop)
 }

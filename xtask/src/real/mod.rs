@@ -3,64 +3,62 @@
 //!
 //! The stage runs as a separate task under a guard, which cleans up however the run ends.
 
-pub(crate) mod built;
 mod confined;
-mod far_side;
+mod processes;
 mod min_ready;
-mod rights;
+mod permissions;
 mod services;
 
+use crate::command::{self, Output};
 use crate::guard;
-use crate::run::{Ending, Run};
-use crate::stage::{self, Output};
+use crate::run::{Run, Skipped};
 use anyhow::{Context, bail};
-use far_side::{Operator, Plane, Serves, tail};
+use processes::{Operator, Plane, Scope, tail};
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::time::Duration;
 
-/// What holds for the suite unless the caller's environment says otherwise: most scenarios wait most
-/// of the time, and two busy cores make everything a few times slower than it is alone.
+/// Defaults for the scenario runner. Scenarios mostly wait, and two busy cores make each a few times slower.
 const SETTINGS: [(&str, &str); 2] =
-    [("SLUICE_SCENARIOS_AT_ONCE", "24"), ("SLUICE_SCENARIOS_PATIENCE", "4")];
+    [("SLUICE_SCENARIOS_AT_ONCE", "32"), ("SLUICE_SCENARIOS_PATIENCE", "4")];
 
-/// The task of this program that is the stage.
+/// The hidden task that runs the stage.
 pub(crate) const TASK: &str = "on-a-real-control-plane";
 
 /// Runs the stage.
-pub(crate) fn stage(run: &mut Run) -> Result<Ending, String> {
+pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
     on_release(run, "real", None)
 }
 
 /// The stage 'oldest': the same on the oldest supported Kubernetes.
-pub(crate) fn oldest(run: &mut Run) -> Result<Ending, String> {
+pub(crate) fn oldest(run: &Run) -> anyhow::Result<()> {
     match std::env::var_os("SLUICE_OLDEST_KUBERNETES") {
-        _ if !run.all => Ok(Ending::LeftOut("it needs --all".to_owned())),
-        None => Ok(Ending::LeftOut(r#"run `eval "$(.ci/tools --all)"` first"#.to_owned())),
+        _ if !run.all => bail!(Skipped("it needs --all".to_owned())),
+        None => bail!(Skipped(r#"run `eval "$(.ci/tools --all)"` first"#.to_owned())),
         assets => on_release(run, "oldest", assets),
     }
 }
 
 /// `assets` is a directory with the components of another Kubernetes release.
-fn on_release(run: &mut Run, name: &str, assets: Option<OsString>) -> Result<Ending, String> {
-    crate::suite::on_control_plane(run, name, |run, program, directory| {
-        let built = run.built()?.clone();
-        let this = guard::this_program().map_err(|error| format!("{error:#}"))?;
-        let mut task = Command::new(this);
+fn on_release(run: &Run, name: &str, assets: Option<OsString>) -> anyhow::Result<()> {
+    crate::suite::on_control_plane(run, name, Output::Shown, |directory| {
+        let binaries = run.binaries()?;
+        let mut task = Command::new(guard::this_program()?);
         task.envs(assets.map(|directory| ("KUBEBUILDER_ASSETS", directory)));
-        task.arg(TASK).arg(program).arg(directory).arg(built.sluice).arg(built.scenarios);
-        Ok((task, Output::Shown))
+        task.arg(TASK).arg(run.control_plane()?).arg(directory).arg(&binaries.sluice);
+        task.arg(&binaries.test("tests/scenarios/tests/real.rs")?.executable);
+        Ok(task)
     })
+    .map(drop)
 }
 
-/// What the stage runs with.
-struct Given {
+/// The task's arguments.
+struct Paths {
     /// The control plane's program.
     program: PathBuf,
-    /// All that is written goes there.
+    /// For logs and state.
     directory: PathBuf,
     sluice: PathBuf,
     scenarios: PathBuf,
@@ -72,39 +70,41 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
         bail!("{TASK} takes a control plane's program, a directory, `sluice` and the scenarios");
     };
     let path = |word: &OsString| PathBuf::from(word);
-    let given = Given {
+    let paths = Paths {
         program: path(program),
         directory: path(directory),
         sluice: path(sluice),
         scenarios: path(scenarios),
     };
-    let plane = Plane::up(&given, confined::users())?;
-    let whole = Serves::everything();
-    plane.install(&given.sluice, &whole)?;
-    let mut operator = Operator::start(&given, &plane, &whole)?;
+    let whole = Scope::cluster();
+    let unfiltered = std::env::var_os("SLUICE_SCENARIOS_ONLY").is_none();
+    let mut accounts = vec![whole.account()];
+    accounts.extend(confined::accounts().filter(|_| unfiltered));
+    let plane = Plane::up(&paths, &accounts, confined::users())?;
+    plane.install(&paths.sluice, &whole)?;
+    let mut operator = Operator::start(&paths, &plane, &whole)?;
     let services = operator.services.to_string();
     let settings =
         [("SLUICE_SCENARIOS_ADMISSION", "true"), ("SLUICE_SCENARIOS_SERVICES", &services)];
-    let outcome = suite(&given, &plane, &settings);
+    let outcome = suite(&paths, &plane, &settings);
     let passed = outcome
         .and_then(|passed| operator.still_runs().map(|()| passed))
-        .with_context(|| format!("the operator's last words:\n{}", tail(&operator.log)))?;
+        .with_context(|| format!("the end of the operator's log:\n{}", tail(&operator.log)))?;
     // Otherwise there would be two for one rollout.
     drop(operator);
-    anyhow::ensure!(passed + min_ready::run(&given, &plane)? > 0, "no scenario ran");
-    let mut accounts = vec![whole.account()];
-    if std::env::var_os("SLUICE_SCENARIOS_ONLY").is_none() {
-        plane.uninstall(&given.sluice)?;
-        accounts.extend(confined::run(&given, &plane)?);
+    anyhow::ensure!(passed + min_ready::run(&paths, &plane)? > 0, "no scenario ran");
+    if unfiltered {
+        plane.uninstall(&paths.sluice)?;
+        confined::run(&paths, &plane)?;
     }
     let audit = plane.directory.join("audit.jsonl");
     let log = File::open(&audit).with_context(|| audit.display().to_string())?;
-    rights::suffice(BufReader::new(log), &accounts)
+    permissions::verify(BufReader::new(log), &accounts)
 }
 
-/// Runs scenarios and returns how many passed; libtest's closing line goes through, by which they are counted.
-fn suite(given: &Given, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<u32> {
-    let mut command = Command::new(&given.scenarios);
+/// Runs scenarios and returns how many passed; their result line is passed on for the total.
+fn suite(paths: &Paths, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<u32> {
+    let mut command = Command::new(&paths.scenarios);
     for (name, value) in SETTINGS {
         if std::env::var_os(name).is_none() {
             command.env(name, value);
@@ -116,29 +116,29 @@ fn suite(given: &Given, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Res
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()
-        .with_context(|| given.scenarios.display().to_string())?;
-    let begun = stage::watch();
+        .with_context(|| paths.scenarios.display().to_string())?;
+    let begun = command::now();
     let mut spoke = begun;
-    let (mut held, mut said) = (0, Vec::new());
+    let (mut passed, mut said) = (0, Vec::new());
     let stdout = child.stdout.take().expect("it was piped a moment ago");
     for line in BufReader::new(stdout).lines() {
         let line = line.context("output of the scenarios")?;
         if line.starts_with("ok ") {
-            held += 1;
+            passed += 1;
         } else if line.starts_with("test result: ") {
             println!("{line}");
         } else if !line.is_empty() {
-            stage::say(begun, &line);
+            command::progress(begun, &line);
             said.push(line);
-            spoke = stage::watch();
+            spoke = command::now();
         }
-        if spoke.elapsed() > Duration::from_secs(20) {
-            stage::say(begun, &format!("{held} scenarios hold so far"));
-            spoke = stage::watch();
+        if spoke.elapsed() > command::PROGRESS_INTERVAL {
+            command::progress(begun, &format!("{passed} scenarios passed so far"));
+            spoke = command::now();
         }
     }
     let status = child.wait().context("the scenarios")?;
     anyhow::ensure!(status.success(), "the scenarios ended with {status}:\n{}", said.join("\n"));
-    stage::say(begun, &format!("{held} scenarios hold"));
-    Ok(held)
+    command::progress(begun, &format!("{passed} scenarios passed"));
+    Ok(passed)
 }

@@ -1,7 +1,7 @@
-//! What the suite runs against: a control plane of its own, and operators on it, all as children.
+//! The processes that the scenarios run against: a control plane and its operators.
 
-use super::Given;
-use crate::{controlplane, stage};
+use super::Paths;
+use crate::{command, controlplane};
 use anyhow::{Context, bail};
 use serde_json::Value;
 use std::fs::File;
@@ -11,15 +11,15 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// Where the operator lives, as `sluice install` has it.
+/// The default namespace of `sluice install`.
 const HOME: &str = "sluice-system";
 /// A start takes seconds; a machine that is busy with other things gets minutes.
 const START: Duration = Duration::from_secs(180);
-/// Between two looks at something that starts.
-const LOOK: Duration = Duration::from_millis(100);
+/// How often a starting process is polled.
+const POLL: Duration = Duration::from_millis(100);
 
-/// What an operator serves, and where it lives.
-pub(super) struct Serves {
+/// The namespaces that an operator serves.
+pub(super) struct Scope {
     /// Its own namespace.
     home: String,
     /// The only namespace that it serves; `None` for all.
@@ -28,14 +28,14 @@ pub(super) struct Serves {
     user: String,
 }
 
-impl Serves {
-    /// All namespaces, as `sluice install` has it.
-    pub(super) fn everything() -> Self {
+impl Scope {
+    /// As installed by `sluice install`.
+    pub(super) fn cluster() -> Self {
         Self { home: HOME.to_owned(), only: None, user: "operator".to_owned() }
     }
 
-    /// One, as `sluice install --namespace-only` has it.
-    pub(super) fn one(namespace: &str) -> Self {
+    /// As installed by `sluice install --namespace-only`.
+    pub(super) fn one_namespace(namespace: &str) -> Self {
         let name = namespace.to_owned();
         Self { home: name.clone(), only: Some(name.clone()), user: name }
     }
@@ -45,8 +45,7 @@ impl Serves {
         format!("system:serviceaccount:{}:sluice", self.home)
     }
 
-    /// What `sluice install` prints for it, but for the Deployment: there is nothing to pull an image
-    /// with, operators run beside the cluster.
+    /// The output of `sluice install` without the Deployment, since operators run as local processes.
     fn manifests(&self, sluice: &Path) -> anyhow::Result<Vec<Value>> {
         let mut install = Command::new(sluice);
         match &self.only {
@@ -62,8 +61,7 @@ impl Serves {
     }
 }
 
-/// A control plane that goes with this value, or with this process if that dies first: it runs until
-/// its standard input ends.
+/// A control plane. It stops when dropped or when this process dies, since both close its standard input.
 pub(super) struct Plane {
     process: Child,
     program: PathBuf,
@@ -71,15 +69,22 @@ pub(super) struct Plane {
 }
 
 impl Plane {
-    /// Starts one in `directory/run`, with flags of our own, and returns when it is ready.
-    pub(super) fn up(given: &Given, flags: Vec<String>) -> anyhow::Result<Self> {
-        let Given { program, directory, .. } = given;
+    /// Starts one in `directory/run` that audits `accounts`, and waits until it is ready.
+    pub(super) fn up(
+        paths: &Paths,
+        accounts: &[String],
+        flags: Vec<String>,
+    ) -> anyhow::Result<Self> {
+        let Paths { program, directory, .. } = paths;
         let run = directory.join("run");
         let log = directory.join("up.log");
+        let policy = directory.join("audit-policy.yaml");
+        std::fs::write(&policy, super::permissions::audit_policy(accounts))?;
         let process = controlplane::command(program, "up", &run)
             .args(["--until-eof", "--audit"])
             // One file, so that the check of the roles sees every request.
             .arg("--arg=kube-apiserver:--audit-log-maxsize=10000")
+            .arg(format!("--arg=kube-apiserver:--audit-policy-file={}", policy.display()))
             .args(flags)
             .stdin(Stdio::piped())
             .stdout(File::create(&log)?)
@@ -96,18 +101,17 @@ impl Plane {
     }
 
     /// Applies what `sluice install` prints.
-    pub(super) fn install(&self, sluice: &Path, serves: &Serves) -> anyhow::Result<()> {
-        let manifests = lines(&serves.manifests(sluice)?);
+    pub(super) fn install(&self, sluice: &Path, scope: &Scope) -> anyhow::Result<()> {
+        let manifests = lines(&scope.manifests(sluice)?);
         output(self.kubectl().args(["apply", "--filename", "-"]), &manifests)?;
         let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"];
         output(self.kubectl().args(established), "")?;
         Ok(())
     }
 
-    /// Takes away what `sluice install` gives an operator of all namespaces. The CRDs stay, they are
-    /// for whoever has the cluster.
+    /// Removes the cluster-wide installation, except for the CRDs.
     pub(super) fn uninstall(&self, sluice: &Path) -> anyhow::Result<()> {
-        let mut manifests = Serves::everything().manifests(sluice)?;
+        let mut manifests = Scope::cluster().manifests(sluice)?;
         manifests.retain(|manifest| manifest["kind"] != "CustomResourceDefinition");
         let delete = ["delete", "--filename", "-", "--ignore-not-found", "--wait=false"];
         output(self.kubectl().args(delete), &lines(&manifests))?;
@@ -126,9 +130,9 @@ impl Plane {
 impl Drop for Plane {
     fn drop(&mut self) {
         drop(self.process.stdin.take());
-        let begun = stage::watch();
+        let begun = command::now();
         while matches!(self.process.try_wait(), Ok(None)) && begun.elapsed() < START {
-            stage::rest(LOOK);
+            command::sleep(POLL);
         }
         // Harmless once it has ended; no child of it outlives it.
         let _ = self.process.kill();
@@ -136,8 +140,8 @@ impl Drop for Plane {
     }
 }
 
-/// An operator under the rights of its installation; one of all namespaces has its webhook on
-/// loopback. It goes with this value.
+/// An operator with only its installed permissions, killed when dropped. A cluster-wide one serves its webhook
+/// on loopback.
 pub(super) struct Operator {
     process: Child,
     pub(super) log: PathBuf,
@@ -147,20 +151,20 @@ pub(super) struct Operator {
 
 impl Operator {
     /// Starts it and returns when it is ready.
-    pub(super) fn start(given: &Given, plane: &Plane, serves: &Serves) -> anyhow::Result<Self> {
-        Self::start_with(given, plane, serves, &[])
+    pub(super) fn start(paths: &Paths, plane: &Plane, scope: &Scope) -> anyhow::Result<Self> {
+        Self::start_with(paths, plane, scope, &[])
     }
 
     /// The same, with more flags.
     pub(super) fn start_with(
-        given: &Given,
+        paths: &Paths,
         plane: &Plane,
-        serves: &Serves,
+        scope: &Scope,
         flags: &[&str],
     ) -> anyhow::Result<Self> {
-        let log = given.directory.join(format!("{}.log", serves.user));
+        let log = paths.directory.join(format!("{}.log", scope.user));
         let [webhook, metrics, health, services] = free_ports()?;
-        let mut command = Command::new(&given.sluice);
+        let mut command = Command::new(&paths.sluice);
         for (name, _) in std::env::vars_os() {
             // A developer's own settings are not what is tested.
             if name.to_string_lossy().starts_with("SLUICE_") {
@@ -171,26 +175,25 @@ impl Operator {
             .arg("operator")
             .args(flags)
             .arg("--kubeconfig")
-            .arg(plane.directory.join(format!("users/{}.kubeconfig", serves.user)))
-            .args(["--operator-namespace", &serves.home])
+            .arg(plane.directory.join(format!("users/{}.kubeconfig", scope.user)))
+            .args(["--operator-namespace", &scope.home])
             .args(["--metrics-bind-address", &metrics.to_string()])
             .args(["--health-probe-bind-address", &health.to_string()]);
-        match &serves.only {
+        match &scope.only {
             Some(only) => command.args(["--namespace", only]),
             None => command
                 .args(["--webhook-bind-address", &webhook.to_string()])
                 .args(["--webhook-url", &format!("https://{webhook}")]),
         };
-        super::services::connect(&mut command, serves.only.is_none().then_some(services));
+        super::services::connect(&mut command, scope.only.is_none().then_some(services));
         let process = command
             .stdin(Stdio::null())
             .stdout(File::create(&log)?)
             .stderr(File::options().append(true).open(&log)?)
             .spawn()
-            .with_context(|| given.sluice.display().to_string())?;
+            .with_context(|| paths.sluice.display().to_string())?;
         let mut operator = Self { process, log, services };
-        let name =
-            format!("the operator of {}", serves.only.as_deref().unwrap_or("all namespaces"));
+        let name = format!("the operator of {}", scope.only.as_deref().unwrap_or("all namespaces"));
         wait(&name, &mut operator.process, &operator.log, || is_ready(health))?;
         Ok(operator)
     }
@@ -234,25 +237,25 @@ fn is_ready(address: SocketAddr) -> bool {
     ask().is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
 }
 
-/// Looks until `is_up`; an error, with what it logged, when the process ends or takes too long.
+/// Polls `is_up`. Fails with the end of the log if the process exits or takes too long.
 fn wait(
     what: &str,
     process: &mut Child,
     log: &Path,
     is_up: impl Fn() -> bool,
 ) -> anyhow::Result<()> {
-    let begun = stage::watch();
+    let begun = command::now();
     while !is_up() {
         let ended = process.try_wait().with_context(|| what.to_owned())?;
         if let Some(status) = ended {
             bail!("{what} ended with {status} before it was ready:\n{}", tail(log));
         }
         if begun.elapsed() > START {
-            bail!("{what} is not ready after {}:\n{}", stage::elapsed(begun), tail(log));
+            bail!("{what} is not ready after {}:\n{}", command::elapsed(begun), tail(log));
         }
-        stage::rest(LOOK);
+        command::sleep(POLL);
     }
-    stage::say(begun, &format!("{what} is ready"));
+    command::progress(begun, &format!("{what} is ready"));
     Ok(())
 }
 

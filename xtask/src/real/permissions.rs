@@ -1,7 +1,7 @@
-//! Whether an operator ever asked for what its installation does not allow, by the audit log.
+//! Checks in the audit log that RBAC denied none of the operators' requests.
 
 use anyhow::{Context, bail, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::BufRead;
 
@@ -9,9 +9,19 @@ use std::io::BufRead;
 /// Event in a namespace that is being deleted.
 const DECISION: &str = "authorization.k8s.io/decision";
 
-/// Holds an audit log, one event a line, against what these accounts may do. Each has to have asked
-/// for something.
-pub(super) fn suffice(log: impl BufRead, accounts: &[String]) -> anyhow::Result<()> {
+/// Logs only these accounts. Other clients send most of the requests, and logging those slows the API server.
+pub(super) fn audit_policy(accounts: &[String]) -> String {
+    let policy = json!({
+        "apiVersion": "audit.k8s.io/v1",
+        "kind": "Policy",
+        "omitStages": ["RequestReceived"],
+        "rules": [{"level": "Metadata", "users": accounts}],
+    });
+    policy.to_string()
+}
+
+/// Fails if one of the accounts was denied a request, or sent none.
+pub(super) fn verify(log: impl BufRead, accounts: &[String]) -> anyhow::Result<()> {
     let mut allowed: BTreeMap<&str, u64> = BTreeMap::new();
     let mut forbidden = BTreeMap::new();
     for line in log.lines() {
@@ -56,7 +66,7 @@ mod tests {
 
     fn check(lines: &[&str], expect: Result<(), &str>) {
         let accounts = ["system:serviceaccount:sluice-system:sluice".to_owned()];
-        let said = suffice(lines.join("\n").as_bytes(), &accounts);
+        let said = verify(lines.join("\n").as_bytes(), &accounts);
         let said = said.map_err(|error| error.to_string());
         assert_eq!(said, expect.map_err(str::to_owned));
     }
