@@ -103,7 +103,7 @@ async fn read(client: &Client, observed: &Observed) -> Result<Value, Error> {
     let (object, path) = address(observed);
     let (verb, method, content) = ("get", Method::GET, Content::Json);
     let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
-    wire::ask(client, &ask).await
+    wire::request_json(client, &ask).await
 }
 
 /// The set's name for error messages, and its API path.

@@ -147,18 +147,18 @@ impl Caches {
         let (caches, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
         let source = K::source(store_key);
-        let on_update = move |seen: WatchUpdate<K>| caches.take(store_key, seen);
+        let on_update = move |seen: WatchUpdate<K>| caches.apply(store_key, seen);
         (source.title, watch::watch(client, source, namespace, seed, on_update).boxed())
     }
 
     /// Stores a watch update and wakes the affected subjects.
-    fn take<K: Cached>(&self, store_key: K::StoreKey, seen: WatchUpdate<K>) {
+    fn apply<K: Cached>(&self, store_key: K::StoreKey, seen: WatchUpdate<K>) {
         let woken = {
             let mut stores = self.lock();
             let all = matches!(seen, WatchUpdate::All(..));
             let table = K::table_mut(&mut stores, store_key);
             let served = table.served();
-            let changes = table.take(seen);
+            let changes = table.apply(seen);
             let served_changed = table.served() != served;
             if all {
                 K::listed(&mut stores);
@@ -332,7 +332,7 @@ impl Stores {
     }
 
     /// The subjects that refer to a workload, in order.
-    pub(crate) fn naming(
+    pub(crate) fn subjects_for_workload(
         &self,
         workload: &WorkloadKey,
     ) -> impl Iterator<Item = &Subject> + use<'_> {
@@ -348,7 +348,8 @@ impl Stores {
         Resource<T>: Cached<StoreKey = ()>,
     {
         let table = <Resource<T> as Cached>::table(self, ());
-        let named = self.naming(workload).filter(|subject| subject.front == T::FRONT);
+        let named =
+            self.subjects_for_workload(workload).filter(|subject| subject.front == T::FRONT);
         named.filter_map(|subject| table.get(&subject.key))
     }
 
@@ -382,7 +383,7 @@ impl Stores {
 
     /// Wakes the subjects that refer to a workload.
     pub(crate) fn wake_naming(&self, workload: &WorkloadKey, woken: &mut Woken) {
-        for subject in self.naming(workload) {
+        for subject in self.subjects_for_workload(workload) {
             woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
     }
@@ -396,7 +397,8 @@ impl Stores {
 
     /// Wakes the subjects that react to every change of the workload's Pods.
     pub(crate) fn wake_for_pods(&self, workload: &WorkloadKey, woken: &mut Woken) {
-        for subject in self.naming(workload).filter(|it| it.front != Front::Rollout) {
+        for subject in self.subjects_for_workload(workload).filter(|it| it.front != Front::Rollout)
+        {
             woken.entry(subject.clone()).or_insert(Trigger::Event);
         }
     }

@@ -210,7 +210,7 @@ impl Events {
         let path = name.map_or_else(|| events.clone(), |name| format!("{events}/{name}"));
         let object = format!("event about {about}");
         let ask = ApiRequest { verb, object: &object, method, path, content, body: Some(body) };
-        wire::ask(&self.api_client.client, &ask).await.map(drop)
+        wire::request_json(&self.api_client.client, &ask).await.map(drop)
     }
 }
 

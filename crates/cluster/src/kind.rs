@@ -37,14 +37,14 @@ pub struct KindInfo {
     /// How it is listed and watched.
     pub source: Source,
     /// The owned objects that a release reads.
-    pub owns: Owns,
+    pub owns: RevisionSource,
     /// Whether a roll back may go through the steps again; the original has it so for these.
     pub rolls_back_in_batches: bool,
 }
 
 /// The owned objects from which a release learns a workload's revisions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Owns {
+pub enum RevisionSource {
     /// Nothing: its status says enough.
     Pods,
     /// ReplicaSets, which own the Pods. The operator sizes them, under the gate `AdvancedDeployment`.
@@ -71,7 +71,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "Deployment",
         label: "deployment",
         source: Source::of("deployments", NATIVE),
-        owns: Owns::ReplicaSets,
+        owns: RevisionSource::ReplicaSets,
         rolls_back_in_batches: false,
     },
     KindInfo {
@@ -81,7 +81,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "StatefulSet",
         label: "statefulset",
         source: Source::of("statefulsets", NATIVE),
-        owns: Owns::Pods,
+        owns: RevisionSource::Pods,
         rolls_back_in_batches: true,
     },
     KindInfo {
@@ -91,7 +91,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "DaemonSet",
         label: "daemonset",
         source: Source::of("daemonsets", NATIVE),
-        owns: Owns::Revisions,
+        owns: RevisionSource::Revisions,
         rolls_back_in_batches: false,
     },
     KindInfo {
@@ -101,7 +101,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "CloneSet",
         label: "cloneset",
         source: kruise("clonesets", "clonesets.apps.kruise.io"),
-        owns: Owns::Pods,
+        owns: RevisionSource::Pods,
         rolls_back_in_batches: true,
     },
     KindInfo {
@@ -111,7 +111,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "Advanced StatefulSet",
         label: "statefulset",
         source: kruise("statefulsets", "statefulsets.apps.kruise.io"),
-        owns: Owns::Pods,
+        owns: RevisionSource::Pods,
         rolls_back_in_batches: true,
     },
     KindInfo {
@@ -121,7 +121,7 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
         word: "Advanced DaemonSet",
         label: "daemonset",
         source: kruise("daemonsets", "daemonsets.apps.kruise.io"),
-        owns: Owns::Revisions,
+        owns: RevisionSource::Revisions,
         rolls_back_in_batches: false,
     },
 ];

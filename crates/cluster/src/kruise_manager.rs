@@ -63,7 +63,7 @@ impl KruiseManager {
     ) -> BoxFuture<'static, ()> {
         let (original, client) = (Arc::clone(self), client.clone());
         let namespace = namespace.map(str::to_owned);
-        let on_update = move |seen: WatchUpdate<CachedLease>| original.take(seen);
+        let on_update = move |seen: WatchUpdate<CachedLease>| original.apply(seen);
         watch::watch(client, LEASES, namespace, seed, on_update).boxed()
     }
 
@@ -78,7 +78,7 @@ impl KruiseManager {
         alive.max_by_key(|running| running.until)
     }
 
-    fn take(&self, seen: WatchUpdate<CachedLease>) {
+    fn apply(&self, seen: WatchUpdate<CachedLease>) {
         let now = self.clock.now();
         let before = self.running(now).is_some();
         match seen {
@@ -180,19 +180,19 @@ mod tests {
         let runs = || original.running(clock.now()).is_some();
         let pass = |seconds| tokio::time::sleep(std::time::Duration::from_secs(seconds));
         assert!(!runs());
-        original.take(WatchUpdate::All(vec![lease("one", "a", 1)], "1".to_owned()));
+        original.apply(WatchUpdate::All(vec![lease("one", "a", 1)], "1".to_owned()));
         assert!(runs(), "nobody knows yet whether it is renewed");
         pass(10).await;
-        original.take(WatchUpdate::Applied(lease("one", "b", 2)));
+        original.apply(WatchUpdate::Applied(lease("one", "b", 2)));
         pass(10).await;
         assert!(runs());
         // A write that does not renew the Lease does not count.
-        original.take(WatchUpdate::Applied(lease("one", "b", 3)));
+        original.apply(WatchUpdate::Applied(lease("one", "b", 3)));
         pass(5).await;
         assert!(!runs());
-        original.take(WatchUpdate::Applied(lease("two", "c", 4)));
+        original.apply(WatchUpdate::Applied(lease("two", "c", 4)));
         assert!(runs());
-        original.take(WatchUpdate::Applied(lease("", "d", 5)));
+        original.apply(WatchUpdate::Applied(lease("", "d", 5)));
         assert!(!runs(), "it was given back");
         assert_eq!(woken.load(Ordering::Relaxed), 3);
     }

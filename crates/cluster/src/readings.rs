@@ -40,7 +40,7 @@ impl Stores {
         &'a self,
         seen: &'a Resource<StatefulsetRollout>,
     ) -> Option<&'a StatefulsetRolloutStatus> {
-        let written = self.written.statefulset_rollouts.over(&seen.meta);
+        let written = self.written.statefulset_rollouts.newer_than(&seen.meta);
         written.map(|it| &it.status).or(seen.object.as_ref().ok()?.status.as_ref())
     }
 

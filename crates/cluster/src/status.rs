@@ -147,7 +147,7 @@ where
         content: Content::Json,
         body: Some(&body),
     };
-    let written = wire::ask(&api_client.client, &ask).await?;
+    let written = wire::request_json(&api_client.client, &ask).await?;
     let version = written["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned();
     if version.is_empty() {
         let message = "it has no metadata.resourceVersion".to_owned();

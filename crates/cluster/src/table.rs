@@ -63,7 +63,7 @@ impl<K> Default for Table<K> {
 
 impl<K: Row> Table<K> {
     /// Applies a watch update and returns the changes, ordered by key.
-    pub(crate) fn take(&mut self, seen: WatchUpdate<K>) -> Vec<RowChange<K>> {
+    pub(crate) fn apply(&mut self, seen: WatchUpdate<K>) -> Vec<RowChange<K>> {
         self.broken = None;
         match seen {
             WatchUpdate::Broken(why) => {

@@ -13,7 +13,7 @@ use crate::cached::{
 };
 use crate::caches::{Stores, Trigger};
 use crate::key::Key;
-use crate::kind::{Kind, Owns};
+use crate::kind::{Kind, RevisionSource};
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::{Row, RowChange, Table};
 use crate::watch::Source;
@@ -190,7 +190,7 @@ impl Cached for CachedWorkload {
 }
 
 /// Whether the owner is a workload of a kind that owns such objects.
-fn belongs_to(owner: Option<&Owner>, owns: Owns) -> bool {
+fn belongs_to(owner: Option<&Owner>, owns: RevisionSource) -> bool {
     owner.and_then(Owner::workload_kind).is_some_and(|kind| kind.facts().owns == owns)
 }
 
@@ -214,7 +214,7 @@ impl Row for CachedReplicaSet {
     }
 
     fn kept(&self) -> bool {
-        belongs_to(self.meta.owner.as_ref(), Owns::ReplicaSets)
+        belongs_to(self.meta.owner.as_ref(), RevisionSource::ReplicaSets)
     }
 
     fn is_equivalent(&self, other: &Self) -> bool {
@@ -271,7 +271,7 @@ impl Row for CachedPod {
         self.owner.as_ref().is_some_and(|owner| {
             let kind = owner.workload_kind();
             (owner.kind == "ReplicaSet" && owner.api_version == "apps/v1")
-                || kind.is_some_and(|kind| kind.facts().owns != Owns::ReplicaSets)
+                || kind.is_some_and(|kind| kind.facts().owns != RevisionSource::ReplicaSets)
         })
     }
 

@@ -124,7 +124,7 @@ fn with_remedy(code: u16, message: String) -> String {
 }
 
 /// Sends a request and returns the body of a successful response.
-pub(crate) async fn ask(client: &Client, ask: &ApiRequest<'_>) -> Result<Value, Error> {
+pub(crate) async fn request_json(client: &Client, ask: &ApiRequest<'_>) -> Result<Value, Error> {
     send(client, ask).await?.or_error(ask.verb, ask.object)
 }
 

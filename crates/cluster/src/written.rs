@@ -42,7 +42,7 @@ impl<S> Statuses<S> {
     }
 
     /// Our status for this object, if it is newer than the cached one.
-    pub(crate) fn over(&self, seen: &Meta) -> Option<&PendingStatus<S>> {
+    pub(crate) fn newer_than(&self, seen: &Meta) -> Option<&PendingStatus<S>> {
         let own = self.0.get(&seen.key())?;
         let shown = seen.uid != own.uid
             || is_at_least(&seen.resource_version, &own.resource_version).unwrap_or(true);
@@ -51,7 +51,7 @@ impl<S> Statuses<S> {
 
     /// Drops the entry once the cache has caught up or the object is gone.
     pub(crate) fn forget(&mut self, key: &Key, seen: Option<&Meta>) {
-        if seen.is_none_or(|seen| self.over(seen).is_none()) {
+        if seen.is_none_or(|seen| self.newer_than(seen).is_none()) {
             self.0.remove(key);
         }
     }

@@ -6,7 +6,7 @@ use crate::account::{Account, PodState, Slot};
 use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remedy};
 use crate::inputs::{Facts, Inputs};
 use crate::quantity::IntOrPercent;
-use crate::traits::First;
+use crate::traits::ReplacementOrder;
 use crate::world::{Budget, BudgetLimit, Discovery, Outcome, Pod, PodManagement, PodPhase};
 
 /// How many ready Pods may be disrupted.
@@ -27,7 +27,7 @@ impl Allowance {
 }
 
 /// The allowance left by budgets, Pods in flight and the set's ordering.
-pub fn room(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allowance {
+pub fn allowance(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> Allowance {
     let (facts, limits) = (&inputs.facts, &inputs.limits);
     let busy = busy(facts.outcome, now).map(|(_, cause)| cause.about(facts.object()));
     if let Some(hold) = busy.or_else(|| unseen(inputs)) {
@@ -225,13 +225,17 @@ pub(crate) fn waiting(account: &Account<'_>) -> Hold {
 
 /// The hold while the workload's controller has yet to replace open Pods. An ordinal-based controller counts
 /// every unready Pod as unavailable, and replaces none while those use up its `maxUnavailable`.
-pub(crate) fn its_turn(inputs: &Inputs<'_>, account: &Account<'_>, opened: usize) -> Hold {
+pub(crate) fn waiting_for_controller(
+    inputs: &Inputs<'_>,
+    account: &Account<'_>,
+    opened: usize,
+) -> Hold {
     if account.worst().is_some() {
         return waiting(account);
     }
 
     let unready = account.slots.iter().find(|slot| slot.movable() && !slot.open && !slot.ready());
-    let unready = unready.filter(|_| inputs.facts.traits.first != First::Unready);
+    let unready = unready.filter(|_| inputs.facts.traits.first != ReplacementOrder::Unready);
     Cause::ControllersTurn { opened, unavailable: unready.map(PodProblem::of_slot) }
         .about(inputs.facts.object())
         .since(unready.and_then(|slot| slot.pod?.unready_since))

@@ -7,13 +7,13 @@ pub struct KindTraits {
     /// The kind's name in messages.
     pub name: &'static str,
     /// How its Pods are told apart.
-    pub places: Places,
+    pub places: PodNaming,
     /// What a partition holds.
-    pub holds: Holds,
+    pub holds: PartitionScope,
     /// How the Pods that a partition opens are replaced.
-    pub replaced: Replaced,
+    pub replaced: ReplacementMode,
     /// Which open Pods the workload's controller replaces first.
-    pub first: First,
+    pub first: ReplacementOrder,
     /// Whether a partition may be a percentage, which keeps its share when the workload is scaled.
     pub percent: bool,
     /// Set where the partition also keeps missing Pods from being created (Kruise's `partitionedScaling`):
@@ -23,7 +23,7 @@ pub struct KindTraits {
 
 /// How Pods are told apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Places {
+pub enum PodNaming {
     /// By ordinal: a deleted Pod is recreated under the same name.
     Ordinals,
     /// By names that are never used again.
@@ -32,7 +32,7 @@ pub enum Places {
 
 /// Which Pods a partition of n holds at the old revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Holds {
+pub enum PartitionScope {
     /// The n lowest ordinals: a deleted Pod is recreated at the old revision.
     Lowest,
     /// Any n: a deleted Pod is recreated at the old revision while fewer than n run it.
@@ -45,7 +45,7 @@ pub enum Holds {
 
 /// How the Pods that a partition opens are replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Replaced {
+pub enum ReplacementMode {
     /// By the workload's controller, one at a time. Sluice evicts Pods to move several at once.
     OneByOne,
     /// By the workload's controller, within its `maxUnavailable` and `maxSurge`. That controller ignores
@@ -55,7 +55,7 @@ pub enum Replaced {
 
 /// Which of the open Pods the workload's own controller replaces first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum First {
+pub enum ReplacementOrder {
     /// Those that are not ready.
     Unready,
     /// The highest ordinal.
@@ -64,10 +64,10 @@ pub enum First {
     Unknown,
 }
 
-impl First {
+impl ReplacementOrder {
     /// A Pod's sort key under a count-based partition: lower is replaced sooner. An unknown order assumes the
     /// worst case, ready Pods first.
-    pub fn turn(self, ready: bool) -> bool {
+    pub fn sort_key(self, ready: bool) -> bool {
         match self {
             Self::Unready => ready,
             Self::Unknown => !ready,
@@ -80,10 +80,10 @@ impl KindTraits {
     /// `apps/v1` StatefulSet.
     pub const STATEFUL_SET: Self = Self {
         name: "StatefulSet",
-        places: Places::Ordinals,
-        holds: Holds::Lowest,
-        replaced: Replaced::OneByOne,
-        first: First::Highest,
+        places: PodNaming::Ordinals,
+        holds: PartitionScope::Lowest,
+        replaced: ReplacementMode::OneByOne,
+        first: ReplacementOrder::Highest,
         percent: false,
         partitioned_scaling: None,
     };
@@ -91,10 +91,10 @@ impl KindTraits {
     /// `apps/v1` DaemonSet.
     pub const DAEMON_SET: Self = Self {
         name: "DaemonSet",
-        places: Places::Names,
-        holds: Holds::Nothing,
-        replaced: Replaced::OneByOne,
-        first: First::Unready,
+        places: PodNaming::Names,
+        holds: PartitionScope::Nothing,
+        replaced: ReplacementMode::OneByOne,
+        first: ReplacementOrder::Unready,
         percent: false,
         partitioned_scaling: None,
     };
@@ -102,10 +102,10 @@ impl KindTraits {
     /// `apps.kruise.io` CloneSet.
     pub const CLONE_SET: Self = Self {
         name: "CloneSet",
-        places: Places::Names,
-        holds: Holds::Any,
-        replaced: Replaced::Together,
-        first: First::Unready,
+        places: PodNaming::Names,
+        holds: PartitionScope::Any,
+        replaced: ReplacementMode::Together,
+        first: ReplacementOrder::Unready,
         percent: true,
         partitioned_scaling: None,
     };
@@ -113,31 +113,34 @@ impl KindTraits {
     /// `apps.kruise.io` StatefulSet.
     pub const ADVANCED_STATEFUL_SET: Self = Self {
         name: "Advanced StatefulSet",
-        places: Places::Ordinals,
-        holds: Holds::Lowest,
-        replaced: Replaced::Together,
-        first: First::Highest,
+        places: PodNaming::Ordinals,
+        holds: PartitionScope::Lowest,
+        replaced: ReplacementMode::Together,
+        first: ReplacementOrder::Highest,
         percent: false,
         partitioned_scaling: None,
     };
 
     /// `apps.kruise.io` StatefulSet with `unorderedUpdate`.
-    pub const UNORDERED_STATEFUL_SET: Self =
-        Self { holds: Holds::Any, first: First::Unknown, ..Self::ADVANCED_STATEFUL_SET };
+    pub const UNORDERED_STATEFUL_SET: Self = Self {
+        holds: PartitionScope::Any,
+        first: ReplacementOrder::Unknown,
+        ..Self::ADVANCED_STATEFUL_SET
+    };
 
     /// `apps.kruise.io` DaemonSet.
     pub const ADVANCED_DAEMON_SET: Self = Self {
         name: "Advanced DaemonSet",
-        places: Places::Names,
-        holds: Holds::Living,
-        replaced: Replaced::Together,
-        first: First::Unknown,
+        places: PodNaming::Names,
+        holds: PartitionScope::Living,
+        replaced: ReplacementMode::Together,
+        first: ReplacementOrder::Unknown,
         percent: false,
         partitioned_scaling: None,
     };
 
     /// Whether a deleted Pod is recreated at the update revision regardless of the partition.
-    pub fn loses(self) -> bool {
-        matches!(self.holds, Holds::Living | Holds::Nothing)
+    pub fn recreates_updated(self) -> bool {
+        matches!(self.holds, PartitionScope::Living | PartitionScope::Nothing)
     }
 }

@@ -38,7 +38,11 @@ impl WebhookMaintainer {
     ///
     /// # Errors
     /// [`Error::Certificate`] and [`Error::WebhookUrl`], which a retry cannot fix.
-    pub(crate) async fn keep(&self, resolver: &CertResolver, handle: Handle) -> Result<(), Error> {
+    pub(crate) async fn maintain(
+        &self,
+        resolver: &CertResolver,
+        handle: Handle,
+    ) -> Result<(), Error> {
         let names = self.endpoint.names()?;
         let mut handle = Some(handle);
         let mut registration_watch = RegistrationWatch::new(&self.connection.client);
@@ -225,7 +229,7 @@ mod tests {
         let readiness = Readiness::default();
         let resolver = CertResolver::default();
         let mut keeping =
-            std::pin::pin!(stage.maintainer.keep(&resolver, readiness.wait_for("admission")));
+            std::pin::pin!(stage.maintainer.maintain(&resolver, readiness.wait_for("admission")));
         let mut passes = async |seconds| {
             let time = Duration::from_secs(seconds);
             tokio::time::timeout(time, &mut keeping).await.unwrap_err();
@@ -279,7 +283,7 @@ mod tests {
         let stage = Stage::set().await;
         let resolver = CertResolver::default();
         let handle = Readiness::default().wait_for("admission");
-        let mut keeping = std::pin::pin!(stage.maintainer.keep(&resolver, handle));
+        let mut keeping = std::pin::pin!(stage.maintainer.maintain(&resolver, handle));
         tokio::time::timeout(Duration::from_secs(5), &mut keeping).await.unwrap_err();
         let (first, second) = (resolver.certificate(), Duration::from_secs(1));
         tokio::time::advance(Duration::from_secs(21 * 24 * 3600)).await;
@@ -292,7 +296,7 @@ mod tests {
         let stage = Stage::set().await;
         let resolver = CertResolver::default();
         let handle = Readiness::default().wait_for("admission");
-        let mut keeping = std::pin::pin!(stage.maintainer.keep(&resolver, handle));
+        let mut keeping = std::pin::pin!(stage.maintainer.maintain(&resolver, handle));
         let mutating = format!("{HOOKS}/mutatingwebhookconfigurations/sluice");
         tokio::time::timeout(Duration::from_secs(5), &mut keeping).await.unwrap_err();
         stage.asked();

@@ -73,7 +73,10 @@ pub(crate) fn connect(config: Config) -> Result<Connection, Error> {
 pub(crate) async fn wait_for_server(connection: &Connection, handle: Handle) {
     let Connection { client, address, .. } = connection;
     let version = until_ok(Some(&handle), "API server", || async {
-        client.apiserver_version().await.map_err(|error| format!("{address}: {}", said(&error)))
+        client
+            .apiserver_version()
+            .await
+            .map_err(|error| format!("{address}: {}", error_message(&error)))
     })
     .await;
     info!("API server {address}: Kubernetes {}", version.git_version);
@@ -110,7 +113,7 @@ async fn served(connection: &Connection) -> Result<(), String> {
         Ok(list) => list,
         // Match on the code: for an unknown group the server answers in plain text.
         Err(kube::Error::Api(status)) if status.code == 404 => return Err(missing()),
-        Err(error) => return Err(format!("{address}: {}", said(&error))),
+        Err(error) => return Err(format!("{address}: {}", error_message(&error))),
     };
     let resources = list["resources"].as_array().map_or(&[][..], Vec::as_slice);
     let found = resources.iter().any(|resource| resource["name"] == RESOURCE);
@@ -119,7 +122,7 @@ async fn served(connection: &Connection) -> Result<(), String> {
 
 /// The message of the server or the connection. kube's own text is a debug dump of the whole
 /// response.
-fn said(error: &kube::Error) -> String {
+fn error_message(error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if !status.message.is_empty() => status.message.clone(),
         kube::Error::Service(source) => chain(source.as_ref()),

@@ -31,7 +31,7 @@ impl Readiness {
     }
 
     /// Adds a check that returns what it is waiting for, or nothing when ready.
-    pub fn ask(&self, name: &'static str, ask: impl Fn() -> Vec<String> + Send + 'static) {
+    pub fn add_check(&self, name: &'static str, ask: impl Fn() -> Vec<String> + Send + 'static) {
         let mut checks = self.checks.lock().unwrap_or_else(PoisonError::into_inner);
         checks.push(Check { name, ask: Box::new(ask) });
     }
@@ -93,7 +93,7 @@ mod tests {
         let readiness = Readiness::default();
         let listed = Arc::new(Mutex::new(vec!["pods".to_owned()]));
         let answer = listed.clone();
-        readiness.ask("caches", move || answer.lock().unwrap().clone());
+        readiness.add_check("caches", move || answer.lock().unwrap().clone());
         assert_eq!(readiness.waiting(), ["caches: pods"]);
         listed.lock().unwrap().clear();
         assert!(readiness.waiting().is_empty());

@@ -105,7 +105,7 @@ impl Parts {
         let triggers = Triggers::new();
         let readiness = Readiness::default();
         let caches = triggers.caches.clone();
-        readiness.ask("caches", move || caches.waiting_for());
+        readiness.add_check("caches", move || caches.waiting_for());
         Self {
             connection,
             namespace,
@@ -147,7 +147,7 @@ impl Parts {
         let certified = async {
             match admission {
                 Some((resolver, url, handle)) => {
-                    self.maintainer(flags, url).keep(&resolver, handle).await
+                    self.maintainer(flags, url).maintain(&resolver, handle).await
                 }
                 None => std::future::pending().await,
             }

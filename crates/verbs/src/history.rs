@@ -59,13 +59,13 @@ pub struct ReleaseEntry {
 pub async fn history(session: &Session, found: &FoundRollout) -> Result<History, VerbError> {
     let history = match found.front {
         Front::StatefulsetRollout => {
-            let facts = PercentFacts::around(session, found.raw.clone()).await?;
+            let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
             let rows = facts.workload.as_ref().map(|set| rows(set, stable));
             History { revisions: rows.unwrap_or_default(), releases: Vec::new() }
         }
         Front::Rollout => {
-            let facts = StepsFacts::around(session, found.raw.clone()).await?;
+            let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
             let rows = facts.workload.as_ref().map(|workload| rows(workload, stable));
             History {

@@ -94,7 +94,7 @@ async fn crash_loop(
     session: &Session,
     found: &FoundRollout,
 ) -> Result<Option<WaitState>, VerbError> {
-    let workload = match StepsFacts::around(session, found.raw.clone()).await {
+    let workload = match StepsFacts::fetch(session, found.raw.clone()).await {
         // A pipeline's account may be allowed to read the Rollout and its workload only.
         Err(VerbError::Forbidden(_)) => None,
         facts => facts?.workload,

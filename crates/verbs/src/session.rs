@@ -50,7 +50,7 @@ impl Session {
 
     /// Gets an object. `object` is its name in errors.
     pub async fn get(&self, path: &str, object: &str) -> Result<Value, VerbError> {
-        self.ask(Method::GET, path, None, "get", object).await
+        self.request(Method::GET, path, None, "get", object).await
     }
 
     /// One object, or none.
@@ -69,7 +69,7 @@ impl Session {
         loop {
             let mark = if path.contains('?') { '&' } else { '?' };
             let page = format!("{path}{mark}limit=500{next}");
-            let mut page = self.ask(Method::GET, &page, None, "list", object).await?;
+            let mut page = self.request(Method::GET, &page, None, "list", object).await?;
             if let Some(Value::Array(more)) = page.get_mut("items").map(Value::take) {
                 items.extend(more);
             }
@@ -83,24 +83,24 @@ impl Session {
     /// Creates an object.
     pub async fn create(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let content = ("application/json", body);
-        self.ask(Method::POST, path, Some(content), "create", object).await
+        self.request(Method::POST, path, Some(content), "create", object).await
     }
 
     /// Merges into an object.
     pub async fn merge(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let path = format!("{path}?fieldManager=sluice-cli");
         let content = ("application/merge-patch+json", body);
-        self.ask(Method::PATCH, &path, Some(content), "patch", object).await
+        self.request(Method::PATCH, &path, Some(content), "patch", object).await
     }
 
     /// Changes an object by JSON patch.
     pub async fn patch(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let path = format!("{path}?fieldManager=sluice-cli");
         let content = ("application/json-patch+json", body);
-        self.ask(Method::PATCH, &path, Some(content), "patch", object).await
+        self.request(Method::PATCH, &path, Some(content), "patch", object).await
     }
 
-    async fn ask(
+    async fn request(
         &self,
         method: Method,
         path: &str,

@@ -102,7 +102,7 @@ async fn by_percent(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let mut facts = PercentFacts::around(session, found.raw.clone()).await?;
+    let mut facts = PercentFacts::fetch(session, found.raw.clone()).await?;
     let view = diagnosis::percent(session, found, &mut facts).await;
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
@@ -130,7 +130,7 @@ async fn by_steps(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let mut facts = StepsFacts::around(session, found.raw.clone()).await?;
+    let mut facts = StepsFacts::fetch(session, found.raw.clone()).await?;
     let view = diagnosis::steps(session, found, &mut facts).await;
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(canary) = spec.get_mut("canary").and_then(Value::as_object_mut) {

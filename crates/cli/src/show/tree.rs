@@ -257,7 +257,7 @@ mod tests {
     async fn four_hundred_pods_fit_a_screen_with_the_broken_one_in_view() {
         let session = fakeapi::FakeApi::rolling_out().session();
         let mut view =
-            PercentView::of(&PercentFacts::around(&session, fakeapi::rollout()).await.unwrap());
+            PercentView::of(&PercentFacts::fetch(&session, fakeapi::rollout()).await.unwrap());
         for revision in &mut view.revisions {
             revision.pods.resize(200, revision.pods.last().unwrap().clone());
         }
@@ -273,7 +273,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_pod_that_fails_in_consul_has_no_tick_and_is_not_folded() {
         let session = fakeapi::FakeApi::rolling_out().session();
-        let facts = PercentFacts::around(&session, fakeapi::rollout()).await.unwrap();
+        let facts = PercentFacts::fetch(&session, fakeapi::rollout()).await.unwrap();
         let ready = PercentView::of(&facts).pods()[0].0.clone();
         for (phase, uid, marked) in [
             ("RolloutInProgress", ready.uid.as_str(), 1),
@@ -285,7 +285,7 @@ mod tests {
             rollout["status"]["phase"] = json!(phase);
             rollout["status"]["Pods"] =
                 json!([{"name": ready.name, "uid": uid, "serviceDiscoveryReady": false}]);
-            let mut view = PercentView::of(&PercentFacts::around(&session, rollout).await.unwrap());
+            let mut view = PercentView::of(&PercentFacts::fetch(&session, rollout).await.unwrap());
             for revision in &mut view.revisions {
                 revision.pods.resize(200, ready.clone());
             }

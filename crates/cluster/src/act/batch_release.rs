@@ -32,7 +32,7 @@ use crate::observe::batch_release::{LiveWorkload, Observed};
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::replica_sets::{self, NAMES};
-use crate::workload::{Take, extra_status_patch, window_patch};
+use crate::workload::{TakeoverParams, extra_status_patch, window_patch};
 
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 8;
@@ -104,7 +104,7 @@ impl Writer<'_> {
             "name": observed.key.name, "uid": observed.uid.0,
             "controller": true, "blockOwnerDeletion": true,
         });
-        let take = Take {
+        let take = TakeoverParams {
             control: &control.to_string(),
             keep,
             held,
@@ -190,7 +190,7 @@ impl Writer<'_> {
                 content: Content::Json,
                 body: Some(&set),
             };
-            let made = wire::ask(&self.work.api_client.client, &ask).await;
+            let made = wire::request_json(&self.work.api_client.client, &ask).await;
             let taken = matches!(&made, Err(Error::Conflict { .. })) && nth + 1 < NAMES;
             if !taken {
                 return self.note(CachedReplicaSet::SOURCE.title, made);
@@ -303,7 +303,7 @@ async fn existing_set(
     let labels = labels.map(|(key, value)| format!("{key}={}", value.as_str().unwrap_or_default()));
     let path = format!("{path}?labelSelector={}", labels.collect::<Vec<_>>().join(","));
     let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
-    let list = wire::ask(client, &ask).await?;
+    let list = wire::request_json(client, &ask).await?;
     let template = crate::cached::replica_set::fingerprint(&live.object["spec"]["template"]);
     let uid = live.object["metadata"]["uid"].as_str().unwrap_or_default();
     let sets = list["items"].as_array().into_iter().flatten();

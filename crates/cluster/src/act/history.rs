@@ -123,5 +123,5 @@ async fn ask(
         _ => Content::Json,
     };
     let ask = ApiRequest { verb, object: &object, method, path, content, body };
-    wire::ask(&api_client.client, &ask).await
+    wire::request_json(&api_client.client, &ask).await
 }

@@ -64,7 +64,7 @@ pub(super) async fn patch(
         content: Content::MergePatch,
         body: Some(&body),
     };
-    wire::ask(client, &ask).await
+    wire::request_json(client, &ask).await
 }
 
 /// Adds our field manager to a request path.
@@ -134,7 +134,7 @@ impl<'a> ActionRun<'a> {
             content: Content::Json,
             body: None,
         };
-        let template = crate::rollback::template(&wire::ask(client, &read).await?);
+        let template = crate::rollback::template(&wire::request_json(client, &read).await?);
         if !self.may() {
             return Ok(());
         }
@@ -147,7 +147,7 @@ impl<'a> ActionRun<'a> {
             content: Content::JsonPatch,
             body: Some(&body),
         };
-        let written = wire::ask(client, &write).await?;
+        let written = wire::request_json(client, &write).await?;
         self.note(object.title, &written);
         Ok(())
     }

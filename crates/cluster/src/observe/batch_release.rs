@@ -67,7 +67,7 @@ pub struct LiveWorkload {
 
 /// The operator settings that affect a release.
 #[derive(Clone, Copy, Debug)]
-pub struct ReleaseSettings<'a> {
+pub struct BatchReleaseSettings<'a> {
     /// The engine's settings.
     pub settings: &'a Settings,
     /// The gate `KeepWorkloadPausedOnRolloutDeletion`.
@@ -83,7 +83,7 @@ pub struct ReleaseSettings<'a> {
 pub fn observe(
     caches: &Caches,
     key: &Key,
-    release_settings: ReleaseSettings<'_>,
+    release_settings: BatchReleaseSettings<'_>,
     mut outcome: Outcome,
     unseen: &mut PendingWrites,
 ) -> Option<Observed> {
@@ -95,7 +95,7 @@ pub fn observe(
     let seen = stores.releases.get(key)?;
     let mut release = Arc::clone(seen.object.as_ref().ok()?);
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = stores.written.releases.over(&seen.meta) {
+    if let Some(written) = stores.written.releases.newer_than(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut release).status = Some(written.status.clone());
     }

@@ -71,7 +71,7 @@ pub fn observe(
         return None;
     }
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = stores.written.statefulset_rollouts.over(&seen.meta) {
+    if let Some(written) = stores.written.statefulset_rollouts.newer_than(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }

@@ -5,7 +5,7 @@
 //! the webhook sees the version of the request, the controller the newest that is served.
 
 use engine::front::batch_release::{Mechanism, TargetWorkload};
-use engine::traits::{First, KindTraits};
+use engine::traits::{KindTraits, ReplacementOrder};
 use engine::world::Workload;
 use serde_json::{Value, json};
 
@@ -111,7 +111,7 @@ impl Reader for CloneSets {
 fn traits(spec: &Value) -> KindTraits {
     let strategy = flatten(spec["updateStrategy"].clone());
     let asked = ["priorityStrategy", "scatterStrategy"].iter().any(|it| !strategy[*it].is_null());
-    let first = if asked { First::Unknown } else { KindTraits::CLONE_SET.first };
+    let first = if asked { ReplacementOrder::Unknown } else { KindTraits::CLONE_SET.first };
     KindTraits { first, ..KindTraits::CLONE_SET }
 }
 
@@ -139,15 +139,18 @@ mod tests {
 
     #[test]
     fn with_an_order_of_the_users_own_nobody_knows_which_pods_go_first() {
-        fn check(strategy: &Value, expect: First) {
+        fn check(strategy: &Value, expect: ReplacementOrder) {
             let spec = json!({"updateStrategy": strategy});
             assert_eq!(traits(&spec).first, expect, "{spec}");
         }
-        check(&json!({"type": "ReCreate"}), First::Unready);
-        check(&json!({"scatterStrategy": null}), First::Unready);
-        check(&json!({"priorityStrategy": {"weightPriority": []}}), First::Unknown);
-        check(&json!({"scatterStrategy": [{"key": "zone", "value": "a"}]}), First::Unknown);
-        check(&json!({"rollingUpdate": {"priorityStrategy": {}}}), First::Unknown);
+        check(&json!({"type": "ReCreate"}), ReplacementOrder::Unready);
+        check(&json!({"scatterStrategy": null}), ReplacementOrder::Unready);
+        check(&json!({"priorityStrategy": {"weightPriority": []}}), ReplacementOrder::Unknown);
+        check(
+            &json!({"scatterStrategy": [{"key": "zone", "value": "a"}]}),
+            ReplacementOrder::Unknown,
+        );
+        check(&json!({"rollingUpdate": {"priorityStrategy": {}}}), ReplacementOrder::Unknown);
     }
 
     #[test]

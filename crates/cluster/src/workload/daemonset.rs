@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, Ownership, Patcher, Reader, Snapshot,
-    Take, WorkloadCounts,
+    TakeoverParams, WorkloadCounts,
 };
 use super::{annotated, annotation, count, mark, number, revisions};
 
@@ -73,7 +73,7 @@ impl Patcher for DaemonSets {
         draft.patch()
     }
 
-    fn take(&self, live: &Value, take: &Take<'_>) -> Value {
+    fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, take.control);
         if let Some(Original::Strategy(own)) = take.keep {

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::replica_sets::{self, NAMES, revision};
 use super::{
     Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership, Patcher,
-    Reader, Snapshot, Take, WorkloadCounts,
+    Reader, Snapshot, TakeoverParams, WorkloadCounts,
 };
 use super::{annotated, annotation, count, engine, label, mark, marked, min_ready, number};
 use crate::cached::replica_set::fingerprint;
@@ -145,7 +145,7 @@ impl Patcher for Deployments {
         draft.patch()
     }
 
-    fn take(&self, live: &Value, take: &Take<'_>) -> Value {
+    fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, take.control);
         draft.label(CONTROLLED_BY_ADVANCED, "true");

@@ -13,7 +13,7 @@
 
 mod advanced_daemonset;
 mod advanced_statefulset;
-mod around;
+mod admission;
 mod cloneset;
 mod daemonset;
 mod deployment;
@@ -29,8 +29,8 @@ mod status;
 mod template;
 mod units;
 
-pub(crate) use around::leader;
-pub use around::{Surroundings, claims, surroundings};
+pub(crate) use admission::leader;
+pub use admission::{AdmissionContext, admission_context, claims};
 pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
 pub(crate) use min_ready::window_patch;
@@ -91,7 +91,7 @@ pub struct KeepHeld {
 
 /// The parameters with which a BatchRelease takes a workload over.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Take<'a> {
+pub(crate) struct TakeoverParams<'a> {
     /// The value of control-info.
     pub(crate) control: &'a str,
     /// The user's own strategy, to be saved in an annotation.
@@ -190,7 +190,7 @@ pub(crate) trait Patcher: Sync {
     }
 
     /// Puts the workload under a BatchRelease's control and holds its Pods.
-    fn take(&self, live: &Value, take: &Take<'_>) -> Value;
+    fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value;
 
     /// Hands the workload back. Without `restore` it stays held, under nobody's control.
     fn release(&self, live: &Value, restore: Option<Original>) -> Value;

@@ -11,7 +11,7 @@ use engine::world::Strategy;
 use serde_json::{Map, Value, json};
 
 use super::units::Units;
-use super::{ABOVE_ALL, Draft, ExtraMetadata, HoldRequest, KeepHeld, Patcher, Take};
+use super::{ABOVE_ALL, Draft, ExtraMetadata, HoldRequest, KeepHeld, Patcher, TakeoverParams};
 use super::{annotated, annotation, count, mark, marked};
 
 /// A kind that is held by a partition.
@@ -77,7 +77,7 @@ impl Patcher for ByPartition {
         draft.patch()
     }
 
-    fn take(&self, live: &Value, take: &Take<'_>) -> Value {
+    fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, take.control);
         if let Some(Original::Strategy(own)) = take.keep {
@@ -87,7 +87,7 @@ impl Patcher for ByPartition {
             HoldBy::Strategy(Strategy::RollingUpdate { partition }) => {
                 self.close(&mut draft, self.written(live, partition, None));
             }
-            _ if self.rolls(live) => self.close(&mut draft, self.standing(live)),
+            _ if self.rolls(live) => self.close(&mut draft, self.stored_partition(live)),
             // A CloneSet honours its partition under OnDelete too: evicted Pods would come back old.
             _ if self.partition(live) > 0 => draft.set(&self.path("partition"), json!(0)),
             _ => {}
@@ -283,7 +283,7 @@ impl ByPartition {
         let kept = self.noted(old).unwrap_or_default();
         let kept = self.bounds(&kept);
         let above_all = restart && self.partition(new) >= ABOVE_ALL;
-        let holds = self.standing(new) == self.standing(old) || above_all;
+        let holds = self.stored_partition(new) == self.stored_partition(old) || above_all;
         if self.rolls(new) && holds {
             let own = kept.get("partition").filter(|own| !own.is_null());
             self.bounds_mut(&mut asked)["partition"] = own.cloned().unwrap_or(json!(0));
@@ -319,11 +319,11 @@ impl ByPartition {
             return None;
         }
         let lower = self.units.read(&said, replicas) <= self.partition(object);
-        Some(if lower { said } else { self.standing(object) })
+        Some(if lower { said } else { self.stored_partition(object) })
     }
 
     /// The partition as it is written there; 0 where there is none.
-    fn standing(&self, object: &Value) -> Value {
+    fn stored_partition(&self, object: &Value) -> Value {
         let stands = &self.bounds(&object["spec"]["updateStrategy"])["partition"];
         if stands.is_null() { json!(0) } else { stands.clone() }
     }

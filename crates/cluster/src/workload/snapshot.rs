@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, event};
 use crate::caches::Stores;
-use crate::kind::Owns;
+use crate::kind::RevisionSource;
 use crate::subject::WorkloadKey;
 
 /// A workload and what it owns.
@@ -31,10 +31,10 @@ impl<'a> Snapshot<'a> {
         let uid = seen.meta.uid.as_str();
         let sets: Vec<_> = stores.replica_sets.owned_by(uid).collect();
         let pods: Vec<&CachedPod> = match workload.kind.facts().owns {
-            Owns::ReplicaSets => {
+            RevisionSource::ReplicaSets => {
                 sets.iter().flat_map(|set| stores.pods.owned_by(&set.meta.uid)).collect()
             }
-            Owns::Pods | Owns::Revisions => stores.pods.owned_by(uid).collect(),
+            RevisionSource::Pods | RevisionSource::Revisions => stores.pods.owned_by(uid).collect(),
         };
         let revisions = stores.revisions.owned_by(uid).collect();
         let mut short = sets.iter().filter(|set| set.pods < set.size);

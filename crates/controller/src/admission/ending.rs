@@ -23,7 +23,7 @@ pub(super) fn deleted(admission: &Webhook, object: &Value) -> Vec<String> {
         }
         Some(Front::BatchRelease) => {
             let keep_paused = admission.gates.keep_workload_paused_on_rollout_deletion;
-            let release_settings = batch_release::ReleaseSettings {
+            let release_settings = batch_release::BatchReleaseSettings {
                 settings,
                 keep_paused,
                 min_ready_gate: admission.gates.min_ready_seconds_strategy,

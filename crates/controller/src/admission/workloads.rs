@@ -2,8 +2,8 @@
 //! change is stored, and keeps later writes from lifting the hold.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
-use cluster::kind::Owns;
-use cluster::workload::{HoldRequest, KeepHeld, annotation, surroundings, template_differs};
+use cluster::kind::RevisionSource;
+use cluster::workload::{HoldRequest, KeepHeld, admission_context, annotation, template_differs};
 use cluster::{Key, Kind, WorkloadKey};
 use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as decide};
 use serde_json::Value;
@@ -26,9 +26,9 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     }
     let key = Key::new(text(&request["namespace"]), text(&request["name"]));
     let workload = WorkloadKey::new(kind, key);
-    let around = surroundings(&admission.triggers.caches, &workload, old, new);
+    let around = admission_context(&admission.triggers.caches, &workload, old, new);
     let asked = asked(&workload, old, new, around.running);
-    let sized = kind.facts().owns == Owns::ReplicaSets;
+    let sized = kind.facts().owns == RevisionSource::ReplicaSets;
     let served = !sized || admission.gates.advanced_deployment;
     if !served && !marks(old).in_progressing && !marks(old).control {
         // With the gate off, nothing would lift a new hold. A running release keeps its hold.

@@ -1,10 +1,10 @@
 //! Reconciles a `BatchRelease`.
 
 use cluster::act::batch_release::act;
-use cluster::observe::batch_release::{Observed, ReleaseSettings, observe};
+use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Key, Proceed, Subject, status};
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, Decision, Phase, Status, decide, news};
+use engine::front::batch_release::{Action, Decision, Phase, Status, decide, notices_between};
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
@@ -27,7 +27,7 @@ pub(super) async fn reconcile(
     let key = subject.key.clone();
     let context = &reconciler.context;
     let caches = &*context.triggers.caches;
-    let release_settings = ReleaseSettings {
+    let release_settings = BatchReleaseSettings {
         settings: &context.settings.engine,
         min_ready_gate: context.settings.gates.min_ready_seconds_strategy,
         keep_paused: context.settings.gates.keep_workload_paused_on_rollout_deletion,
@@ -107,7 +107,7 @@ async fn write(
     let context = &reconciler.context;
     let caches = &context.triggers.caches;
     let (before, after) = (&observed.world.status, &decision.status);
-    let events = news(before, after).into_iter().map(to_event);
+    let events = notices_between(before, after).into_iter().map(to_event);
     let notices = state.notices.with(&reconciler.outbox, subject, &observed.uid, events);
     let version =
         status::batch_release(&reconciler.api_client, caches, observed, after, &notices).await?;

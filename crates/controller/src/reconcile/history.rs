@@ -9,7 +9,7 @@ use crate::context::Reconciler;
 use crate::state::{History, ReconcileState};
 
 /// Creates or completes the RolloutHistory. Returns `false` if a retry is needed.
-pub(super) async fn keep(
+pub(super) async fn sync(
     reconciler: &Reconciler,
     observed: &Observed,
     status: &Status,

@@ -1,7 +1,7 @@
 //! Reconciles a `Rollout`.
 
-use cluster::act::rollout::{Report, act};
-use cluster::kind::Owns;
+use cluster::act::rollout::{RolloutActReport, act};
+use cluster::kind::RevisionSource;
 use cluster::kruise_manager::Running;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
 use cluster::{Key, Proceed, Subject, status};
@@ -100,7 +100,7 @@ pub(super) async fn reconcile(
         }
     }
     let keeps = gates.rollout_history && kruise_manager.is_none();
-    if keeps && !history::keep(reconciler, &observed, &decision.status, &mut state).await {
+    if keeps && !history::sync(reconciler, &observed, &decision.status, &mut state).await {
         wake = earlier(wake, context.clock.now().checked_add(REQUEUE).ok());
     }
     if let Some(action) = &decision.action {
@@ -141,8 +141,10 @@ async fn perform(
     state.unseen.add(&report.unseen);
     state.outcome.acted_at = Some(clock.now());
     match report {
-        Report { failed: Some(error), .. } => action_failed(reconciler, subject, &error, state),
-        Report { waits: Some(why), .. } => {
+        RolloutActReport { failed: Some(error), .. } => {
+            action_failed(reconciler, subject, &error, state)
+        }
+        RolloutActReport { waits: Some(why), .. } => {
             info!(rollout = %subject.key, why, "action postponed");
             later(clock.now(), state.failed())
         }
@@ -162,7 +164,8 @@ fn identify(action: &Action, observed: &Observed) -> String {
 
 /// Marks Deployments as unsupported, for when the `AdvancedDeployment` gate is off.
 fn leave_deployments(observed: &mut Observed) {
-    let of_kind = |live: &LiveWorkload| live.workload.kind.facts().owns == Owns::ReplicaSets;
+    let of_kind =
+        |live: &LiveWorkload| live.workload.kind.facts().owns == RevisionSource::ReplicaSets;
     if let Some(workload) = &mut observed.world.workload
         && observed.live.as_ref().is_some_and(of_kind)
     {
@@ -175,7 +178,7 @@ async fn carry_out(
     subject: &Subject,
     observed: &Observed,
     action: &Action,
-) -> Report {
+) -> RolloutActReport {
     let context = &reconciler.context;
     let rollout = &observed.world.rollout;
     let proceed = || {

@@ -36,7 +36,9 @@ pub(super) async fn reconcile(
     let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
     state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
     let mut events = Vec::from_iter(reverted(&observed, &decision, &mut state));
-    events.extend(notice::news(&observed.world.status, &decision.status).into_iter().map(to_event));
+    events.extend(
+        notice::notices_between(&observed.world.status, &decision.status).into_iter().map(to_event),
+    );
     let changed = decision.status.says_more_than(&observed.world.status);
     let receipts = observed.new_receipts || observed.slack.as_ref().is_some_and(|it| !it.stored);
     let paced_from = state.wrote_at;

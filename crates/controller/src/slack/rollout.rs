@@ -33,7 +33,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let awaits_approval = canary.state == StepState::StepPaused && step.pause == Pause::Approval;
     let (state, reason) = state(status, progressing.reason, awaits_approval, key)?;
     // The caches can show the next template before the status does.
-    let current = workload.seen() && workload.is_at(&canary.canary_revision);
+    let current = workload.is_observed() && workload.is_at(&canary.canary_revision);
     if !current && !state.is_final() {
         return None;
     }

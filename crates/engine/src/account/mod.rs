@@ -105,7 +105,7 @@ impl Slot<'_> {
 
 impl<'a> Account<'a> {
     /// Takes the account of a workload.
-    pub fn take(inputs: &Inputs<'a>, now: Timestamp) -> Self {
+    pub fn new(inputs: &Inputs<'a>, now: Timestamp) -> Self {
         let outcome = inputs.facts.outcome;
         let rows: BTreeMap<&str, &PodRow> = inputs
             .recorded

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::inputs::Facts;
-use crate::traits::Places;
+use crate::traits::PodNaming;
 use crate::world::Pod;
 
 /// The position of one desired Pod.
@@ -18,8 +18,8 @@ pub(super) struct Place<'a> {
 /// All places, in order.
 pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     match facts.traits.places {
-        Places::Ordinals => ordinals(facts),
-        Places::Names => names(facts),
+        PodNaming::Ordinals => ordinals(facts),
+        PodNaming::Names => names(facts),
     }
 }
 

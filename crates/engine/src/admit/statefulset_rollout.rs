@@ -66,8 +66,8 @@ fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String>
     let mut warnings = Vec::new();
     let Some(workload) = &world.workload else { return warnings };
     let inputs = inputs(world, workload);
-    let account = Account::take(&inputs, now);
-    let room = budget::room(&inputs, &account, now);
+    let account = Account::new(&inputs, now);
+    let room = budget::allowance(&inputs, &account, now);
     if let Some(hold) = room.hold.filter(|hold| hold.reason().blocks()) {
         warnings.push(format!("will be blocked: {hold}"));
     }

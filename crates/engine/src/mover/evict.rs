@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::Slot;
 use crate::action::Victim;
-use crate::traits::Places;
+use crate::traits::PodNaming;
 use crate::world::{PodManagement, PodPhase};
 
 /// The Pods that may still be moved, in the order in which they would go.
@@ -25,7 +25,7 @@ where
     slots.sort_by_key(|slot| {
         let unready = is_unready(slot);
         // Generated names imply no order: take the lowest deletion cost first, then the newest.
-        let own = slot.pod.filter(|_| traits.places == Places::Names).map(|pod| {
+        let own = slot.pod.filter(|_| traits.places == PodNaming::Names).map(|pod| {
             let started = pod.phase != PodPhase::Pending;
             let cost = costs.get(&pod.uid).copied().unwrap_or(0);
             (unready && started, cost, Reverse(pod.created))

@@ -18,7 +18,7 @@ use crate::budget::{self, Allowance};
 use crate::explain::{Cause, Explain, Hold, ObjectName};
 use crate::inputs::{Facts, Inputs};
 use crate::reason::Reason;
-use crate::traits::{Holds, Replaced};
+use crate::traits::{PartitionScope, ReplacementMode};
 use crate::world::{Outcome, Pod, Refusal, Settings, Strategy, UnhealthyPods};
 
 /// A mover's decision.
@@ -51,8 +51,8 @@ impl Mover {
         match inputs.facts.workload.strategy {
             Strategy::RollingUpdate { .. } if inputs.limits.held => {
                 match inputs.facts.traits.replaced {
-                    Replaced::OneByOne => Self::Partition,
-                    Replaced::Together => Self::Slices,
+                    ReplacementMode::OneByOne => Self::Partition,
+                    ReplacementMode::Together => Self::Slices,
                 }
             }
             _ => Self::Evict,
@@ -80,11 +80,13 @@ impl Mover {
 
 /// The current strategy, with the partition raised above every open Pod that has not moved. Writing it moves
 /// nothing.
-pub fn keep(inputs: &Inputs<'_>, account: &Account<'_>) -> Strategy {
+pub fn frozen_strategy(inputs: &Inputs<'_>, account: &Account<'_>) -> Strategy {
     let workload = inputs.facts.workload;
     let closed = match inputs.facts.traits.holds {
-        Holds::Lowest => partition::closed(account),
-        Holds::Any | Holds::Living | Holds::Nothing => slices::closed(workload, account),
+        PartitionScope::Lowest => partition::closed(account),
+        PartitionScope::Any | PartitionScope::Living | PartitionScope::Nothing => {
+            slices::closed(workload, account)
+        }
     };
     match (workload.strategy, closed) {
         (Strategy::RollingUpdate { .. }, Some(partition)) => Strategy::RollingUpdate { partition },
@@ -124,8 +126,8 @@ impl MoveContext<'_> {
         }
     }
 
-    fn room(&self) -> Allowance {
-        budget::room(self.inputs, self.account, self.now)
+    fn allowance(&self) -> Allowance {
+        budget::allowance(self.inputs, self.account, self.now)
     }
 
     /// How long until the next ready Pod may go, by `minPodEvictionIntervalSeconds`.
@@ -155,7 +157,7 @@ impl MoveContext<'_> {
 
     /// How many ready Pods may go now, at most `left`.
     fn ready_room(&self, left: u32) -> (u32, Option<Hold>) {
-        let room = self.room();
+        let room = self.allowance();
         if room.pods == 0 {
             return (0, room.hold);
         }

@@ -123,7 +123,7 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     }
     let workload = context.inputs.facts.workload;
     let one_at_a_time = workload.management == PodManagement::OrderedReady;
-    let (mut evict, mut delete, mut held) = strays(context);
+    let (mut evict, mut delete, mut held) = superseded_victims(context);
     if !(evict.is_empty() && delete.is_empty()) {
         return batch(evict, delete, None, None, context.account);
     }
@@ -192,7 +192,7 @@ fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
         let trouble = slot.pod.is_some_and(|pod| pod.trouble.is_some());
         slot.open && is_unready(slot) && trouble
     });
-    let (mut evict, mut delete, mut held) = strays(context);
+    let (mut evict, mut delete, mut held) = superseded_victims(context);
     for pod in broken.filter_map(|slot| slot.pod) {
         match unready(context, pod) {
             Unready::Evict => evict.push(victim(pod)),
@@ -201,7 +201,10 @@ fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
         }
     }
     let opened = context.account.slots.iter().filter(|slot| slot.open && slot.movable()).count();
-    let turn = || (opened > 0).then(|| budget::its_turn(context.inputs, context.account, opened));
+    let turn = || {
+        (opened > 0)
+            .then(|| budget::waiting_for_controller(context.inputs, context.account, opened))
+    };
     let held = held.or_else(turn);
     batch(evict, delete, lowest, held, context.account)
 }
@@ -218,7 +221,9 @@ fn locked_in<'a>(context: &MoveContext<'a>) -> Option<&'a str> {
 
 /// Broken Pods of a template that was superseded, below the partition: they come back at the revision that
 /// is held, and no longer use up the budget that all others wait for.
-pub(super) fn strays(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
+pub(super) fn superseded_victims(
+    context: &MoveContext<'_>,
+) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
     let workload = context.inputs.facts.workload;
     if workload.current_revision == workload.update_revision {

@@ -9,12 +9,13 @@ use crate::action::Action;
 use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::{Inputs, Limits};
-use crate::traits::Holds;
+use crate::traits::PartitionScope;
 use crate::world::{PodManagement, Strategy};
 
 /// Whether the workload's controller can still create Pods of an old revision.
 pub fn is_possible(inputs: &Inputs<'_>) -> bool {
-    inputs.limits.held && matches!(inputs.facts.traits.holds, Holds::Lowest | Holds::Any)
+    inputs.limits.held
+        && matches!(inputs.facts.traits.holds, PartitionScope::Lowest | PartitionScope::Any)
 }
 
 /// The next write towards at most `approved` updated Pods and no superseded ones.
@@ -41,7 +42,7 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let lenient = MoveContext { inputs: &lenient, ..*context };
     // A batch that is still moving may replace these Pods anyway, and needs the budget more.
     let moving = account.left() > 0 && budget::broken_update(inputs, account).is_none();
-    let (mut room, mut hold) = if moving { (0, None) } else { room(&lenient) };
+    let (mut room, mut hold) = if moving { (0, None) } else { revert_allowance(&lenient) };
     let mut pods = Vec::new();
     for pod in candidates.into_iter().filter_map(|slot| slot.pod) {
         if pod.ready_since.is_none() {
@@ -66,7 +67,7 @@ fn blocking(context: &MoveContext<'_>) -> u32 {
     let facts = context.inputs.facts;
     // Only a partition of ordinals guarantees that this very Pod comes back old.
     let ordered = facts.workload.management == PodManagement::OrderedReady
-        && facts.traits.holds == Holds::Lowest;
+        && facts.traits.holds == PartitionScope::Lowest;
     let missing = context.account.slots.iter().rfind(|slot| ordered && slot.pod.is_none());
     context.account.count(|slot| {
         let below = missing.is_some_and(|missing| slot.index < missing.index);
@@ -92,7 +93,7 @@ fn candidates<'a>(context: &MoveContext<'a>, surplus: u32) -> Vec<&'a Slot<'a>> 
 ///
 /// The budget module expects evicted Pods to return updated. These return old, so the old Pods that are
 /// still starting are counted here, with those that the workload's controller is about to replace.
-fn room(context: &MoveContext<'_>) -> (u32, Option<Hold>) {
+fn revert_allowance(context: &MoveContext<'_>) -> (u32, Option<Hold>) {
     let MoveContext { inputs, account, .. } = *context;
     let (room, hold) = context.ready_room(u32::MAX);
     let unbudgeted = inputs.facts.budgets.is_empty();

@@ -12,7 +12,7 @@ use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::Inputs;
 use crate::quantity::IntOrPercent;
-use crate::traits::{First, Holds, KindTraits};
+use crate::traits::{KindTraits, PartitionScope, ReplacementOrder};
 use crate::world::{Strategy, Workload};
 
 pub(super) fn advance(context: &MoveContext<'_>) -> Move {
@@ -33,13 +33,13 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
         return Move::Wait(hold);
     }
     let superseded = account.slots.iter().any(|slot| slot.superseded && slot.movable());
-    if superseded && context.inputs.facts.traits.loses() && opens(account) == 0 {
+    if superseded && context.inputs.facts.traits.recreates_updated() && opens(account) == 0 {
         // They cannot go back, so they go first. A partition would not let us choose.
         return super::evict::advance(context);
     }
     let (evict, delete, mut held) = match comes_back_updated(context.inputs) {
-        true => sick(context),
-        false => partition::strays(context),
+        true => unready_victims(context),
+        false => partition::superseded_victims(context),
     };
     if !(evict.is_empty() && delete.is_empty()) {
         return batch(evict, delete, None, None, account);
@@ -54,7 +54,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
         return Move::Act(open(context.inputs, account, slice.len(), last.index));
     }
     let opened = opened(account).count();
-    let turn = || (opened > 0).then(|| budget::its_turn(context.inputs, account, opened));
+    let turn =
+        || (opened > 0).then(|| budget::waiting_for_controller(context.inputs, account, opened));
     held = held.or(hold).or_else(turn);
     batch(evict, delete, None, held, account)
 }
@@ -63,12 +64,13 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
 fn comes_back_updated(inputs: &Inputs<'_>) -> bool {
     let (traits, workload) = (inputs.facts.traits, inputs.facts.workload);
     let one_revision = workload.current_revision == workload.update_revision;
-    traits.holds == Holds::Living || (one_revision && traits.first != First::Unready)
+    traits.holds == PartitionScope::Living
+        || (one_revision && traits.first != ReplacementOrder::Unready)
 }
 
 /// Selects unready Pods, up to the target, on kinds that recreate Pods updated regardless of the partition.
 /// Waiting for their turn would mean waiting for the budget that they use up.
-fn sick(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
+fn unready_victims(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Hold>) {
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
     let account = context.account;
     let mut sick: Vec<&Slot<'_>> =
@@ -99,8 +101,10 @@ fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Ho
     let (mut evict, mut delete, mut held) = (Vec::new(), Vec::new(), None);
     let traits = context.inputs.facts.traits;
     let any = match (traits.first, traits.holds) {
-        (First::Unready, _) | (_, Holds::Living | Holds::Nothing) => return (evict, delete, held),
-        (_, holds) => holds == Holds::Any,
+        (ReplacementOrder::Unready, _) | (_, PartitionScope::Living | PartitionScope::Nothing) => {
+            return (evict, delete, held);
+        }
+        (_, holds) => holds == PartitionScope::Any,
     };
     let open = opened(context.account).count();
     let slots = context.account.slots.iter().rev().filter(|slot| {
@@ -176,7 +180,9 @@ where
 /// their successor already.
 fn taken(inputs: &Inputs<'_>, account: &Account<'_>) -> usize {
     let held = match inputs.facts.workload.strategy {
-        Strategy::RollingUpdate { partition } if inputs.facts.traits.holds == Holds::Any => {
+        Strategy::RollingUpdate { partition }
+            if inputs.facts.traits.holds == PartitionScope::Any =>
+        {
             partition
         }
         _ => u32::MAX,
@@ -207,12 +213,12 @@ where
 fn closed_ones<'a, 'b>(traits: KindTraits, account: &'a Account<'b>) -> Vec<&'a Slot<'b>> {
     let closed = account.slots.iter().filter(|slot| !slot.open && !slot.moved());
     let mut slots: Vec<&Slot<'_>> = match traits.holds {
-        Holds::Lowest => return closed.rev().collect(),
+        PartitionScope::Lowest => return closed.rev().collect(),
         _ => closed.filter(|slot| slot.movable()).collect(),
     };
     // Of those that are not ready, nobody knows which are in trouble.
     let trouble = |slot: &Slot<'_>| slot.pod.is_some_and(|pod| pod.trouble.is_some());
-    slots.sort_by_key(|slot| (traits.first.turn(slot.ready()), trouble(slot)));
+    slots.sort_by_key(|slot| (traits.first.sort_key(slot.ready()), trouble(slot)));
     slots
 }
 
@@ -222,7 +228,7 @@ fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) ->
     let slice = u32::try_from(slice).unwrap_or(u32::MAX);
     let moved = account.moved().saturating_add(slice);
     let partition = match inputs.facts.traits.holds {
-        Holds::Lowest => index,
+        PartitionScope::Lowest => index,
         _ => replicas.saturating_sub(moved),
     };
     let whole = inputs.facts.traits.percent && moved >= account.target;
@@ -237,7 +243,7 @@ fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) ->
 /// Closes what is open and has not moved.
 pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
     let MoveContext { inputs, account, .. } = *context;
-    if inputs.facts.traits.holds == Holds::Lowest {
+    if inputs.facts.traits.holds == PartitionScope::Lowest {
         return partition::freeze(context);
     }
     closed(inputs.facts.workload, account).map(set).or_else(|| open_for_missing(context))
@@ -263,10 +269,10 @@ fn draw_back(context: &MoveContext<'_>) -> Option<Action> {
     let MoveContext { inputs, account, .. } = *context;
     let workload = inputs.facts.workload;
     let stay = match inputs.facts.traits.holds {
-        Holds::Lowest => return partition::freeze(context),
+        PartitionScope::Lowest => return partition::freeze(context),
         // What is still to come comes at the old revision, once more of them are held.
-        Holds::Any => account.updated(),
-        Holds::Living | Holds::Nothing => account.moved() - opens(account),
+        PartitionScope::Any => account.updated(),
+        PartitionScope::Living | PartitionScope::Nothing => account.moved() - opens(account),
     };
     let stands = match workload.strategy {
         Strategy::RollingUpdate { partition } => partition,

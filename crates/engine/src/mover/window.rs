@@ -75,7 +75,7 @@ impl Window {
             return 0;
         }
         let used = self.open.min(sizes.replicas.saturating_sub(sizes.old_size()));
-        let available = sizes.new.as_ref().map_or(0, ReplicaSet::sound);
+        let available = sizes.new.as_ref().map_or(0, ReplicaSet::staying_available);
         let safe =
             if sizes.paused { 0 } else { available.saturating_add(sizes.bounds.unavailable) };
         used.max(safe).min(sizes.target)
@@ -125,7 +125,7 @@ impl Window {
             sizes.superseded().map(|set| (set, set.size)).chain([(new, new.size - kept)]);
         let mut removable = 0;
         for (set, pods) in unwanted {
-            let pods = pods.min(set.unsound().saturating_add(spare));
+            let pods = pods.min(set.unavailable().saturating_add(spare));
             let gap_is_filled = set.name == new.name || new.size < sizes.replicas;
             let remove = if gap_is_filled { pods.min(excess) } else { pods };
             if remove > 0 {

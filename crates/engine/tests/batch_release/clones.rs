@@ -1,6 +1,6 @@
 //! CloneSets: a partition that counts, and a controller that goes by itself.
 
-use engine::traits::First;
+use engine::traits::ReplacementOrder;
 use engine::world::{Pod, PodPhase, Strategy};
 
 use crate::fixture::{Fixture, ago, clones, noon, partition, percent, pod, pods, trouble, uid};
@@ -8,7 +8,7 @@ use crate::said::{check, names};
 
 /// Its user gave priorities.
 fn with_priorities(fixture: Fixture) -> Fixture {
-    fixture.traits(|traits| traits.first = First::Unknown)
+    fixture.traits(|traits| traits.first = ReplacementOrder::Unknown)
 }
 
 /// A Pod more: the successor of one that is still there.

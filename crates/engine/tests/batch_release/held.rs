@@ -3,7 +3,7 @@
 
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, Mechanism, TargetWorkload, World};
-use engine::traits::{First, Holds, KindTraits, Places};
+use engine::traits::{KindTraits, PartitionScope, PodNaming, ReplacementOrder};
 use engine::world::{Pod, Strategy, Uid};
 
 /// The update strategy that stands after a write.
@@ -45,7 +45,7 @@ fn staying<'a>(
         let goes = pod.deletion.is_some()
             || world.outcome.accepted.contains(&pod.uid)
             || taken.contains(&pod.uid);
-        !goes && (traits.places == Places::Names || index(body, pod).is_some())
+        !goes && (traits.places == PodNaming::Names || index(body, pod).is_some())
     };
     let (updated, old): (Vec<&Pod>, Vec<&Pod>) = world
         .pods
@@ -62,7 +62,7 @@ pub(crate) fn open(world: &World, body: &TargetWorkload, strategy: Strategy) -> 
         return Vec::new();
     };
     let Staying { mut old, .. } = staying(world, body, traits, &[]);
-    if traits.holds == Holds::Lowest {
+    if traits.holds == PartitionScope::Lowest {
         old.retain(|pod| index(body, pod).is_some_and(|index| index >= partition as usize));
     } else {
         let kept = old.len();
@@ -72,10 +72,10 @@ pub(crate) fn open(world: &World, body: &TargetWorkload, strategy: Strategy) -> 
             .min(kept);
         // Those that have a successor already are no longer wanted.
         let open = match traits.holds {
-            Holds::Any => open.max(kept.saturating_sub(partition as usize)),
+            PartitionScope::Any => open.max(kept.saturating_sub(partition as usize)),
             _ => open,
         };
-        let unready_first = traits.first == First::Unready;
+        let unready_first = traits.first == ReplacementOrder::Unready;
         old.sort_by_key(|pod| (pod.ready_since.is_some() == unready_first, pod.name.clone()));
         old.truncate(open);
     }
@@ -95,7 +95,7 @@ fn come(
     let coming = replicas.saturating_sub(updated + old.len());
     let two = body.workload.current_revision != body.workload.update_revision;
     let back = match traits.holds {
-        Holds::Any if two => (partition as usize).saturating_sub(old.len()).min(coming),
+        PartitionScope::Any if two => (partition as usize).saturating_sub(old.len()).min(coming),
         _ => 0,
     };
     (updated, coming - back)
@@ -117,7 +117,7 @@ pub(crate) fn moved(
     };
     let Staying { updated, old } = staying(world, body, traits, taken);
     let rolling = strategy != Strategy::OnDelete;
-    let moved = if traits.holds == Holds::Lowest || !rolling {
+    let moved = if traits.holds == PartitionScope::Lowest || !rolling {
         let replicas = body.workload.replicas as usize;
         let there = |pod: &&&Pod| index(body, pod).is_some_and(|index| index >= partition as usize);
         let open = old.iter().filter(there).count();
@@ -131,8 +131,8 @@ pub(crate) fn moved(
             (!two || *place >= partition as usize) && !world.pods.iter().any(stays)
         });
         let gone = match traits.places {
-            Places::Ordinals => gone.count(),
-            Places::Names => replicas.saturating_sub(updated + old.len()),
+            PodNaming::Ordinals => gone.count(),
+            PodNaming::Names => replicas.saturating_sub(updated + old.len()),
         };
         updated + gone + if rolling { open } else { 0 }
     } else {

@@ -5,7 +5,7 @@ use engine::front::batch_release::{
     Action, Decision, Mechanism, Phase, Target, TargetWorkload, World, decide,
 };
 use engine::mover::replica_sets::ReplicaSetWrite;
-use engine::traits::Replaced;
+use engine::traits::ReplacementMode;
 use engine::world::{Pod, Uid};
 use jiff::{SignedDuration, Timestamp};
 
@@ -141,7 +141,7 @@ fn budget(world: &World, body: &TargetWorkload, action: &Action, disturbed: &[Ui
             .any(|it| it.uid == *uid && it.ready_since.is_some() && it.deletion.is_none())
     };
     let opens = matches!(action, Action::Move(PodAction::Open { .. }));
-    let together = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.replaced == Replaced::Together);
+    let together = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.replaced == ReplacementMode::Together);
     // Whoever asks no budget may take all that is open at once, if only what was open before.
     let (before, all) = (
         open(world, body, body.workload.strategy),
@@ -160,7 +160,9 @@ fn budget(world: &World, body: &TargetWorkload, action: &Action, disturbed: &[Ui
         assert!(taken <= own.max(1), "{told}: {taken} taken, {own} may be unavailable");
     }
     let evicts = matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }));
-    if evicts && matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.loses()) {
+    if evicts
+        && matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.recreates_updated())
+    {
         let own = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
         let goes = |pod: &&Pod| pod.deletion.is_some() || world.outcome.accepted.contains(&pod.uid);
         let count = |pods: usize| u32::try_from(pods).unwrap_or(0);

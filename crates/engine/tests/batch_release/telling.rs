@@ -1,11 +1,11 @@
-use engine::front::batch_release::{Phase, Target, news};
+use engine::front::batch_release::{Phase, Target, notices_between};
 use engine::traits::KindTraits;
 
 use crate::fixture::{Fixture, ago, partition, set};
 
 /// What one look tells: reasons, with `!` where a person ought to look.
 fn told(fixture: &Fixture) -> String {
-    let news = news(&fixture.world.status, &fixture.decide().status);
+    let news = notices_between(&fixture.world.status, &fixture.decide().status);
     let told = news.iter().map(|it| format!("{}{}", it.reason, if it.warning { "!" } else { "" }));
     told.collect::<Vec<_>>().join(" ")
 }

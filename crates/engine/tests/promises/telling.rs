@@ -1,7 +1,7 @@
 //! What the status and the notices say.
 
 use engine::account::PodState;
-use engine::front::statefulset_rollout::notice::{Topic, levels, news};
+use engine::front::statefulset_rollout::notice::{Topic, levels, notices_between};
 use engine::front::statefulset_rollout::{ConditionKind, Status};
 
 use crate::fixture::{ago, check, names, uid, world};
@@ -71,9 +71,9 @@ fn a_group_is_told_with_its_pods_counts_and_budget() {
 #[test]
 fn a_block_is_told_once_and_a_new_reason_again() {
     let blocked = world().budget(0).decide().status;
-    let first = news(&Status::default(), &blocked);
+    let first = notices_between(&Status::default(), &blocked);
     assert!(first.iter().any(|n| n.topic == Topic::Blocked && n.warning));
-    assert_eq!(news(&blocked, &blocked), []);
+    assert_eq!(notices_between(&blocked, &blocked), []);
 }
 
 #[test]

@@ -24,8 +24,8 @@ pub(super) async fn decide(
 ) -> Result<Edit, VerbError> {
     let raw = found.raw.clone();
     match found.front {
-        Front::StatefulsetRollout => by_percent(found, &PercentFacts::around(session, raw).await?),
-        Front::Rollout => by_steps(found, &StepsFacts::around(session, raw).await?, operator_down),
+        Front::StatefulsetRollout => by_percent(found, &PercentFacts::fetch(session, raw).await?),
+        Front::Rollout => by_steps(found, &StepsFacts::fetch(session, raw).await?, operator_down),
         Front::BatchRelease => unsupported(found),
     }
 }

@@ -19,10 +19,10 @@ pub(super) async fn decide(
 ) -> Result<Edit, VerbError> {
     match found.front {
         Front::StatefulsetRollout => {
-            by_percent(found, &PercentFacts::around(session, found.raw.clone()).await?, now)
+            by_percent(found, &PercentFacts::fetch(session, found.raw.clone()).await?, now)
         }
         Front::Rollout => {
-            by_steps(found, &StepsFacts::around(session, found.raw.clone()).await?, now)
+            by_steps(found, &StepsFacts::fetch(session, found.raw.clone()).await?, now)
         }
         Front::BatchRelease => found.refuse(
             RefusalReason::Unsupported,

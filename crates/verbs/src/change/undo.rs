@@ -81,11 +81,11 @@ async fn attempt(
     let found = find(session, name).await?;
     match found.front {
         Front::StatefulsetRollout => {
-            let facts = PercentFacts::around(session, found.raw.clone()).await?;
+            let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
             send(session, &found, options, by_percent(&found, &facts, options.to_revision)?).await
         }
         Front::Rollout => {
-            let facts = StepsFacts::around(session, found.raw.clone()).await?;
+            let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
             send(session, &found, options, by_steps(&found, &facts, options.to_revision)?).await
         }
         Front::BatchRelease => unsupported(&found),

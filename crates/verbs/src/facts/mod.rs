@@ -30,7 +30,7 @@ pub struct PercentFacts {
 
 impl PercentFacts {
     /// Reads everything around a rollout that may not be stored (yet).
-    pub async fn around(session: &Session, raw: Value) -> Result<Self, VerbError> {
+    pub async fn fetch(session: &Session, raw: Value) -> Result<Self, VerbError> {
         let rollout: StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
         let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
         let own = rollout.metadata.name.as_deref().unwrap_or_default();

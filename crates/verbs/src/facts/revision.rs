@@ -2,7 +2,7 @@
 
 use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use api::bedrock::pod_version;
-use cluster::kind::Owns;
+use cluster::kind::RevisionSource;
 use cluster::{Kind, rollback};
 use jiff::Timestamp;
 use serde_json::Value;
@@ -36,12 +36,12 @@ impl Revision {
         let metadata = &object["metadata"];
         let name = text(&metadata["name"]);
         let (number, hash) = match kind.facts().owns {
-            Owns::ReplicaSets => (
+            RevisionSource::ReplicaSets => (
                 metadata["annotations"][REVISION].as_str().and_then(|number| number.parse().ok()),
                 text(&metadata["labels"][POD_TEMPLATE_HASH]),
             ),
-            Owns::Pods => (object["revision"].as_i64(), name.clone()),
-            Owns::Revisions => {
+            RevisionSource::Pods => (object["revision"].as_i64(), name.clone()),
+            RevisionSource::Revisions => {
                 (object["revision"].as_i64(), text(&metadata["labels"][CONTROLLER_REVISION_HASH]))
             }
         };

@@ -25,7 +25,7 @@ pub struct StepsFacts {
 
 impl StepsFacts {
     /// Reads everything around a Rollout.
-    pub async fn around(session: &Session, raw: Value) -> Result<Self, VerbError> {
+    pub async fn fetch(session: &Session, raw: Value) -> Result<Self, VerbError> {
         let rollout: Rollout = decoded(&raw, "rollout")?;
         let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
         let reference = &rollout.spec.workload_ref;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api::batches::names::IN_PROGRESSING;
 use cluster::Kind;
 use cluster::cached::{CachedBudget, CachedPod};
-use cluster::kind::Owns;
+use cluster::kind::RevisionSource;
 use cluster::rollback::clean;
 use engine::world::Pod;
 use futures::try_join;
@@ -49,8 +49,8 @@ impl WorkloadFacts {
         let Some(raw) = found else { return Ok(None) };
         let selector = escaped(&selector(&raw["spec"]["selector"]));
         let keeps = match kind.facts().owns {
-            Owns::ReplicaSets => "replicasets",
-            Owns::Pods | Owns::Revisions => "controllerrevisions",
+            RevisionSource::ReplicaSets => "replicasets",
+            RevisionSource::Pods | RevisionSource::Revisions => "controllerrevisions",
         };
         let pods = format!("/api/v1/namespaces/{namespace}/pods?labelSelector={selector}");
         let revisions =
@@ -80,7 +80,7 @@ impl WorkloadFacts {
         let kept: Vec<&Value> =
             revisions.iter().filter(|one| is_controlled_by(one, &uid)).collect();
         let mut owners = vec![uid.clone()];
-        if kind.facts().owns == Owns::ReplicaSets {
+        if kind.facts().owns == RevisionSource::ReplicaSets {
             owners = kept.iter().map(|set| text(&set["metadata"]["uid"])).collect();
         }
         let pods: Vec<CachedPod> = all(pods, "pod")?;
@@ -92,11 +92,11 @@ impl WorkloadFacts {
         let mut budgets: Vec<CachedBudget> = all(budgets, "poddisruptionbudget")?;
         budgets.retain(|budget| budget.selects(&raw["spec"]["template"]["metadata"]["labels"]));
         let update = match kind.facts().owns {
-            Owns::Pods => text(&raw["status"]["updateRevision"]),
-            Owns::Revisions => {
+            RevisionSource::Pods => text(&raw["status"]["updateRevision"]),
+            RevisionSource::Revisions => {
                 revisions.first().map(|newest| newest.hash.clone()).unwrap_or_default()
             }
-            Owns::ReplicaSets => {
+            RevisionSource::ReplicaSets => {
                 let mut template = raw["spec"]["template"].clone();
                 clean(&mut template);
                 let same = revisions.iter().find(|one| one.template == template);

@@ -66,11 +66,11 @@ impl RolloutView {
         let raw = found.raw.clone();
         Ok(match found.front {
             Front::StatefulsetRollout => {
-                let mut facts = PercentFacts::around(session, raw).await?;
+                let mut facts = PercentFacts::fetch(session, raw).await?;
                 Self::Percent(diagnosis::percent(session, found, &mut facts).await)
             }
             Front::Rollout => {
-                let mut facts = StepsFacts::around(session, raw).await?;
+                let mut facts = StepsFacts::fetch(session, raw).await?;
                 Self::Steps(Box::new(diagnosis::steps(session, found, &mut facts).await))
             }
             Front::BatchRelease => {

@@ -66,11 +66,11 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
             // Everything is read once here for the sake of clear failures.
-            let facts = verbs::facts::PercentFacts::around(&session, found.raw).await?;
+            let facts = verbs::facts::PercentFacts::fetch(&session, found.raw).await?;
             print_percent(flags, &percent::planned(&session, &facts.raw, &[]).await?, out)
         }
         Front::Rollout => {
-            let facts = StepsFacts::around(&session, found.raw.clone()).await?;
+            let facts = StepsFacts::fetch(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
             let state = verbs::state::RolloutState::of(&facts.rollout, workload);
             let source = steps::ReplicaSource {

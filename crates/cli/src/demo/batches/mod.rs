@@ -72,7 +72,7 @@ pub(crate) async fn play(
 
 /// Reads the view of the demo's rollout.
 pub(crate) async fn view(session: &Session) -> Result<StepsView, Failure> {
-    Ok(StepsView::of(&StepsFacts::around(session, find(session, &name()).await?.raw).await?))
+    Ok(StepsView::of(&StepsFacts::fetch(session, find(session, &name()).await?.raw).await?))
 }
 
 fn name() -> RolloutName {
@@ -126,7 +126,7 @@ async fn watched(
     let poll = async || {
         let found = find(session, &name()).await?;
         let poll = Observation::at(session, &found, &[goal]).await?;
-        Ok((poll.verdict, StepsView::of(&StepsFacts::around(session, found.raw).await?)))
+        Ok((poll.verdict, StepsView::of(&StepsFacts::fetch(session, found.raw).await?)))
     };
     printer.watch(out, clock, poll).await
 }

@@ -61,7 +61,7 @@ pub(crate) async fn view(session: &Session) -> Result<PercentView, Failure> {
 
 async fn read(session: &Session) -> Result<PercentFacts, VerbError> {
     let name = RolloutName { kind: Some(NamedKind::StatefulsetRollout), name: NAME.to_owned() };
-    PercentFacts::around(session, find(session, &name).await?.raw).await
+    PercentFacts::fetch(session, find(session, &name).await?.raw).await
 }
 
 async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {

@@ -23,7 +23,7 @@ use crate::workload::{HoldRequest, hand_back, held, marked};
 
 /// How far an action got.
 #[derive(Debug, Default)]
-pub struct Report {
+pub struct RolloutActReport {
     /// Writes that the watches have not shown yet.
     pub unseen: PendingWrites,
     /// The result of `proceed` that stopped the action.
@@ -41,13 +41,13 @@ pub async fn act(
     observed: &Observed,
     action: &Action,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
-) -> Report {
+) -> RolloutActReport {
     let subject = Subject::new(Front::Rollout, observed.key.clone());
     let mut writer =
         Writer { work: ActionRun::new(api_client, subject, proceed), observed, waits: None };
     let failed = writer.carry_out(action).await.err();
     let ActReport { unseen, stopped, .. } = writer.work.report;
-    Report { unseen, stopped, failed, waits: writer.waits }
+    RolloutActReport { unseen, stopped, failed, waits: writer.waits }
 }
 
 struct Writer<'a> {
@@ -178,7 +178,7 @@ impl Writer<'_> {
         }
         let (object, content) = (self.release().to_string(), Content::Json);
         let ask = ApiRequest { verb, object: &object, method, path, content, body: Some(body) };
-        let answer = wire::ask(&self.work.api_client.client, &ask).await?;
+        let answer = wire::request_json(&self.work.api_client.client, &ask).await?;
         self.work.note(Front::BatchRelease.plural(), &answer);
         Ok(())
     }
@@ -237,7 +237,7 @@ impl Writer<'_> {
         let object = format!("{what} of Rollout {}", self.observed.key);
         let ask =
             ApiRequest { verb, object: &object, method, path: path.into(), content, body: None };
-        match wire::ask(&self.work.api_client.client, &ask).await {
+        match wire::request_json(&self.work.api_client.client, &ask).await {
             Ok(object) => Ok(Some(object)),
             Err(Error::Gone { .. }) => Ok(None),
             Err(error) => Err(error),

@@ -79,7 +79,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     let seen = stores.rollouts.get(key)?;
     let mut rollout = Arc::clone(seen.object.as_ref().ok()?);
     let mut resource_version = seen.meta.resource_version.clone();
-    if let Some(written) = stores.written.rollouts.over(&seen.meta) {
+    if let Some(written) = stores.written.rollouts.newer_than(&seen.meta) {
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }
@@ -146,7 +146,7 @@ fn read_release(
         },
         Arc::clone,
     );
-    if let Some(written) = stores.written.releases.over(&seen.meta) {
+    if let Some(written) = stores.written.releases.newer_than(&seen.meta) {
         Arc::make_mut(&mut release).status = Some(written.status.clone());
     }
     convert::written_release(&release, rollout)

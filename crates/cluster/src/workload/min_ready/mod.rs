@@ -26,8 +26,8 @@ use self::saved::{SavedValues, held_window, is_allowed, parse_count};
 use super::deployment::{ADAPTER as DEFAULT, recreates, rolling};
 use super::{
     Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership, Patcher,
-    Reader, Snapshot, Take, Variant, WorkloadCounts, annotated, annotation, label, mark, marked,
-    number, replica_sets,
+    Reader, Snapshot, TakeoverParams, Variant, WorkloadCounts, annotated, annotation, label, mark,
+    marked, number, replica_sets,
 };
 use crate::cached::CachedReplicaSet;
 
@@ -144,7 +144,7 @@ impl Patcher for MinReady {
         })
     }
 
-    fn take(&self, live: &Value, take: &Take<'_>) -> Value {
+    fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value {
         let mut draft = raise(live, live, KeepHeld::default());
         draft.annotate(CONTROL_INFO, take.control);
         draft.label_stable(live, take.stable);

@@ -139,7 +139,7 @@ fn whoever_takes_a_paused_workload_of_kruise_over_and_lets_it_move_is_let_do_so(
     let mut held = with(&kruise(None, json!("100%")), paused);
     held["metadata"]["annotations"] =
         json!({IN_PROGRESSING: "m", HELD_PARTITION: "100%", ORIGINAL_STRATEGY: own});
-    let take = Take {
+    let take = TakeoverParams {
         control: "c",
         keep: None,
         held: engine::front::batch_release::HoldBy::AsItIs,

@@ -50,7 +50,7 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
     let sees = |unseen: &mut PendingWrites| {
-        let release_settings = ReleaseSettings {
+        let release_settings = BatchReleaseSettings {
             settings: &Settings::default(),
             keep_paused: false,
             min_ready_gate: false,

@@ -12,7 +12,7 @@ mod statefulset;
 use std::collections::VecDeque;
 
 use cluster::act::batch_release::act;
-use cluster::observe::batch_release::{Observed, ReleaseSettings, observe};
+use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Front, Key, PendingWrites, Proceed, Subject};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{
@@ -129,7 +129,7 @@ fn of_deployment(live: Value) -> Objects {
 }
 
 fn look(played: &Played) -> Observed {
-    let release_settings = ReleaseSettings {
+    let release_settings = BatchReleaseSettings {
         settings: &Settings::default(),
         keep_paused: false,
         min_ready_gate: false,

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use cluster::act::history;
-use cluster::act::rollout::{Report, act};
+use cluster::act::rollout::{RolloutActReport, act};
 use cluster::status;
 use cluster::{Error, Proceed};
 use engine::front::rollout::{Action, Phase, Policy, ReleasePlan, StepState, decide};
@@ -20,7 +20,11 @@ const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/exch/deployments/web";
 const CONTROL: &str = "batchrelease.rollouts.kruise.io/control-info";
 
 /// What is asked, and what is reported, when the far side answers with these.
-async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<Asked>, Report) {
+async fn acted(
+    objects: Objects,
+    action: &Action,
+    replies: Vec<Reply>,
+) -> (Vec<Asked>, RolloutActReport) {
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::cause::ReleaseCause;
 use super::decision::Action;
-use super::progress::{Course, Progress};
+use super::progress::{Progress, ProgressState};
 use super::status::{BatchState, Phase, Status};
 use super::world::{Target, World};
 use crate::action::Action as PodAction;
@@ -89,11 +89,11 @@ pub(super) fn wake(
     if early.is_some() {
         return early.min(slow);
     }
-    match progress.remark.course() {
-        Course::Rest if progress.surplus.as_ref().is_some_and(|it| it.is_pending()) => {}
-        Course::Rest => return None,
-        Course::Degraded => return slow,
-        Course::On | Course::Held => {}
+    match progress.remark.progress_state() {
+        ProgressState::Rest if progress.surplus.as_ref().is_some_and(|it| it.is_pending()) => {}
+        ProgressState::Rest => return None,
+        ProgressState::Degraded => return slow,
+        ProgressState::On | ProgressState::Held => {}
     }
     if progress.remark.is_paused() {
         return None;

@@ -12,7 +12,7 @@ use super::world::{Mechanism, TargetWorkload, World};
 use crate::account::is_available;
 use crate::explain::{Hold, PodProblem};
 use crate::health::HealthCheck;
-use crate::traits::Places;
+use crate::traits::PodNaming;
 use crate::world::Pod;
 
 /// Pods at the update revision that are not terminating.
@@ -27,7 +27,7 @@ pub(super) struct Count {
 }
 
 impl Count {
-    pub(super) fn take(world: &World, body: &TargetWorkload, now: Timestamp) -> Self {
+    pub(super) fn new(world: &World, body: &TargetWorkload, now: Timestamp) -> Self {
         let mut count = Self::default();
         for pod in updated(world, body) {
             count.updated += 1;
@@ -41,7 +41,7 @@ impl Count {
 /// The non-terminating Pods at the update revision, ordered by ordinal or creation time.
 pub(super) fn updated<'a>(world: &'a World, body: &TargetWorkload) -> Vec<&'a Pod> {
     let workload = &body.workload;
-    let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == Places::Ordinals);
+    let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == PodNaming::Ordinals);
     let ordinals: BTreeSet<u32> = workload.ordinals().filter(|_| by_ordinal).collect();
     let mut pods: Vec<&Pod> = world
         .pods

@@ -8,7 +8,7 @@ use super::cause::ReleaseCause;
 use super::clock::stuck_at;
 use super::decision::Action;
 use super::min_ready::batch_size;
-use super::progress::{Course, Progress, Remark};
+use super::progress::{Progress, ProgressState, Remark};
 use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
 use super::world::{Control, Target, World};
@@ -93,7 +93,8 @@ pub(super) fn conditions(
         conditions.push(Condition { kind, holds, reason, message, since, updated: now });
     };
     let over = status.phase == Some(Phase::Completed);
-    let goes_on = matches!(remark.course(), Course::On | Course::Rest) && !over;
+    let goes_on =
+        matches!(remark.progress_state(), ProgressState::On | ProgressState::Rest) && !over;
     push(ConditionKind::Progressing, goes_on, remark.reason(), &status.message);
     let stuck = stuck_at(world, status).is_some_and(|at| at <= now);
     if stuck {
@@ -104,7 +105,7 @@ pub(super) fn conditions(
         );
         push(ConditionKind::Stuck, true, Reason::ProgressDeadlineExceeded, &message);
     }
-    if remark.course() == Course::Degraded {
+    if remark.progress_state() == ProgressState::Degraded {
         push(ConditionKind::Degraded, true, remark.reason(), &status.message);
     }
     if let Some(lost) = lost(world).filter(|_| !over) {

@@ -8,7 +8,7 @@ use crate::explain::Remedy;
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
 use crate::quantity::{IntOrPercent, step_size};
-use crate::traits::{Holds, KindTraits, Replaced};
+use crate::traits::{KindTraits, PartitionScope, ReplacementMode};
 use crate::world::{Discovery, Strategy, UnhealthyPods};
 
 const REMEDIES: Remedies = Remedies {
@@ -108,7 +108,7 @@ pub(super) fn inputs<'a>(
     let limits = Limits {
         target,
         all: false,
-        held: rolling && traits.holds != Holds::Nothing,
+        held: rolling && traits.holds != PartitionScope::Nothing,
         share: true,
         stable: revert_to(status, body),
         unhealthy_pods: UnhealthyPods::Report,
@@ -118,9 +118,10 @@ pub(super) fn inputs<'a>(
             Some(IntOrPercent::Percent(percent)) => Some(percent),
             _ => None,
         },
-        own_pace: traits.replaced == Replaced::OneByOne && traits.holds == Holds::Lowest,
+        own_pace: traits.replaced == ReplacementMode::OneByOne
+            && traits.holds == PartitionScope::Lowest,
         // Caps our evictions only; the workload's controller limits its own replacements.
-        most: traits.loses().then_some(quota.max(1)),
+        most: traits.recreates_updated().then_some(quota.max(1)),
         tolerated: tolerated(&world.release, body, status.updated),
         probation: if aborted { Probation::NONE } else { world.release.probation },
         services: &[],

@@ -24,16 +24,16 @@ mod surplus;
 mod finish;
 mod clock;
 mod describe;
-mod tell;
+mod notice;
 
 use crate::explain::Remedy;
 use jiff::Timestamp;
 
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
 pub use min_ready::{Availability, MinReadyDeployment, SavedValuesError};
+pub use notice::notices_between;
 pub use status::{Baseline, BatchState, Change, Condition, ConditionKind, Phase, Status};
 pub use take::{is_held, original};
-pub use tell::news;
 pub use world::{
     Control, Deployment, ExtraStatus, Mechanism, PodMarks, Release, Rolling, Target,
     TargetWorkload, World,
@@ -53,7 +53,7 @@ use progress::{Progress, Remark};
 /// Decides about one release.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut status = begin(world);
-    let mut progress = stand(world, &mut status, now);
+    let mut progress = assess(world, &mut status, now);
     let early = gate(world, &mut progress, now);
     announce(&mut status, world, progress.action.as_ref(), now);
     run_clock(&mut status, world, &progress, now);
@@ -63,7 +63,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     Decision { status, action: progress.action, wake }
 }
 
-fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
+fn assess(world: &World, status: &mut Status, now: Timestamp) -> Progress {
     let release = &world.release;
     let phase = status.phase.unwrap_or(Phase::Preparing);
     if phase == Phase::Completed {
@@ -78,7 +78,7 @@ fn stand(world: &World, status: &mut Status, now: Timestamp) -> Progress {
         return Progress::act(world.explain(ReleaseCause::Starting), Action::AddFinalizer);
     }
     match served(world, phase) {
-        Ok(body) => go(world, status, body, phase, now),
+        Ok(body) => reconcile_workload(world, status, body, phase, now),
         // A workload that cannot be released needs no hand-back.
         Err(remark) if phase == Phase::Finalizing => completed(
             status,
@@ -128,7 +128,7 @@ fn wrong(world: &World) -> Option<Remark> {
 }
 
 /// Reconciles a workload that exists and that this release may move.
-fn go(
+fn reconcile_workload(
     world: &World,
     status: &mut Status,
     body: &TargetWorkload,
@@ -136,7 +136,7 @@ fn go(
     now: Timestamp,
 ) -> Progress {
     let seen = body.workload.observed_generation >= body.workload.generation;
-    let count = Count::take(world, body, now);
+    let count = Count::new(world, body, now);
     if seen {
         (status.updated, status.updated_ready) = (count.updated, count.ready);
         status.observed_replicas = Some(body.workload.replicas);

@@ -70,7 +70,7 @@ impl<'a> BatchMover<'a> {
             }
         };
         let inputs = inputs(world, status, body, traits, target);
-        let account = Account::take(&inputs, now);
+        let account = Account::new(&inputs, now);
         Self::Pods(Box::new(inputs), account, now)
     }
 

@@ -33,7 +33,7 @@ pub(super) fn prepare(
             return Some(Progress::act(remark, Action::Label { pods }));
         }
     }
-    status.no_need_update = back.then(|| Count::take(world, body, now).updated);
+    status.no_need_update = back.then(|| Count::new(world, body, now).updated);
     status.phase = Some(Phase::Progressing);
     status.update_revision.clone_from(&body.workload.update_revision);
     status.stable_revision = status.stable(body).cloned().unwrap_or_default();

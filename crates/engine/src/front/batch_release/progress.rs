@@ -11,7 +11,7 @@ pub(super) type Remark = Explanation<ReleaseCause>;
 
 /// How a release can go on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Course {
+pub(super) enum ProgressState {
     /// By itself.
     On,
     /// When the batch after this one is allowed, or not at all: there is nothing to do.
@@ -23,7 +23,7 @@ pub(super) enum Course {
 }
 
 impl Remark {
-    pub(super) fn course(&self) -> Course {
+    pub(super) fn progress_state(&self) -> ProgressState {
         match self.reason() {
             Reason::UnsupportedWorkload
             | Reason::WorkloadNotFound
@@ -31,12 +31,12 @@ impl Remark {
             | Reason::UnsupportedStyle
             | Reason::InvalidPlan
             | Reason::NoBatches
-            | Reason::CannotWriteWorkload => Course::Degraded,
-            reason if reason.is_min_ready_degraded() => Course::Degraded,
-            Reason::BatchReady | Reason::Completed => Course::Rest,
-            Reason::Paused | Reason::TemplateChanged => Course::Held,
-            reason if reason.blocks() => Course::Held,
-            _ => Course::On,
+            | Reason::CannotWriteWorkload => ProgressState::Degraded,
+            reason if reason.is_min_ready_degraded() => ProgressState::Degraded,
+            Reason::BatchReady | Reason::Completed => ProgressState::Rest,
+            Reason::Paused | Reason::TemplateChanged => ProgressState::Held,
+            reason if reason.blocks() => ProgressState::Held,
+            _ => ProgressState::On,
         }
     }
 

@@ -115,8 +115,8 @@ impl Status {
             progressed: old.progressed,
             ..self.clone()
         };
-        let said = self.conditions.iter().map(Condition::said);
-        let told = said.eq(old.conditions.iter().map(Condition::said));
+        let said = self.conditions.iter().map(Condition::key);
+        let told = said.eq(old.conditions.iter().map(Condition::key));
         if announces || same != *old || ready(self) != ready(old) || !told {
             return Change::State;
         }
@@ -161,7 +161,7 @@ pub struct Condition {
 impl Condition {
     /// The part of the condition that counts as state: excludes the message and a running release's current
     /// activity.
-    fn said(&self) -> (ConditionKind, bool, Reason) {
+    fn key(&self) -> (ConditionKind, bool, Reason) {
         let word = match self.kind {
             ConditionKind::Progressing if self.holds => Reason::None,
             _ => self.reason,

@@ -8,7 +8,7 @@ use super::world::{Control, Mechanism, Rolling, TargetWorkload};
 use crate::account::Account;
 use crate::inputs::Inputs;
 use crate::mover;
-use crate::traits::Holds;
+use crate::traits::PartitionScope;
 use crate::world::Strategy;
 
 /// Above every ordinal that a set can be scaled to, as the webhook writes it.
@@ -26,7 +26,7 @@ pub(super) fn missing(
     if body.control == Control::Ours && held == HoldBy::AsItIs {
         return None;
     }
-    Some(Action::Take { keep: keep(body, fresh), held })
+    Some(Action::Take { keep: fields_to_save(body, fresh), held })
 }
 
 fn held(
@@ -42,12 +42,12 @@ fn held(
         (Mechanism::MinReady(deployment), _) if deployment.held => HoldBy::AsItIs,
         (Mechanism::MinReady(_), _) => HoldBy::MinReady,
         (Mechanism::Pods { .. }, Strategy::OnDelete) => HoldBy::AsItIs,
-        (Mechanism::Pods { traits, .. }, _) if traits.holds == Holds::Nothing => {
+        (Mechanism::Pods { traits, .. }, _) if traits.holds == PartitionScope::Nothing => {
             HoldBy::Strategy(Strategy::OnDelete)
         }
         (Mechanism::Pods { .. }, Strategy::RollingUpdate { partition }) => {
             let Some((inputs, account)) = account.filter(|_| fresh) else { return HoldBy::AsItIs };
-            let kept = mover::keep(inputs, account);
+            let kept = mover::frozen_strategy(inputs, account);
             let untouched = account.moved() == 0 || kept == whole(inputs);
             let above_all = Strategy::RollingUpdate { partition: ABOVE_ALL };
             match kept {
@@ -65,12 +65,14 @@ fn whole(inputs: &Inputs<'_>) -> Strategy {
 }
 
 /// The user's fields to save, never values that a release wrote.
-fn keep(body: &TargetWorkload, fresh: bool) -> Option<Original> {
+fn fields_to_save(body: &TargetWorkload, fresh: bool) -> Option<Original> {
     match &body.mechanism {
         Mechanism::Pods { traits, saved: None } => {
             let own = match body.workload.strategy {
                 // This strategy holds the Pods, so a release may have set it.
-                Strategy::OnDelete if traits.holds == Holds::Nothing && !fresh => rolling(),
+                Strategy::OnDelete if traits.holds == PartitionScope::Nothing && !fresh => {
+                    rolling()
+                }
                 Strategy::RollingUpdate { partition } if !fresh || partition >= ABOVE_ALL => {
                     rolling()
                 }
@@ -90,7 +92,7 @@ pub fn original(body: &TargetWorkload) -> Original {
     match &body.mechanism {
         Mechanism::Pods { traits, saved } => {
             let stands = match body.workload.strategy {
-                Strategy::OnDelete if traits.holds != Holds::Nothing => Strategy::OnDelete,
+                Strategy::OnDelete if traits.holds != PartitionScope::Nothing => Strategy::OnDelete,
                 _ => rolling(),
             };
             Original::Strategy(saved.unwrap_or(stands))
@@ -112,7 +114,7 @@ pub fn is_held(body: &TargetWorkload) -> bool {
         (Mechanism::MinReady(_), _) => true,
         (Mechanism::Pods { saved, .. }, Strategy::OnDelete) => saved.is_some(),
         (Mechanism::Pods { traits, saved }, Strategy::RollingUpdate { partition }) => {
-            let above_all = partition >= ABOVE_ALL && traits.holds != Holds::Nothing;
+            let above_all = partition >= ABOVE_ALL && traits.holds != PartitionScope::Nothing;
             saved.is_some() || (body.in_progressing && above_all)
         }
     }

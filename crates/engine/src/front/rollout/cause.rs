@@ -85,7 +85,7 @@ causes! {
 
 causes! {
     /// The condition `ChangesHeld`: why the next change may not be held.
-    pub(super) enum Gap about object;
+    pub(super) enum UnheldCause about object;
 
     NoWebhook { workload: String } => Reason::NoWebhook,
         "the operator runs without its webhook, so a change of {workload} can reach more Pods than the first \

@@ -11,8 +11,8 @@ pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     canary.is_some_and(|canary| !workload.is_at(&canary.canary_revision))
 }
 
-/// What follows from a change; `None` where nothing changed.
-pub(super) fn seen(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
+/// Reacts to a change during a release; `None` if nothing changed.
+pub(super) fn detect(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     if changed(cx, workload) {
         let in_batches = cx.world.rollout.rollback_in_batch && workload.rolls_back_in_batches;
         return Some(match (workload.in_rollback, in_batches) {
@@ -38,14 +38,14 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> 
 
 /// Back to the stable revision, at once.
 pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    take(cx, workload);
-    cx.tell("Progressing", false, "workload has been rollback, then rollout is canceled");
+    adopt_template(cx, workload);
+    cx.notify("Progressing", false, "workload has been rollback, then rollout is canceled");
     cx.go_on(Stage::Cancelling)
 }
 
 /// Back to the stable revision, through the steps.
 fn rolls_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    take(cx, workload);
+    adopt_template(cx, workload);
     let (next, hash, now) = (cx.after(1), cx.world.rollout.hash.clone(), cx.now);
     if let Some(canary) = &mut cx.status.canary {
         canary.current_step = 1;
@@ -58,7 +58,7 @@ fn rolls_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 }
 
 /// Makes the current template the one being released.
-pub(super) fn take(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
+pub(super) fn adopt_template(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     if let Some(canary) = &mut cx.status.canary {
         canary.canary_revision.clone_from(&workload.update_revision);
         canary.observed_workload_generation = workload.generation;
@@ -76,9 +76,9 @@ fn released_again(cx: &mut Reconcile<'_>) -> Flow {
         return release::delete(cx, release);
     }
     let text = "workload continuous publishing canaryRevision, then restart publishing";
-    cx.tell("Progressing", false, text);
+    cx.notify("Progressing", false, text);
     cx.status.canary = None;
-    cx.status.unsay(ConditionKind::Progressing);
+    cx.status.remove_condition(ConditionKind::Progressing);
     cx.go_on(Stage::Restarting)
 }
 

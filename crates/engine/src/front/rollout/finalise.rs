@@ -23,7 +23,7 @@ pub(super) enum FinaliseCause {
 
 /// Hands the workload back, one write at a time, and returns whether that is done. Progress is derived from
 /// the cluster, not the status.
-pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
+pub(super) fn hand_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
     let policy = if why == FinaliseCause::Deleted { Policy::Immediate } else { Policy::WaitResume };
     let freeze = why == FinaliseCause::Deleted && cx.world.settings.freeze_on_deletion;
     if let Some(release) = cx.release() {
@@ -43,7 +43,7 @@ pub(super) fn give_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
         return false;
     }
     let end = matches!(why, FinaliseCause::Succeeded | FinaliseCause::RolledBack);
-    if let Some(workload) = cx.led().filter(|it| it.marked || it.aborted || (it.held && !freeze))
+    if let Some(workload) = cx.managed_workload().filter(|it| it.marked || it.aborted || (it.held && !freeze))
         // A mark that another change has set already is not this release's.
         && !(end && change::changed(cx, workload))
     {
@@ -81,5 +81,5 @@ fn warn(cx: &mut Reconcile<'_>, why: FinaliseCause, freeze: bool) {
              now on, without steps"
         ),
     };
-    cx.tell("WorkloadReleased", true, text);
+    cx.notify("WorkloadReleased", true, text);
 }

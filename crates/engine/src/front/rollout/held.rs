@@ -11,7 +11,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     };
     let (was, held) = (of_release(&cx.world.status), why(cx));
     if held.is_none() && of_release(&cx.status) {
-        cx.status.unsay(ConditionKind::Blocked);
+        cx.status.remove_condition(ConditionKind::Blocked);
     }
     let stands = cx.status.condition(ConditionKind::Progressing).map(|it| it.message.clone());
     let stands = stands.filter(|_| cx.status.phase == Some(Phase::Progressing));
@@ -29,7 +29,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
         cx.status.message = stands + &beside.collect::<String>();
     }
     if let Some((reason, why)) = held.filter(|_| !obstacle) {
-        cx.status.say(ConditionKind::Blocked, true, reason, why, cx.now);
+        cx.status.set_condition(ConditionKind::Blocked, true, reason, why, cx.now);
     }
 }
 

@@ -6,7 +6,7 @@ use super::status::{ConditionKind, Phase, Status};
 /// Records the revision of the template. It has finished when its release succeeded, or when every Pod runs
 /// it outside a release.
 pub(super) fn record(cx: &mut Reconcile<'_>) {
-    let Some(workload) = cx.workload().filter(|workload| workload.seen()) else { return };
+    let Some(workload) = cx.workload().filter(|workload| workload.is_observed()) else { return };
     let succeeded =
         |status: &Status| status.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
     let (had_succeeded, has_succeeded) = (succeeded(&cx.world.status), succeeded(&cx.status));

@@ -22,7 +22,7 @@ mod history;
 mod stuck;
 mod rollback;
 mod held;
-mod tell;
+mod notice;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
 pub use crate::reason::Reason;
@@ -54,7 +54,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     };
     if let Some(manager) = &world.other_manager {
         phase::stand_aside(&mut cx, manager);
-        tell::news(&mut cx);
+        notice::add_notices(&mut cx);
         return Decision { status: cx.status, action: None, told: cx.told, wake: None };
     }
     cx.status.observed_generation = world.rollout.generation;
@@ -71,7 +71,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     protection::report(&mut cx);
     protection::restore_label(&mut cx);
     phase::upkeep(&mut cx);
-    tell::news(&mut cx);
+    notice::add_notices(&mut cx);
     Decision { status: cx.status, action: cx.action, told: cx.told, wake: cx.wake }
 }
 
@@ -116,7 +116,7 @@ impl<'a> Reconcile<'a> {
         };
     }
 
-    fn tell(&mut self, reason: &str, warning: bool, text: impl Into<String>) {
+    fn notify(&mut self, reason: &str, warning: bool, text: impl Into<String>) {
         let (reason, text) = (reason.to_owned(), text.into());
         self.told.push(Notice { reason, warning, text });
     }
@@ -142,7 +142,7 @@ impl<'a> Reconcile<'a> {
     /// Sets a condition, and `status.message` with it.
     fn report(&mut self, kind: ConditionKind, holds: bool, why: &Explanation<impl Explain>) {
         self.status.message = why.to_string();
-        self.status.say(kind, holds, why.reason(), self.status.message.clone(), self.now);
+        self.status.set_condition(kind, holds, why.reason(), self.status.message.clone(), self.now);
     }
 
     /// Attaches the Rollout to a cause.
@@ -159,7 +159,7 @@ impl<'a> Reconcile<'a> {
     }
 
     /// The workload, unless another Rollout manages it and so owns its mark.
-    fn led(&self) -> Option<&'a WorkloadSummary> {
+    fn managed_workload(&self) -> Option<&'a WorkloadSummary> {
         self.workload().filter(|_| self.world.rollout.rival.is_none())
     }
 

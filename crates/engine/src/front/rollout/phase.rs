@@ -14,13 +14,13 @@ const HEALTHY: &str = "rollout is healthy";
 /// Where the Rollout goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     let rollout = &cx.world.rollout;
-    let seen = cx.workload().filter(|w| w.seen() && !w.update_revision.is_empty());
+    let seen = cx.workload().filter(|w| w.is_observed() && !w.update_revision.is_empty());
     if let Some(workload) = seen {
         refresh(cx, workload);
     }
     let was_missing = cx.status.condition(ConditionKind::WorkloadFound).is_some();
     if cx.workload().is_some() {
-        cx.status.unsay(ConditionKind::WorkloadFound);
+        cx.status.remove_condition(ConditionKind::WorkloadFound);
     }
     if rollout.deleted {
         return terminate(cx);
@@ -49,7 +49,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     let blocked = cx.status.condition(ConditionKind::Blocked);
     let blocked = blocked.is_some_and(|it| !it.reason.blocks());
     if blocked {
-        cx.status.unsay(ConditionKind::Blocked);
+        cx.status.remove_condition(ConditionKind::Blocked);
     }
     let Some(workload) = cx.workload() else { return missing(cx, phase) };
     if blocked || was_missing {
@@ -72,7 +72,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     match phase {
         Phase::Initial | Phase::Disabled => {
             // Changes made while the Rollout was disabled or being recreated were unmanaged.
-            change::take(cx, workload);
+            change::adopt_template(cx, workload);
             cx.enter(Phase::Healthy, HEALTHY)
         }
         Phase::Healthy => healthy(cx, workload),
@@ -89,7 +89,7 @@ pub(super) fn stand_aside(cx: &mut Reconcile<'_>, manager: &str) {
     let why = cx
         .explain(Obstacle::OtherManager { holder: manager.to_owned() })
         .remedy(Remedy::StopOtherManager);
-    cx.status.say(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
+    cx.status.set_condition(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
 }
 
 /// A problem that the user must fix first.
@@ -128,7 +128,13 @@ fn missing(cx: &mut Reconcile<'_>, phase: Phase) -> Flow {
         cx.status.phase = Some(Phase::Initial);
     }
     NOT_FOUND.clone_into(&mut cx.status.message);
-    cx.status.say(ConditionKind::WorkloadFound, false, Reason::WorkloadNotFound, NOT_FOUND, cx.now);
+    cx.status.set_condition(
+        ConditionKind::WorkloadFound,
+        false,
+        Reason::WorkloadNotFound,
+        NOT_FOUND,
+        cx.now,
+    );
     Flow::Rest
 }
 
@@ -158,7 +164,7 @@ fn refresh(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
 fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if workload.marked {
         cx.status.inherited_replicas = None;
-        cx.status.unsay(ConditionKind::Succeeded);
+        cx.status.remove_condition(ConditionKind::Succeeded);
         cx.status.phase = Some(Phase::Progressing);
         return cx.go_on(Stage::Initializing);
     }
@@ -193,23 +199,23 @@ fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
             protection::report_skipped_steps(cx, workload);
         }
     }
-    change::take(cx, workload);
+    change::adopt_template(cx, workload);
     Flow::Rest
 }
 
 /// Whether anything of a release is still there.
 fn engaged(cx: &Reconcile<'_>) -> bool {
-    cx.release().is_some() || cx.led().is_some_and(|it| it.marked || it.held)
+    cx.release().is_some() || cx.managed_workload().is_some_and(|it| it.marked || it.held)
 }
 
 fn disable(cx: &mut Reconcile<'_>) -> Flow {
-    if !finalise::give_back(cx, finalise::FinaliseCause::Disabled) {
+    if !finalise::hand_back(cx, finalise::FinaliseCause::Disabled) {
         return Flow::Rest;
     }
     let message = "Rollout is disabled";
     if cx.status.condition(ConditionKind::Progressing).is_some_and(|c| c.holds) {
         let (kind, reason) = (ConditionKind::Progressing, Reason::Disabled);
-        cx.status.say(kind, false, reason, message, cx.now);
+        cx.status.set_condition(kind, false, reason, message, cx.now);
     }
     cx.enter(Phase::Disabled, message)
 }
@@ -221,9 +227,9 @@ fn terminate(cx: &mut Reconcile<'_>) -> Flow {
     cx.status.phase = Some(Phase::Terminating);
     let message = "Rollout is in terminating";
     message.clone_into(&mut cx.status.message);
-    let done = finalise::give_back(cx, finalise::FinaliseCause::Deleted);
+    let done = finalise::hand_back(cx, finalise::FinaliseCause::Deleted);
     let reason = if done { Reason::Completed } else { Reason::InTerminating };
-    cx.status.say(ConditionKind::Terminating, !done, reason, message, cx.now);
+    cx.status.set_condition(ConditionKind::Terminating, !done, reason, message, cx.now);
     if done { cx.act(Action::Forget) } else { Flow::Rest }
 }
 

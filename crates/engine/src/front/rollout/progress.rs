@@ -62,7 +62,7 @@ fn initialise(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 /// Goes through the steps, unless something else has come.
 fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) -> Flow {
     release::read(cx, workload);
-    if let Some(flow) = change::seen(cx, workload) {
+    if let Some(flow) = change::detect(cx, workload) {
         return flow;
     }
     if !workload.marked {
@@ -100,7 +100,7 @@ fn cancel(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 }
 
 fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -> Flow {
-    if !finalise::give_back(cx, why) {
+    if !finalise::hand_back(cx, why) {
         return Flow::Rest;
     }
     let succeeded = why == FinaliseCause::Succeeded;
@@ -113,7 +113,7 @@ fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -
     }
 
     cx.set_stage(if succeeded { Stage::Succeeded } else { Stage::Cancelled });
-    cx.status.say(ConditionKind::Succeeded, succeeded, Reason::None, "", cx.now);
+    cx.status.set_condition(ConditionKind::Succeeded, succeeded, Reason::None, "", cx.now);
     cx.status.phase = Some(Phase::Healthy);
     if workload.marked {
         // The next change is there already.
@@ -128,6 +128,6 @@ fn hold_again(cx: &mut Reconcile<'_>) -> Flow {
         "the in-progressing annotation was removed from {}; restoring it",
         cx.world.rollout.workload
     );
-    cx.tell("MarkRemoved", true, text);
+    cx.notify("MarkRemoved", true, text);
     cx.act(Action::Hold)
 }

@@ -3,7 +3,7 @@
 //! The API server only calls the webhook for labelled workloads. Another writer can remove that label, and an
 //! operator may run without a webhook. Holding a change therefore never waits for the label.
 
-use super::cause::Gap;
+use super::cause::UnheldCause;
 use super::status::{ConditionKind, Phase};
 use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile};
@@ -21,7 +21,7 @@ pub(super) fn label_first(cx: &Reconcile<'_>, workload: &WorkloadSummary, phase:
 /// Restores a removed label when there is nothing more urgent to write.
 pub(super) fn restore_label(cx: &mut Reconcile<'_>) {
     let active = matches!(cx.status.phase, Some(Phase::Healthy | Phase::Progressing));
-    let missing = cx.led().is_some_and(|it| !it.labelled && it.unsupported.is_none());
+    let missing = cx.managed_workload().is_some_and(|it| !it.labelled && it.unsupported.is_none());
     if cx.action.is_none() && active && missing && !cx.world.rollout.deleted {
         cx.action = Some(Action::Label);
     }
@@ -46,7 +46,7 @@ pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> F
         "a change of {} was not held when it was written: {reach}; the rest are held from now on",
         cx.world.rollout.workload
     );
-    cx.tell("ChangeNotHeld", true, text);
+    cx.notify("ChangeNotHeld", true, text);
     cx.act(Action::Hold)
 }
 
@@ -58,34 +58,34 @@ pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadSu
          to find the revision to go back to: sluice history rollout/{} -n {}",
         rollout.workload, workload.replicas, rollout.name, rollout.namespace
     );
-    cx.tell("ChangeNotHeld", true, text);
+    cx.notify("ChangeNotHeld", true, text);
 }
 
 /// Maintains the condition `ChangesHeld`, which is either false or absent.
 pub(super) fn report(cx: &mut Reconcile<'_>) {
     let kind = ConditionKind::ChangesHeld;
     let Some(gap) = gap(cx) else {
-        cx.status.unsay(kind);
+        cx.status.remove_condition(kind);
         return;
     };
     let (reason, message) = (gap.reason(), gap.to_string());
     if cx.status.condition(kind).is_none_or(|before| before.reason != reason) {
-        cx.tell(reason.name(), true, message.clone());
+        cx.notify(reason.name(), true, message.clone());
     }
-    cx.status.say(kind, false, reason, message, cx.now);
+    cx.status.set_condition(kind, false, reason, message, cx.now);
 }
 
 /// Why the next change may reach more Pods than the first step allows.
-fn gap(cx: &Reconcile<'_>) -> Option<Explanation<Gap>> {
+fn gap(cx: &Reconcile<'_>) -> Option<Explanation<UnheldCause>> {
     let rollout = &cx.world.rollout;
     let workload = rollout.workload.clone();
     if rollout.disabled || rollout.deleted || cx.status.phase.is_none() {
         return None;
     }
     if !cx.world.settings.webhook {
-        return Some(cx.explain(Gap::NoWebhook { workload }).remedy(Remedy::EnableWebhook));
+        return Some(cx.explain(UnheldCause::NoWebhook { workload }).remedy(Remedy::EnableWebhook));
     }
-    cx.world
-        .label_contested
-        .then(|| cx.explain(Gap::LabelRemoved { workload }).remedy(Remedy::AddLabelToManifest))
+    cx.world.label_contested.then(|| {
+        cx.explain(UnheldCause::LabelRemoved { workload }).remedy(Remedy::AddLabelToManifest)
+    })
 }

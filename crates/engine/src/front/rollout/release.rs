@@ -29,7 +29,7 @@ fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<ReleasePlan>
 }
 
 /// Syncs the BatchRelease with the current step; `None` if it already matches.
-pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
+pub(super) fn sync(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let wanted = wanted(cx, workload)?;
     let Some(release) = cx.release() else { return Some(cx.act(Action::Create(wanted))) };
     // A BatchRelease that is handing the workload back can no longer be stopped.
@@ -42,7 +42,7 @@ pub(super) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option
 
 /// Drives the current step; `None` once it is reached and its Pods are ready.
 pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
-    if let Some(flow) = keep(cx, workload) {
+    if let Some(flow) = sync(cx, workload) {
         return Some(flow);
     }
     let release = cx.release()?;

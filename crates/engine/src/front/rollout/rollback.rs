@@ -10,7 +10,7 @@ pub(super) fn decide(cx: &mut Reconcile<'_>) {
     let kind = ConditionKind::RolledBack;
     match cx.status.condition(ConditionKind::Progressing).map(|it| it.reason) {
         Some(Reason::InRolling) => {}
-        Some(Reason::Initializing | Reason::Finalising) => return cx.status.unsay(kind),
+        Some(Reason::Initializing | Reason::Finalising) => return cx.status.remove_condition(kind),
         _ => return,
     }
     let Some(message) = due(cx) else { return };
@@ -18,8 +18,8 @@ pub(super) fn decide(cx: &mut Reconcile<'_>) {
         return cx.wake_at(cx.now.checked_add(health::RECHECK).ok());
     }
     if cx.status.condition(kind).is_none() {
-        cx.tell(Reason::RolledBack.name(), true, message.clone());
-        cx.status.say(kind, true, Reason::RolledBack, message, cx.now);
+        cx.notify(Reason::RolledBack.name(), true, message.clone());
+        cx.status.set_condition(kind, true, Reason::RolledBack, message, cx.now);
     }
     cx.action = Some(Action::RollBack);
 }

@@ -190,7 +190,7 @@ impl Status {
     }
 
     /// Sets a condition. A changed condition moves to the end; an unchanged one stays in place.
-    pub(super) fn say(
+    pub(super) fn set_condition(
         &mut self,
         kind: ConditionKind,
         holds: bool,
@@ -204,12 +204,12 @@ impl Status {
             return;
         }
         let since = before.filter(|c| c.holds == holds).map_or(now, |c| c.since);
-        self.unsay(kind);
+        self.remove_condition(kind);
         self.conditions.push(Condition { kind, holds, reason, message, updated: now, since });
     }
 
     /// Takes a condition away.
-    pub(super) fn unsay(&mut self, kind: ConditionKind) {
+    pub(super) fn remove_condition(&mut self, kind: ConditionKind) {
         self.conditions.retain(|condition| condition.kind != kind);
     }
 }

@@ -22,12 +22,12 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     match state {
         StepState::BeforeStepUpgrade => enter(cx, StepState::StepUpgrade),
         StepState::StepUpgrade => {
-            stands(cx, index, StepActivity::Updating);
+            set_activity(cx, index, StepActivity::Updating);
             if let Some(flow) = release::reach(cx, workload) {
                 return flow;
             }
             let text = format!("upgrade step({index}) canary pods with new versions done");
-            cx.tell("Progressing", false, text);
+            cx.notify("Progressing", false, text);
             enter(cx, StepState::StepTrafficRouting)
         }
         StepState::StepTrafficRouting => enter(cx, StepState::StepMetricsAnalysis),
@@ -55,7 +55,7 @@ fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     }
     let to = u32::try_from(asked).ok().filter(|step| (1..=count).contains(step));
     if let Some(step) = to {
-        cx.tell("Jumped", false, format!("from step {current} to step {step}, as requested"));
+        cx.notify("Jumped", false, format!("from step {current} to step {step}, as requested"));
         return Some(change::go_to(cx, workload, step));
     }
     if let Some(canary) = &mut cx.status.canary {
@@ -73,7 +73,7 @@ fn enter(cx: &mut Reconcile<'_>, state: StepState) -> Flow {
     Flow::Again
 }
 
-fn stands(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
+fn set_activity(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
     cx.set_stage(Stage::Step { step: index, of: cx.step_count(), activity });
 }
 
@@ -90,7 +90,7 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
             if let Some(canary) = &mut cx.status.canary {
                 canary.last_update = None;
             }
-            stands(cx, index, StepActivity::NoCanary);
+            set_activity(cx, index, StepActivity::NoCanary);
         }
         Pause::Seconds(seconds) => {
             let since = cx.status.canary.as_mut().map(|it| *it.last_update.get_or_insert(cx.now));
@@ -105,15 +105,15 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
             } else if !unhealthy {
                 return enter(cx, StepState::StepReady);
             }
-            stands(cx, index, what);
+            set_activity(cx, index, what);
         }
         Pause::Approval => {
-            stands(cx, index, StepActivity::AwaitingApproval);
+            set_activity(cx, index, StepActivity::AwaitingApproval);
             health::holds(cx, workload);
         }
     }
     // Its id may change, or somebody delete it.
-    release::keep(cx, workload).unwrap_or(Flow::Rest)
+    release::sync(cx, workload).unwrap_or(Flow::Rest)
 }
 
 /// Whether a scale-down has left the step without the updated Pods that its pause is there to watch.
@@ -130,7 +130,7 @@ fn lacks_canary(cx: &Reconcile<'_>, step: Step) -> bool {
 fn ready(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Flow {
     let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
     if let Some(flow) = release::reach(cx, workload).or(unhealthy) {
-        stands(cx, index, StepActivity::Approved);
+        set_activity(cx, index, StepActivity::Approved);
         return flow;
     }
     if index >= cx.step_count() {

@@ -14,10 +14,10 @@ use crate::reason::Reason;
 pub(super) fn note(cx: &mut Reconcile<'_>) {
     let Some(waits) = cx.waits.clone() else {
         // Every scaling leaves the workload unobserved for a moment, which must not restart the clock.
-        let unobserved = cx.workload().is_some_and(|workload| !workload.seen());
+        let unobserved = cx.workload().is_some_and(|workload| !workload.is_observed());
         let running = cx.status.phase == Some(Phase::Progressing) && !cx.world.rollout.paused;
         if !(unobserved && running) {
-            cx.status.unsay(ConditionKind::Stuck);
+            cx.status.remove_condition(ConditionKind::Stuck);
         }
         return;
     };
@@ -41,13 +41,13 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     let waits = cx.explain(waits);
     if now.duration_since(since) >= limit {
         let text = format!("no progress for {}: {waits}{}", words(limit), cause(cx));
-        cx.status.say(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
+        cx.status.set_condition(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
         if cx.world.status.condition(kind).is_none_or(|before| !before.holds) {
-            cx.tell("Stuck", true, text);
+            cx.notify("Stuck", true, text);
         }
         return;
     }
-    cx.status.say(kind, false, waits.reason(), waits.to_string(), now);
+    cx.status.set_condition(kind, false, waits.reason(), waits.to_string(), now);
     if let Some(condition) = cx.status.conditions.iter_mut().find(|it| it.kind == kind) {
         condition.updated = since;
     }

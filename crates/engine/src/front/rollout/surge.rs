@@ -21,6 +21,6 @@ pub(super) fn report(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     canary.canary_ready_replicas = u32::try_from(ready).unwrap_or(u32::MAX);
     canary.message = format!("{} started on the new revision: {why}", pods(started));
     if is_new {
-        cx.tell("SurgeStarted", true, format!("Pods are starting on the new revision: {why}"));
+        cx.notify("SurgeStarted", true, format!("Pods are starting on the new revision: {why}"));
     }
 }

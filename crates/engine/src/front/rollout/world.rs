@@ -153,13 +153,13 @@ pub struct UpdatedPods {
 
 impl WorkloadSummary {
     /// Whether the workload's controller has observed the template, so revisions and counts are current.
-    pub fn seen(&self) -> bool {
+    pub fn is_observed(&self) -> bool {
         self.observed_generation >= self.generation
     }
 
     /// Every Pod runs the template.
     pub(super) fn promoted(&self) -> bool {
-        self.seen() && self.old == 0 && self.updated >= self.replicas
+        self.is_observed() && self.old == 0 && self.updated >= self.replicas
     }
 
     /// Whether this is the template's revision. OpenKruise Rollouts names a Deployment's revision by its

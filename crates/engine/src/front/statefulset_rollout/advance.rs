@@ -51,7 +51,8 @@ pub(super) fn advance(
         );
     }
     // The pace matters only while Pods are left to update.
-    let pacing = budget::room(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
+    let pacing =
+        budget::allowance(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
     let next = mover.advance(context);
     // Without a reading no Pod is replaced, ready or not. Raising the partition is still safe.
     if world.discovery.is_unknown()

@@ -75,12 +75,12 @@ impl Assessment {
 
 fn step(world: &World, now: Timestamp) -> Decision {
     let inputs = world.workload.as_ref().map(|workload| inputs(world, workload));
-    let account = inputs.as_ref().map(|inputs| Account::take(inputs, now));
+    let account = inputs.as_ref().map(|inputs| Account::new(inputs, now));
     let context = inputs.as_ref().zip(account.as_ref());
     let context = context.map(|(inputs, account)| MoveContext { inputs, account, now });
     let mut status = world.status.clone();
     describe_world(&mut status, world, account.as_ref(), now);
-    let mut assessment = stand(world, &status, context.as_ref(), now);
+    let mut assessment = assess(world, &status, context.as_ref(), now);
     if let Some(why) = tried_again(world, &assessment) {
         assessment.why = why;
     }
@@ -118,7 +118,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     Decision { status, action: assessment.action, roll_back, wake }
 }
 
-fn stand(
+fn assess(
     world: &World,
     status: &Status,
     context: Option<&MoveContext<'_>>,

@@ -93,7 +93,7 @@ pub fn levels(status: &Status) -> Vec<TopicNotice> {
 
 /// The levels in `new` but not in `old`. A phase is reported again when its subject changes, and a block when
 /// its reason does, not whenever a number in the message changes.
-pub fn news(old: &Status, new: &Status) -> Vec<TopicNotice> {
+pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
     let before = levels(old);
     let same_rollout = old.update_revision == new.update_revision
         && old.percent_requested == new.percent_requested
@@ -145,19 +145,19 @@ mod tests {
         let applying = at(Reason::Applying, "old");
         let seen = at(Reason::WaitingForController, "old");
         let moving = at(Reason::WaitingForPods, "new");
-        assert_eq!(news(&Status::default(), &applying), []);
-        assert_eq!(news(&applying, &seen), []);
-        let told = news(&seen, &moving);
+        assert_eq!(notices_between(&Status::default(), &applying), []);
+        assert_eq!(notices_between(&applying, &seen), []);
+        let told = notices_between(&seen, &moving);
         assert_eq!(told.len(), 1);
         assert_eq!(told[0].text, "rolling out new to 2 of 4 Pods");
-        assert_eq!(news(&moving, &at(Reason::BudgetExhausted, "new")), []);
+        assert_eq!(notices_between(&moving, &at(Reason::BudgetExhausted, "new")), []);
     }
 
     #[test]
     fn a_phase_is_told_once_for_each_rollout() {
         let (half, all) = (status(Phase::Done, 50), status(Phase::Done, 100));
-        assert_eq!(news(&Status::default(), &half)[0].reason, "RolloutDone");
-        assert_eq!(news(&half, &half), []);
-        assert_eq!(news(&half, &all).len(), 1);
+        assert_eq!(notices_between(&Status::default(), &half)[0].reason, "RolloutDone");
+        assert_eq!(notices_between(&half, &half), []);
+        assert_eq!(notices_between(&half, &all).len(), 1);
     }
 }

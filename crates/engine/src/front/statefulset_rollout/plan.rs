@@ -53,7 +53,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
     }
     let workload = world.workload.as_ref()?;
     let inputs = inputs(&world, workload);
-    let account = Account::take(&inputs, now);
+    let account = Account::new(&inputs, now);
     let context = MoveContext { inputs: &inputs, account: &account, now };
     let slots = match Mover::of(&inputs) {
         Mover::Evict => evict::order(&context),
@@ -70,7 +70,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
             Some(Planned { name: slot.name.clone(), revision: pod.revision.clone(), unready })
         })
         .collect();
-    let room = budget::room(&inputs, &account, now);
+    let room = budget::allowance(&inputs, &account, now);
     let (at_once, pace) = pace(&world, workload.management);
     Some(Plan {
         replicas: account.replicas(),

@@ -93,7 +93,7 @@ pub(super) fn apply(world: &World, context: &MoveContext<'_>) -> Option<Assessme
     if workload.template_matches && !grows {
         // Nothing more needs holding. With the partition raised above moved Pods, a lost one would be
         // recreated at the old revision.
-        let strategy = mover::keep(context.inputs, account);
+        let strategy = mover::frozen_strategy(context.inputs, account);
         return Some(Assessment::act(why, Action::Apply { strategy }));
     }
     Some(match partition::hold(context.inputs, rollout.replicas, account) {

@@ -44,13 +44,13 @@ pub struct ReplicaSet {
 
 impl ReplicaSet {
     /// Pods that are sure to stay available, given that a pending scale-down removes unavailable ones first.
-    pub(in crate::mover) fn sound(&self) -> u32 {
+    pub(in crate::mover) fn staying_available(&self) -> u32 {
         self.available.min(self.size)
     }
 
     /// Pods that are not available, going or missing ones not counted.
-    pub(in crate::mover) fn unsound(&self) -> u32 {
-        self.size - self.sound()
+    pub(in crate::mover) fn unavailable(&self) -> u32 {
+        self.size - self.staying_available()
     }
 }
 
@@ -108,7 +108,7 @@ impl DeploymentSizes {
     }
 
     pub(in crate::mover) fn available(&self) -> u32 {
-        self.sets().fold(0, |sum, set| sum.saturating_add(set.sound()))
+        self.sets().fold(0, |sum, set| sum.saturating_add(set.staying_available()))
     }
 
     /// How far the new revision may grow: no further than it is while paused.

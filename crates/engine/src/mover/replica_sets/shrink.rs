@@ -39,12 +39,12 @@ fn shrink(set: &ReplicaSet, by: u32) -> Option<ReplicaSetWrite> {
 /// Unhealthy old Pods cost nothing to remove. Yet as many stay as would be needed if they all came
 /// back, while new ones are only starting.
 fn unhealthy(deployment: &DeploymentSizes, most: u32) -> Option<ReplicaSetWrite> {
-    let starting = deployment.new.as_ref().map_or(0, ReplicaSet::unsound);
+    let starting = deployment.new.as_ref().map_or(0, ReplicaSet::unavailable);
     let kept = deployment.least().saturating_add(starting);
     let most = most.min(deployment.pods().saturating_sub(kept));
-    let old = deployment.old.iter().filter(|set| set.unsound() > 0);
+    let old = deployment.old.iter().filter(|set| set.unavailable() > 0);
     let set = old.min_by_key(|set| (set.revision, &set.name))?;
-    shrink(set, set.unsound().min(most))
+    shrink(set, set.unavailable().min(most))
 }
 
 /// Pods of the new revision beyond the batch, unavailable ones first.
@@ -63,7 +63,7 @@ fn revertible(deployment: &DeploymentSizes, set: &ReplicaSet, spare: u32) -> u32
     let waits = deployment.revert_to().is_some_and(|stable| stable.size == 0)
         && deployment.wanted_old() > deployment.kept_old();
     let most = if waits { deployment.pods().saturating_sub(deployment.replicas) } else { u32::MAX };
-    set.unsound().saturating_add(spare).min(set.size).min(most)
+    set.unavailable().saturating_add(spare).min(set.size).min(most)
 }
 
 /// In a release on top of one that was never finished, the Pods of that one go before the stable ones.

@@ -13,7 +13,7 @@ use engine::front::batch_release::{
 };
 use engine::mover::replica_sets::ReplicaSet;
 use engine::quantity::IntOrPercent;
-use engine::traits::{First, KindTraits};
+use engine::traits::{KindTraits, ReplacementOrder};
 use engine::world::{Budget, Pod, PodManagement, Strategy, Uid};
 use jiff::Timestamp;
 
@@ -156,7 +156,7 @@ impl Cluster {
         body.mechanism = match body.mechanism {
             Mechanism::Pods { mut traits, .. } => {
                 if matches!(make.kind, Kind::Clones(Clones { priorities: true, .. })) {
-                    traits.first = First::Unknown;
+                    traits.first = ReplacementOrder::Unknown;
                 }
                 Mechanism::Pods { traits, saved: None }
             }

@@ -1,4 +1,4 @@
-//! Who has a release of a workload, as the caches show it: what a webhook asks about.
+//! Looks up a workload's Rollout and BatchRelease in the caches, for the webhook.
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
 use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
@@ -15,7 +15,7 @@ use crate::subject::WorkloadKey;
 
 /// What the caches show around a workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Surroundings {
+pub struct AdmissionContext {
     /// Who has a release of it.
     pub around: Owners,
     /// Deployments: whether a ReplicaSet of it has Pods.
@@ -26,18 +26,18 @@ pub struct Surroundings {
     pub finished_revision: Option<String>,
 }
 
-/// Looks around a workload that is about to become `new` instead of `old`.
-pub fn surroundings(
+/// The context of an update from `old` to `new`.
+pub fn admission_context(
     caches: &Caches,
     workload: &WorkloadKey,
     old: &Value,
     new: &Value,
-) -> Surroundings {
+) -> AdmissionContext {
     let stores = caches.lock();
     let waiting = stores.waiting_for();
     if !waiting.is_empty() {
         let why = format!("not yet listed: {}", waiting.join(", "));
-        return Surroundings {
+        return AdmissionContext {
             around: Owners::Unknown(why),
             running: None,
             stable_revision: None,
@@ -52,7 +52,7 @@ pub fn surroundings(
     let OwnedReplicaSets { running, stable } = workload.kind.adapter(old).reader.before(&sets, new);
     let finished_revision = leader.and_then(|leader| finished_revision(leader, &sets, old, new));
     let stable_revision = finished_revision.clone().or(stable);
-    Surroundings { around, running, stable_revision, finished_revision }
+    AdmissionContext { around, running, stable_revision, finished_revision }
 }
 
 /// A rollback gives the stable ReplicaSet the highest revision number. Until the aborted Pods are gone, only
@@ -178,7 +178,7 @@ mod tests {
 
     fn put<K: Cached>(stores: &mut Stores, store_key: K::StoreKey, items: &[Value]) {
         let rows = items.iter().map(|item| K::deserialize(item).unwrap()).collect();
-        let changes = K::table_mut(stores, store_key).take(WatchUpdate::All(rows, "1".to_owned()));
+        let changes = K::table_mut(stores, store_key).apply(WatchUpdate::All(rows, "1".to_owned()));
         for change in &changes {
             K::on_change(stores, store_key, change, &mut Woken::new());
         }
@@ -225,7 +225,7 @@ mod tests {
 
     fn around(caches: &Caches, annotations: &Value) -> (Option<ManagingRollout>, ReleaseState) {
         let object = json!({"metadata": {"uid": "u", "annotations": annotations}});
-        match surroundings(caches, &web(), &object, &object).around {
+        match admission_context(caches, &web(), &object, &object).around {
             Owners::Known { leader, release } => (leader, release),
             Owners::Unknown(why) => panic!("{why}"),
         }
@@ -335,7 +335,7 @@ mod tests {
             let object = json!({
                 "metadata": {"uid": "u"}, "spec": {"template": {"spec": {"image": image}}},
             });
-            let found = surroundings(&caches(&[], &[], sets), &web(), &object, &object);
+            let found = admission_context(&caches(&[], &[], sets), &web(), &object, &object);
             (found.running, found.stable_revision)
         };
         let (one, two) = (set("h1", "9", 3, "v1"), set("h2", "10", 1, "v2"));

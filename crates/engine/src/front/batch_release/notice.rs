@@ -3,9 +3,8 @@
 use super::status::{BatchState, ConditionKind, Phase, Status};
 use crate::front::Notice;
 
-/// What `new` says and `old` did not. It follows from the two alone: told after the status is written, a
-/// crash loses the last one at worst.
-pub fn news(old: &Status, new: &Status) -> Vec<Notice> {
+/// The notices for a change of status.
+pub fn notices_between(old: &Status, new: &Status) -> Vec<Notice> {
     let mut news = Vec::new();
     let mut tell = |reason: &str, warning: bool, text: &str| {
         let (reason, text) = (reason.to_owned(), text.to_owned());

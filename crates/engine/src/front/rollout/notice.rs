@@ -5,41 +5,41 @@ use super::status::{Canary, ConditionKind, Phase, Status, StepState};
 use crate::reason::Reason;
 
 /// Adds the Events for the status change.
-pub(super) fn news(cx: &mut Reconcile<'_>) {
+pub(super) fn add_notices(cx: &mut Reconcile<'_>) {
     let (old, new) = (&cx.world.status, cx.status.clone());
     let began = |reason: Reason| is(&new, reason) && !is(old, reason);
     if began(Reason::Paused) {
-        cx.tell("Paused", false, new.message.clone());
+        cx.notify("Paused", false, new.message.clone());
     }
     if is(old, Reason::Paused) && is(&new, Reason::InRolling) {
-        cx.tell("Resumed", false, "Rollout resumed");
+        cx.notify("Resumed", false, "Rollout resumed");
     }
     if began(Reason::Completed) {
         let done = new.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
         let word = if done { "Completed" } else { "Canceled" };
-        cx.tell(word, false, new.message.clone());
+        cx.notify(word, false, new.message.clone());
     }
     if let (Some(before), Some(after)) = (&old.canary, &new.canary)
         && approved(before, after)
     {
-        cx.tell("Approved", false, format!("step {} is approved", before.current_step));
+        cx.notify("Approved", false, format!("step {} is approved", before.current_step));
     }
     for (phase, word) in [(Phase::Disabled, "Disabled"), (Phase::Disabling, "Disabling")] {
         if new.phase == Some(phase) && old.phase != Some(phase) {
-            cx.tell(word, false, new.message.clone());
+            cx.notify(word, false, new.message.clone());
         }
     }
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
     if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
         && blocked(old).is_none_or(|before| before.reason != now.reason)
     {
-        cx.tell(now.reason.name(), true, now.message);
+        cx.notify(now.reason.name(), true, now.message);
     }
     let gone = |status: &Status| status.condition(ConditionKind::WorkloadFound).is_some();
     if gone(&new) && !gone(old) {
         let name = &cx.world.rollout.workload;
         let text = format!("{name} does not exist; the release keeps its status and step");
-        cx.tell("WorkloadNotFound", true, text);
+        cx.notify("WorkloadNotFound", true, text);
     }
 }
 
