@@ -137,6 +137,18 @@ struct RawContainerStatus {
     last_state: RawState,
 }
 
+impl RawContainerStatus {
+    /// Whether it reports this image. Runtimes add the default registry and tag to the name.
+    fn runs(&self, image: &str) -> bool {
+        if let Some((_, digest)) = image.split_once('@') {
+            return self.image_id.ends_with(digest);
+        }
+        let reported = self.image.trim_end_matches(":latest");
+        let registry = reported.strip_suffix(image.trim_end_matches(":latest"));
+        registry.is_some_and(|it| it.is_empty() || it.ends_with('/'))
+    }
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct RawState {
@@ -230,8 +242,10 @@ impl Raw {
         // During Kruise's in-place update, Ready may still describe the old containers.
         let in_place = match self.condition("InPlaceUpdateReady") {
             Some(condition) => is_true(&condition).then_some(condition.last_transition_time)?,
-            None if self.awaits_new_image() => return None,
-            None => None,
+            None => match self.in_place() {
+                Some(update) => Some(self.new_images_since(&update)?),
+                None => None,
+            },
         };
         Some(since.max(in_place).unwrap_or_default())
     }
@@ -241,19 +255,24 @@ impl Raw {
         serde_json::from_str(&self.metadata.annotations.in_place).ok()
     }
 
-    /// Whether Kruise has changed a container's image and the kubelet has yet to restart it. A Pod without the
-    /// readiness gate stays Ready until then, although it already has the new revision.
-    fn awaits_new_image(&self) -> bool {
-        let Some(update) = self.in_place() else { return false };
-        self.status.container_statuses.iter().any(|status| {
-            let before = update.last_container_statuses.get(&status.name);
+    /// When the last container of an in-place update started; `None` while the kubelet has yet to restart one.
+    /// A Pod without the readiness gate stays Ready until then, although it already has the new revision.
+    fn new_images_since(&self, update: &RawInPlace) -> Option<Timestamp> {
+        let mut latest = None;
+        for status in &self.status.container_statuses {
+            let Some(before) = update.last_container_statuses.get(&status.name) else { continue };
             let spec = self.spec.containers.iter().find(|it| it.name == status.name);
             let started = status.state.running.as_ref().and_then(|it| it.started_at);
             // The ID alone is not enough: two tags can name one image.
-            before.is_some_and(|it| it.image_id == status.image_id)
-                && spec.is_some_and(|it| it.image != status.image)
+            if before.image_id == status.image_id
+                && spec.is_some_and(|it| !status.runs(&it.image))
                 && started < Some(update.update_timestamp)
-        })
+            {
+                return None;
+            }
+            latest = latest.max(started);
+        }
+        Some(latest.unwrap_or_default())
     }
 
     /// The latest exit of a container that should keep running.

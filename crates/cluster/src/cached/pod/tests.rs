@@ -63,16 +63,20 @@ fn an_in_place_update_is_no_crash_but_an_exit_after_it_is() {
 fn without_the_readiness_gate_an_in_place_update_is_ready_once_the_new_image_runs() {
     let state =
         json!({"updateTimestamp": at(10), "lastContainerStatuses": {"app": {"imageID": "old"}}});
-    for (case, image, id, started, ready) in [
-        ("the kubelet has not noticed", "app:v1", "old", 1, false),
-        ("restarted", "app:v2", "new", 12, true),
-        ("the node's clock is behind", "registry.example/app:v2", "new", 8, true),
-        ("another tag of the same image", "app:v1", "old", 12, true),
-        ("reverted before the kubelet noticed", "app:v2", "old", 1, true),
+    for (case, wanted, image, id, started, ready) in [
+        ("the kubelet has not noticed", "app:v2", "app:v1", "old", 1, false),
+        ("nor a similar name", "app:v2", "my-app:v2", "old", 1, false),
+        ("nor a new digest", "app@new", "app", "old", 1, false),
+        ("restarted", "app:v2", "app:v2", "new", 12, true),
+        ("the node's clock is behind", "app:v2", "app:alias", "new", 8, true),
+        ("another tag of the same image", "app:v2", "app:v1", "old", 12, true),
+        ("reverted before the kubelet noticed", "app:v1", "app:v1", "old", 1, true),
+        ("reverted to a short name", "app", "registry.example/app:latest", "old", 1, true),
+        ("reverted to a digest", "app@old", "app", "old", 1, true),
     ] {
         let pod = json!({
             "metadata": {"annotations": {"apps.kruise.io/inplace-update-state": state.to_string()}},
-            "spec": {"containers": [{"name": "proxy", "image": "proxy"}, {"name": "app", "image": "app:v2"}]},
+            "spec": {"containers": [{"name": "proxy", "image": "proxy"}, {"name": "app", "image": wanted}]},
             "status": {
                 "conditions": [{"type": "Ready", "status": "True"}],
                 "containerStatuses": [
@@ -82,7 +86,7 @@ fn without_the_readiness_gate_an_in_place_update_is_ready_once_the_new_image_run
             },
         });
         let cached: CachedPod = serde_json::from_value(pod).unwrap();
-        assert_eq!(cached.pod.ready_since.is_some(), ready, "{case}");
+        assert_eq!(cached.pod.ready_since, ready.then(|| at(started)), "{case}");
     }
 }
 
