@@ -15,8 +15,3 @@ pub mod batches;
 
 pub use harness::{Harness, Operator, in_virtual_time, send, wait_for};
 pub use stage::{Report, Trouble};
-
-/// The seeds of a range that a test plays: all under `cargo xtask test --all`, otherwise every second.
-pub fn sample(seeds: std::ops::Range<u64>) -> impl Iterator<Item = u64> {
-    seeds.step_by(if std::env::var_os("SLUICE_TEST_ALL").is_some() { 1 } else { 2 })
-}

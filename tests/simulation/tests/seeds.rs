@@ -11,7 +11,7 @@ use simulation::{Report, Trouble, in_virtual_time};
 const RATE: f64 = 0.02;
 
 fn check(seeds: std::ops::Range<u64>) {
-    for seed in simulation::sample(seeds) {
+    for seed in seeds {
         let report = in_virtual_time(play(seed, Trouble::Rate(seed, RATE)));
         assert!(
             report.broken.is_empty(),
