@@ -34,8 +34,10 @@ pub(crate) fn virtual_time(run: &Run) -> anyhow::Result<()> {
     let mut tests = run.binaries()?.tests.iter().filter(|test| in_virtual_time(test));
     tests.try_for_each(|test| {
         let mut nice = command::wrap("nice", &["-n", "19"], &test.command());
-        // Either would turn on the tests against a real cluster, which have their own stages.
-        nice.env_remove("SLUICE_CONTROLPLANE").env_remove("SLUICE_SCENARIOS_KUBECONFIG");
+        // These would turn on the tests against a real cluster, which have their own stages.
+        for name in ["CONTROLPLANE", "SCENARIOS_KUBECONFIG", "DIFFERENTIAL_KUBECONFIG"] {
+            nice.env_remove(format!("SLUICE_{name}"));
+        }
         nice.args(["--skip", KUBECTL_SESSIONS]);
         run_binary(run, test, nice)
     })
