@@ -149,14 +149,14 @@ impl RolloutStatus {
         self.slack_message = newer.or(self.slack_message.take());
         self.conditions.retain(|it| it.type_ != CONDITION);
         let problem = self.slack_message.as_ref().and_then(|it| it.problem.clone());
-        self.conditions.extend(problem.map(|problem| batches::StatusCondition {
+        self.conditions.extend(problem.map(|problem| batches::RolloutCondition {
             type_: CONDITION.to_owned(),
             status: "True".to_owned(),
             reason: problem.reason,
             message: problem.message,
             last_transition_time: Some(problem.since),
             last_update_time: Some(problem.since),
-            ..batches::StatusCondition::default()
+            ..batches::RolloutCondition::default()
         }));
     }
 }

@@ -15,7 +15,7 @@ use crate::exit::Failure;
 /// Which cluster and which namespace; shared by every command that talks to a cluster.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Cluster")]
-pub(crate) struct Connection {
+pub(crate) struct ConnectionArgs {
     /// The kubeconfig; by default KUBECONFIG, ~/.kube/config, or the Pod's service account
     #[arg(long, value_name = "FILE")]
     pub(crate) kubeconfig: Option<PathBuf>,
@@ -29,7 +29,7 @@ pub(crate) struct Connection {
     pub(crate) namespace: Option<String>,
 }
 
-impl Connection {
+impl ConnectionArgs {
     /// Reads the kubeconfig and makes a client; asks the cluster nothing yet.
     pub(crate) async fn open(&self) -> Result<Session, Failure> {
         let mut config = self.config().await?;

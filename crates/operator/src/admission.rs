@@ -2,7 +2,7 @@
 
 use crate::Error;
 use crate::certificates::{Authority, AuthorityStore, CertResolver, ServingCert};
-use crate::client::Connection;
+use crate::client::ApiConnection;
 use crate::ready::Handle;
 use crate::registration::{Endpoint, Registered, Registration};
 use crate::registration_watch::RegistrationWatch;
@@ -18,7 +18,7 @@ const MAX_SLEEP: Duration = Duration::from_secs(3600);
 
 /// Renews the webhook's certificate and maintains its registration.
 pub(crate) struct WebhookMaintainer {
-    pub(crate) connection: Connection,
+    pub(crate) connection: ApiConnection,
     /// The namespace of the certificate authority's Secret.
     pub(crate) namespace: String,
     pub(crate) endpoint: Endpoint,
@@ -176,7 +176,7 @@ mod tests {
                 next.run(request)
             });
             let client = Client::new(cluster.router().layer(listens), "default");
-            let connection = Connection {
+            let connection = ApiConnection {
                 client,
                 address: "https://192.0.2.1".to_owned(),
                 namespace: "default".to_owned(),

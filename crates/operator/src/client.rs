@@ -17,7 +17,7 @@ const RESOURCE: &str = "statefulsetrollouts";
 
 /// A client with its server address and default namespace.
 #[derive(Clone)]
-pub(crate) struct Connection {
+pub(crate) struct ApiConnection {
     pub(crate) client: Client,
     /// Address of the API server, for messages.
     pub(crate) address: String,
@@ -61,17 +61,17 @@ pub(crate) async fn configuration(file: Option<&Path>) -> Result<Config, Error> 
 ///
 /// # Errors
 /// [`Error::Client`], for instance for a certificate that can't be read.
-pub(crate) fn connect(config: Config) -> Result<Connection, Error> {
+pub(crate) fn connect(config: Config) -> Result<ApiConnection, Error> {
     let address = config.cluster_url.to_string().trim_end_matches('/').to_owned();
     let namespace = config.default_namespace.clone();
     let client = Client::try_from(config)
         .map_err(|source| Error::Client { address: address.clone(), source: Box::new(source) })?;
-    Ok(Connection { client, address, namespace })
+    Ok(ApiConnection { client, address, namespace })
 }
 
 /// Waits until the API server answers.
-pub(crate) async fn wait_for_server(connection: &Connection, handle: Handle) {
-    let Connection { client, address, .. } = connection;
+pub(crate) async fn wait_for_server(connection: &ApiConnection, handle: Handle) {
+    let ApiConnection { client, address, .. } = connection;
     let version = until_ok(Some(&handle), "API server", || async {
         client
             .apiserver_version()
@@ -95,13 +95,13 @@ fn is_too_old(minor: &str) -> bool {
 }
 
 /// Waits until our custom resource is served.
-pub(crate) async fn wait_for_resource(connection: &Connection, handle: Handle) {
+pub(crate) async fn wait_for_resource(connection: &ApiConnection, handle: Handle) {
     until_ok(Some(&handle), "custom resource", || served(connection)).await;
     handle.release();
 }
 
-async fn served(connection: &Connection) -> Result<(), String> {
-    let Connection { client, address, .. } = connection;
+async fn served(connection: &ApiConnection) -> Result<(), String> {
+    let ApiConnection { client, address, .. } = connection;
     let missing = || {
         format!(
             "{address} serves no {RESOURCE}.bedrock.operator.slack.com; \
@@ -150,8 +150,8 @@ mod tests {
         );
     }
 
-    fn connection(router: Router) -> Connection {
-        Connection {
+    fn connection(router: Router) -> ApiConnection {
+        ApiConnection {
             client: Client::new(router, "default"),
             address: "https://192.0.2.1:6443".to_owned(),
             namespace: "default".to_owned(),

@@ -2,7 +2,7 @@
 
 use crate::admission::WebhookMaintainer;
 use crate::certificates::CertResolver;
-use crate::client::{self, Connection};
+use crate::client::{self, ApiConnection};
 use crate::election::Election;
 use crate::flags::{Address, Flags};
 use crate::ready::Readiness;
@@ -84,7 +84,7 @@ async fn process(flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
 
 /// The state that the operator's components share.
 struct Parts {
-    connection: Connection,
+    connection: ApiConnection,
     /// The namespace of our Lease and Secret.
     namespace: String,
     clock: Clock,
@@ -96,7 +96,7 @@ struct Parts {
 }
 
 impl Parts {
-    fn new(flags: &Flags, connection: Connection, clock: Clock) -> Self {
+    fn new(flags: &Flags, connection: ApiConnection, clock: Clock) -> Self {
         let own = flags.operator_namespace.clone();
         let namespace = own.unwrap_or_else(|| connection.namespace.clone());
         let metrics = Metrics::default();
@@ -160,7 +160,7 @@ impl Parts {
 
     /// Runs the controller under leader election.
     async fn control(&self, flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
-        let Connection { client, .. } = &self.connection;
+        let ApiConnection { client, .. } = &self.connection;
         let me = identity::identity(self.clock.now());
         let election = Election::join(flags, client, &self.clock, &me, &self.namespace);
         let settings =

@@ -34,7 +34,7 @@ pub(crate) struct ReleaseRecord {
     pub version: String,
     pub phases: Vec<u8>,
     /// The launch, then every verb. Never empty.
-    pub asked: Vec<Ask>,
+    pub asked: Vec<AcceptedRequest>,
     pub details: ReleaseDetails,
     pub targets: Vec<TargetRecord>,
     pub event_count: u32,
@@ -44,7 +44,7 @@ pub(crate) struct ReleaseRecord {
 
 /// An accepted request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Ask {
+pub(crate) struct AcceptedRequest {
     /// `None` for the launch.
     pub verb: Option<ReleaseVerb>,
     pub by: String,
@@ -189,7 +189,7 @@ impl AttemptResult {
     }
 }
 
-impl Ask {
+impl AcceptedRequest {
     pub(crate) fn verb_name(&self) -> &'static str {
         self.verb.map_or("launch", ReleaseVerb::name)
     }
@@ -200,11 +200,11 @@ impl ReleaseRecord {
         workload_name(&self.service, &self.stage)
     }
 
-    pub(crate) fn launch(&self) -> &Ask {
+    pub(crate) fn launch(&self) -> &AcceptedRequest {
         &self.asked[0]
     }
 
-    pub(crate) fn last_ask(&self) -> &Ask {
+    pub(crate) fn last_ask(&self) -> &AcceptedRequest {
         &self.asked[self.asked.len() - 1]
     }
 
@@ -265,7 +265,7 @@ impl ReleaseRecord {
     }
 
     /// Adds the event for a request.
-    pub(crate) fn emit_ask(&mut self, kind: &str, ask: &Ask, message: String) {
+    pub(crate) fn emit_ask(&mut self, kind: &str, ask: &AcceptedRequest, message: String) {
         let event = self.emit(kind, ask.at, message);
         event.by = Some(ask.by.clone());
         event.through = Some(ask.through);

@@ -1,6 +1,6 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
-use api::batches::{Rollout, StatusCondition, StepPause};
+use api::batches::{Rollout, RolloutCondition, StepPause};
 use cluster::workload::hand_back::is_aborted;
 use engine::front::rollout::{Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
@@ -132,16 +132,16 @@ impl RolloutState {
 }
 
 /// The condition Blocked.
-fn blocked(rollout: &Rollout) -> Option<&StatusCondition> {
+fn blocked(rollout: &Rollout) -> Option<&RolloutCondition> {
     condition(rollout, "Blocked").filter(|it| it.status == "True")
 }
 
 /// The condition Blocked, if it is about the Pods of the current step.
-pub fn held(rollout: &Rollout) -> Option<&StatusCondition> {
+pub fn held(rollout: &Rollout) -> Option<&RolloutCondition> {
     blocked(rollout).filter(|it| is_of_release(it))
 }
 
-fn is_of_release(blocked: &StatusCondition) -> bool {
+fn is_of_release(blocked: &RolloutCondition) -> bool {
     Reason::of(&blocked.reason).is_some_and(Reason::blocks)
 }
 

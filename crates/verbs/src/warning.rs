@@ -1,7 +1,7 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use api::batches::StatusCondition;
+use api::batches::RolloutCondition;
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
 use jiff::Timestamp;
@@ -52,14 +52,14 @@ impl Warning {
 }
 
 /// The warnings among the conditions of a Rollout or BatchRelease.
-pub(crate) fn from_conditions(conditions: &[StatusCondition]) -> Vec<Warning> {
-    let warns = |it: &&StatusCondition| {
+pub(crate) fn from_conditions(conditions: &[RolloutCondition]) -> Vec<Warning> {
+    let warns = |it: &&RolloutCondition| {
         matches!(
             (it.type_.as_str(), it.status.as_str()),
             ("ChangesHeld", "False") | ("Surplus" | "RolledBack", "True")
         )
     };
-    let warning = |it: &StatusCondition| Warning {
+    let warning = |it: &RolloutCondition| Warning {
         reason: it.reason.clone(),
         message: it.message.clone(),
         silent_since: None,
@@ -71,7 +71,7 @@ pub(crate) fn from_conditions(conditions: &[StatusCondition]) -> Vec<Warning> {
 /// The warnings of a Rollout's BatchRelease.
 pub(crate) fn from_release(release: &Value) -> Vec<Warning> {
     let conditions =
-        serde_json::from_value::<Vec<StatusCondition>>(release["status"]["conditions"].clone());
+        serde_json::from_value::<Vec<RolloutCondition>>(release["status"]["conditions"].clone());
     from_conditions(&conditions.unwrap_or_default())
 }
 

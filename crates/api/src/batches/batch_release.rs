@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 use super::replicas::IntOrString;
 use super::rollout::WorkloadRef;
-use super::rollout_status::{StatusCondition, is_zero};
+use super::rollout_status::{RolloutCondition, is_zero};
 use super::schema;
 
 /// The workload to release, and how far the release may go.
@@ -122,7 +122,7 @@ pub struct Batch {
 pub struct BatchReleaseStatus {
     /// Conditions that report progress and problems.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub conditions: Vec<StatusCondition>,
+    pub conditions: Vec<RolloutCondition>,
 
     /// The current batch.
     pub canary_status: BatchStatus,

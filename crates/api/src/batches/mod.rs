@@ -35,5 +35,5 @@ pub use rollout::{
     CanaryStep, CanaryStrategy, PauseSpec, Rollout, RolloutSpec, RolloutStrategy, WorkloadRef,
 };
 pub use rollout_history::{RolloutHistory, RolloutHistorySpec, RolloutHistoryStatus};
-pub use rollout_status::{CanaryStatus, RolloutStatus, StatusCondition};
+pub use rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
 pub use validate::{ValidationContext, ValidationOptions, WorkloadClaim, validate};

@@ -38,7 +38,7 @@ pub struct RolloutStatus {
 
     /// Conditions such as Progressing, Succeeded and Terminating.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub conditions: Vec<StatusCondition>,
+    pub conditions: Vec<RolloutCondition>,
 
     /// Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -139,7 +139,7 @@ pub struct CanaryStatus {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status, extend("required" = ["message", "reason", "status", "type"]))]
-pub struct StatusCondition {
+pub struct RolloutCondition {
     /// Type of the condition.
     #[serde(rename = "type")]
     pub type_: String,

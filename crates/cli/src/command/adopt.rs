@@ -5,7 +5,7 @@ use engine::quantity::Percent;
 use verbs::change::adopt::{AdoptOptions, adopt};
 use verbs::name::{NamedKind, RolloutName};
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat, print_error};
 
@@ -29,7 +29,7 @@ pub(crate) struct AdoptArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 fn statefulset(text: &str) -> Result<RolloutName, String> {

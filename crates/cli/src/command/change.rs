@@ -6,7 +6,7 @@ use verbs::Session;
 use verbs::change::RolloutVerb;
 use verbs::name::RolloutName;
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat};
 
@@ -22,7 +22,7 @@ pub(crate) struct ChangeArgs {
     pub(crate) output: PlainFormat,
 
     #[command(flatten)]
-    pub(crate) connection: Connection,
+    pub(crate) connection: ConnectionArgs,
 }
 
 /// Applies the verb and prints the result.

@@ -8,7 +8,7 @@ use serde::Serialize;
 use tokio::sync::oneshot;
 use verbs::Session;
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::demo::page::DemoPage;
 use crate::demo::slack::Transcript;
 use crate::demo::{batches, install, operator, percent};
@@ -54,10 +54,10 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
     let shutdown = operator::signals::shutdown()?;
     let cluster = Embedded::start(&flags.cluster).await?;
     let kubeconfig = cluster.kubeconfig().to_owned();
-    let connection = Connection {
+    let connection = ConnectionArgs {
         kubeconfig: Some(kubeconfig.clone()),
         namespace: Some("default".to_owned()),
-        ..Connection::default()
+        ..ConnectionArgs::default()
     };
     let with_page = flags.output == PlainFormat::Text && !flags.once;
     let page = if with_page { Some(DemoPage::open(out).await?) } else { None };

@@ -19,7 +19,7 @@ use verbs::view::workload::RevisionView;
 use verbs::{Session, diagnosis, resource};
 
 use self::events::EventView;
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat};
 use crate::show;
@@ -40,7 +40,7 @@ pub(crate) struct DescribeArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// The output of `describe`.

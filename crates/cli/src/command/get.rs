@@ -9,7 +9,7 @@ use verbs::name::RolloutName;
 use verbs::view::RolloutView;
 use verbs::{Session, VerbError};
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
@@ -33,7 +33,7 @@ pub(crate) struct GetArgs {
     output: Format,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// Time between two polls when following.

@@ -9,7 +9,7 @@ use verbs::history::{History, ReleaseEntry, RevisionEntry, history};
 use verbs::name::RolloutName;
 use verbs::view::age::age;
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::show::paint::{Paint, Tone};
@@ -27,7 +27,7 @@ pub(crate) struct HistoryArgs {
     output: Format,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// Runs the command.

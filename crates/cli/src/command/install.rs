@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use operator::manifests::{IMAGE, Install, NAMESPACE};
 use verbs::name;
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out, PlainFormat};
 
@@ -68,7 +68,7 @@ pub(crate) async fn run(flags: &InstallArgs, out: &mut Out) -> CommandResult {
     let install = flags.install();
     if flags.uninstall_plan {
         let (kubeconfig, context) = (flags.kubeconfig.clone(), flags.context.clone());
-        let session = Connection { kubeconfig, context, namespace: None }.open().await?;
+        let session = ConnectionArgs { kubeconfig, context, namespace: None }.open().await?;
         let found = uninstall::read_inventory(&session, install.only.as_deref()).await?;
         let plan = uninstall::UninstallPlan::new(&found, &install, &session.commands);
         return uninstall::print(&plan, flags.output == PlainFormat::Json, out);

@@ -15,12 +15,12 @@ use verbs::wait::{Goal, WaitState};
 use verbs::warning::Warning;
 use verbs::{Session, VerbError};
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out, PlainFormat, print_error};
 use crate::show::line::line;
 use crate::show::paint::Paint;
-use crate::show::row::Row;
+use crate::show::row::RolloutRow;
 
 /// Wait for a rollout
 ///
@@ -55,7 +55,7 @@ pub(crate) struct StatusArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// Time between two polls.
@@ -146,7 +146,7 @@ fn end(
         Exit::TimedOut => "timeout",
         Exit::Failed | Exit::Usage | Exit::Absent => "failed",
     };
-    let text = format!("{}: {message}", Row::of(&rollout).title());
+    let text = format!("{}: {message}", RolloutRow::of(&rollout).title());
     let end = WaitResult { result, exit_code: exit.code(), message, rollout, diagnosis };
     match Format::from(flags.output) {
         Format::Text | Format::Wide if exit == Exit::Done => out.line(&text)?,
@@ -165,7 +165,7 @@ fn end(
 struct Waiter<'a> {
     flags: &'a StatusArgs,
     began: Instant,
-    printed: Option<Row>,
+    printed: Option<RolloutRow>,
     /// The warnings that are printed already.
     warned: Vec<Warning>,
     /// A release by steps was seen to go forward.
@@ -206,7 +206,7 @@ impl<'a> Waiter<'a> {
             print_error("the rollout was deleted and created again; waiting for the new one");
             self.blocked_since = None;
         }
-        let all = &Row::of(&seen.summary);
+        let all = &RolloutRow::of(&seen.summary);
         match &all.unseen {
             None => {
                 (self.unseen_since, self.unseen_printed) = (None, false);

@@ -4,7 +4,7 @@ use verbs::Session;
 use verbs::change::undo::UndoOptions;
 use verbs::name::RolloutName;
 
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat};
 
@@ -32,7 +32,7 @@ pub(crate) struct UndoArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// Runs the command.

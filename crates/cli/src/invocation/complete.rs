@@ -9,10 +9,10 @@ use verbs::Session;
 
 use super::words::{open_flag, positionals, subcommand, takes_rollout};
 use crate::command::CommandLine;
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::Out;
-use crate::show::row::Row;
+use crate::show::row::RolloutRow;
 
 /// Cobra's directives: whether the shell falls back to file names.
 const FILES: &str = ":0";
@@ -94,7 +94,7 @@ fn values(arg: &Arg) -> Candidates {
 }
 
 /// The cluster that the unfinished line names.
-fn connection(root: &Command, words: &[OsString]) -> Option<Connection> {
+fn connection(root: &Command, words: &[OsString]) -> Option<ConnectionArgs> {
     let mut words = words.to_vec();
     if subcommand(root, &words).is_none() {
         words.insert(0, "list".into());
@@ -103,7 +103,7 @@ fn connection(root: &Command, words: &[OsString]) -> Option<Connection> {
     command.get_arguments().find(|arg| arg.get_id() == "context")?;
     words[..=at].rotate_right(1);
     let matches = command.clone().ignore_errors(true).try_get_matches_from(words).ok()?;
-    Connection::from_arg_matches(&matches).ok()
+    ConnectionArgs::from_arg_matches(&matches).ok()
 }
 
 async fn from_cluster(session: &Session, wanted: &Candidates, typed: &str) -> Option<Vec<String>> {
@@ -115,7 +115,7 @@ async fn from_cluster(session: &Session, wanted: &Candidates, typed: &str) -> Op
             .collect();
     }
     let rollouts = verbs::list::list(session, Some(&session.namespace)).await.ok()?;
-    let rows = rollouts.iter().map(Row::of);
+    let rows = rollouts.iter().map(RolloutRow::of);
     let Some((kind, _)) = typed.split_once('/') else {
         return Some(rows.map(|row| row.name).collect());
     };
@@ -158,7 +158,7 @@ mod tests {
     async fn names_come_from_the_cluster_that_the_line_names() {
         let (root, words) = (CommandLine::command(), split("--context live get -n shop"));
         assert_eq!(candidates(&root, &words, ""), Candidates::Rollouts);
-        let Connection { context, namespace, .. } = connection(&root, &words).unwrap();
+        let ConnectionArgs { context, namespace, .. } = connection(&root, &words).unwrap();
         assert_eq!((context.as_deref(), namespace.as_deref()), (Some("live"), Some("shop")));
         let session = FakeApi::in_steps().session();
         for (typed, expect) in [("", "web"), ("deploy/", "deploy/web"), ("sts/", "")] {

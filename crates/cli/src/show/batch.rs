@@ -10,11 +10,11 @@ use super::diagnosis;
 use super::paint::{Paint, health};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
-use crate::show::row::Row;
+use crate::show::row::RolloutRow;
 
 /// In a row.
-pub(crate) fn row(all: &BatchSummary) -> Row {
-    Row {
+pub(crate) fn row(all: &BatchSummary) -> RolloutRow {
+    RolloutRow {
         kind: resource::word(Front::BatchRelease),
         namespace: all.namespace.clone(),
         name: all.name.clone(),

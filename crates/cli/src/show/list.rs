@@ -12,7 +12,7 @@ use verbs::warning::Warning;
 
 use super::fold::fold;
 use super::paint::{Paint, Tone};
-use super::row::Row;
+use super::row::RolloutRow;
 use super::table::{Cell, columns, toned};
 
 /// The columns and the width of a list.
@@ -38,7 +38,7 @@ pub(crate) fn table(
     if layout.wide {
         heading.extend(["WORKLOAD", "IDENTITY", "LEAKED", "GENERATION"]);
     }
-    let mut rows: Vec<_> = rollouts.iter().map(|it| (it, Row::of(&it.summary))).collect();
+    let mut rows: Vec<_> = rollouts.iter().map(|it| (it, RolloutRow::of(&it.summary))).collect();
     rows.sort_by_key(|(it, _)| (it.activity, it.since));
     // Where there are several kinds, a name alone is ambiguous.
     let mixed = rows.iter().any(|(_, row)| row.kind != rows[0].1.kind);
@@ -70,7 +70,7 @@ pub(crate) fn table(
     text
 }
 
-fn reason(rollout: &ListedRollout, row: &Row) -> String {
+fn reason(rollout: &ListedRollout, row: &RolloutRow) -> String {
     match (&rollout.summary, rollout.activity) {
         (_, RolloutActivity::Unready) => format!("not every Pod is ready: {}", row.counts),
         (RolloutSummary::Steps(it), RolloutActivity::Idle | RolloutActivity::Paused)
@@ -84,7 +84,7 @@ fn reason(rollout: &ListedRollout, row: &Row) -> String {
 
 fn cells(
     rollout: &ListedRollout,
-    row: &Row,
+    row: &RolloutRow,
     layout: ListLayout,
     mixed: bool,
     now: Timestamp,
@@ -154,7 +154,7 @@ pub(crate) fn warnings(rows: &[ListedRollout], paint: Paint, now: Timestamp) -> 
     for row in rows {
         for warning in row.summary.warnings() {
             let (_, titles) = by_reason.entry(&warning.reason).or_insert((warning, Vec::new()));
-            titles.push(Row::of(&row.summary).title());
+            titles.push(RolloutRow::of(&row.summary).title());
         }
     }
     let mut text = String::new();

@@ -11,15 +11,15 @@ use super::paint::{Paint, Tone, health};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use super::tree::{Root, branches, describe_budget, last_lines, versions};
-use crate::show::row::Row;
+use crate::show::row::RolloutRow;
 
 /// A Rollout in a row.
-pub(crate) fn row(all: &StepsSummary) -> Row {
+pub(crate) fn row(all: &StepsSummary) -> RolloutRow {
     let reason = match &all.blocked {
         Some(blocked) => blocked.message.clone(),
         None => format!("waits for {}", all.waits_for),
     };
-    Row {
+    RolloutRow {
         kind: resource::word(Front::Rollout),
         namespace: all.namespace.clone(),
         name: all.name.clone(),

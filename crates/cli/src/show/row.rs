@@ -8,7 +8,7 @@ use super::paint::{Tone, health};
 
 /// One rollout in `list` or `status`.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Row {
+pub(crate) struct RolloutRow {
     /// The kind as kubectl writes it before a name.
     pub(crate) kind: &'static str,
     pub(crate) namespace: String,
@@ -39,7 +39,7 @@ pub(crate) struct Row {
     pub(crate) created: Option<Timestamp>,
 }
 
-impl Row {
+impl RolloutRow {
     /// `rollout shop/web`.
     pub(crate) fn title(&self) -> String {
         format!("{} {}/{}", self.kind, self.namespace, self.name)

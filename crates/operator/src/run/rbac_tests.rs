@@ -101,7 +101,7 @@ impl Stage {
         let arguments = arguments.map(|one| one.as_str().unwrap()).chain([gates]);
         let line = Line::try_parse_from(arguments).unwrap();
         let flags = line.flags.settled().unwrap();
-        let connection = Connection {
+        let connection = ApiConnection {
             client: Client::new(
                 self.authorizer.before(self.cluster.router()),
                 &self.install.namespace,

@@ -5,17 +5,18 @@ use serde_json::{Value, json};
 use super::listed;
 use crate::Problem;
 use crate::bedrock::{Objects, VERSION_LABEL};
-use crate::fleet::LiveWorkload;
+use crate::fleet::WorkloadObjects;
 use crate::fleet::object::LiveObject;
 
 /// The operator keeps the containers that others gave a StatefulSet. Under a new name, the new
 /// version would run beside the old one in each Pod.
 pub(super) fn check_containers(
     cluster: &str,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     objects: &Objects,
 ) -> Result<(), Problem> {
-    let LiveWorkload { is_deployment: false, rollout: None, workload: Some(set), .. } = live else {
+    let WorkloadObjects { is_deployment: false, rollout: None, workload: Some(set), .. } = live
+    else {
         return Ok(());
     };
     let names = |workload: &Value| -> Vec<String> {
@@ -38,7 +39,7 @@ pub(super) fn workload_of(objects: &Objects) -> &Value {
 
 /// The objects that restore a workload which somebody else wrote.
 pub(super) fn as_found(
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     budget: Option<&LiveObject>,
     new: &Objects,
     version: &str,

@@ -3,7 +3,7 @@
 use super::advance::{advance, finish};
 use super::listed;
 use crate::model::{GitSource, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason};
-use crate::record::{Ask, ReleaseRecord};
+use crate::record::{AcceptedRequest, ReleaseRecord};
 use crate::{Problem, ReleaseSettings};
 
 /// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
@@ -53,7 +53,7 @@ pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseReco
         if held.peek().is_some() {
             held.for_each(|target| target.paused = true);
             let note = Some(format!("{} replaced it in other clusters", new.version));
-            release.asked.push(Ask {
+            release.asked.push(AcceptedRequest {
                 verb: Some(ReleaseVerb::Pause),
                 phase: old.phase(),
                 note,

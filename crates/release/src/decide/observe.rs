@@ -3,7 +3,7 @@
 use super::reasons::ReasonScope;
 use super::{pods, total};
 use crate::fleet::object::{LiveCondition, LiveObject, ObjectKind};
-use crate::fleet::{FleetCache, LiveWorkload};
+use crate::fleet::{FleetCache, WorkloadObjects};
 use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode, StateReason};
 use crate::record::{AttemptResult, ClusterReport, ReleaseRecord, TargetRecord, WriteReceipt};
 use crate::settings::ReleaseTimings;
@@ -136,7 +136,7 @@ pub(crate) fn caches(
 fn observe(
     target: &mut TargetRecord,
     scope: &ReasonScope,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     timings: &ReleaseTimings,
     now: Moment,
 ) {
@@ -238,7 +238,7 @@ impl ClusterReport {
 /// Reads the status of a workload that should get to `percent`.
 pub(super) fn report(
     scope: &ReasonScope,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     percent: u8,
     now: Moment,
 ) -> ClusterReport {
@@ -288,7 +288,7 @@ fn is_rolled_out(deployment: &LiveObject) -> bool {
 
 fn explain(
     scope: &ReasonScope,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     condition: &LiveCondition,
     pod_trouble: Option<StateReason>,
 ) -> StateReason {

@@ -9,7 +9,7 @@ use super::view::{Viewer, needs_person, release_reason, target_reason};
 use super::{earlier_version, most_common, narrow, observe};
 use crate::bedrock::workload_name;
 use crate::fleet::object::ObjectKind;
-use crate::fleet::{ClusterCache, FleetCache, LiveWorkload};
+use crate::fleet::{ClusterCache, FleetCache, WorkloadObjects};
 use crate::model::{
     ListQuery, Listing, OtherCluster, Overview, OverviewCell, OverviewCounts, OverviewRow,
     ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
@@ -39,7 +39,7 @@ pub(crate) struct Survey<'a> {
 struct Placement<'a> {
     cluster: &'a str,
     cache: Option<&'a ClusterCache>,
-    live: LiveWorkload<'a>,
+    live: WorkloadObjects<'a>,
     target: Option<(&'a ReleaseRecord, &'a TargetRecord)>,
     state: ReleaseState,
     /// Only without a target, which has its own.
@@ -165,7 +165,7 @@ impl<'a> Survey<'a> {
         name: &str,
         cluster: &str,
         cache: &ClusterCache,
-        live: LiveWorkload<'_>,
+        live: WorkloadObjects<'_>,
     ) -> (ReleaseState, Option<StateReason>) {
         let scope = || ReasonScope {
             cluster: cluster.to_owned(),

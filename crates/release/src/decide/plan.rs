@@ -14,14 +14,15 @@ use super::{diff, earlier_version, estimate, listed, pods, total};
 use crate::Problem;
 use crate::bedrock::{self, Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
 use crate::fleet::object::{LiveObject, ObjectKind, step_percents};
-use crate::fleet::{ClusterCache, FleetCache, LiveWorkload};
+use crate::fleet::{ClusterCache, FleetCache, WorkloadObjects};
 use crate::ids::{sha256_hex, short_hash};
 use crate::model::{
     LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode,
     ReleaseOutcome, passes,
 };
 use crate::record::{
-    Ask, ReleaseDetails, ReleaseRecord, TargetProgress, TargetRecord, TargetSetup, VersionRecord,
+    AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetProgress, TargetRecord, TargetSetup,
+    VersionRecord,
 };
 
 pub(crate) struct PlanInput<'a> {
@@ -66,7 +67,7 @@ pub(crate) fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Problem> {
         stage: request.stage.clone(),
         version: version.name.clone(),
         phases: phases.clone(),
-        asked: vec![Ask {
+        asked: vec![AcceptedRequest {
             verb: None,
             by: caller.name.clone(),
             through: caller.through,
@@ -202,7 +203,7 @@ impl Planner<'_> {
         }
     }
 
-    fn render(&self, cache: &ClusterCache, live: LiveWorkload<'_>) -> Result<Objects, Problem> {
+    fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Problem> {
         let VersionRecord { service, name, images, git, .. } = self.input.version;
         let manifest = live.workload.map(LiveObject::manifest).unwrap_or_default();
         let input = RenderInput {
@@ -225,7 +226,7 @@ impl Planner<'_> {
         &self,
         cluster: &str,
         cache: &ClusterCache,
-        live: LiveWorkload<'_>,
+        live: WorkloadObjects<'_>,
         previous: Option<&TargetRecord>,
     ) -> TargetRecord {
         let orchestration = &self.stage.orchestration;
@@ -292,7 +293,7 @@ impl Planner<'_> {
     fn way_back(
         &mut self,
         cache: &ClusterCache,
-        live: LiveWorkload<'_>,
+        live: WorkloadObjects<'_>,
         previous: Option<(&ReleaseRecord, &TargetRecord)>,
         new: &Objects,
     ) -> Option<(String, String)> {
@@ -330,7 +331,7 @@ impl Planner<'_> {
     fn obstacle(
         &self,
         cache: &ClusterCache,
-        live: LiveWorkload<'_>,
+        live: WorkloadObjects<'_>,
         objects: &Objects,
         target: &TargetRecord,
         at_once: u32,
@@ -469,7 +470,7 @@ impl Planner<'_> {
 }
 
 /// Whether the caches have caught up with a target's last attempt, which a callback may have ended.
-fn is_cached(target: &TargetRecord, live: LiveWorkload<'_>) -> bool {
+fn is_cached(target: &TargetRecord, live: WorkloadObjects<'_>) -> bool {
     match target.attempt() {
         Some(attempt) => {
             target.observed.was_cached

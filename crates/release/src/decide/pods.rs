@@ -7,7 +7,7 @@ use engine::world::Pod;
 
 use super::reasons::ReasonScope;
 use super::{listed, narrow};
-use crate::fleet::LiveWorkload;
+use crate::fleet::WorkloadObjects;
 use crate::model::{Moment, PodCounts, PodDetail, PodGrid, ReasonCode, StateReason};
 use crate::record::TargetRecord;
 
@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const MAX_PODS: u32 = 150_000;
 
 /// The median time from creation to readiness.
-pub(super) fn startup_seconds(live: LiveWorkload<'_>) -> Option<u32> {
+pub(super) fn startup_seconds(live: WorkloadObjects<'_>) -> Option<u32> {
     let startup =
         |pod: &Pod| Some(Moment::from(pod.ready_since?).since(pod.created.into()).as_secs());
     // A Pod that was unready in between says nothing about its start.
@@ -32,7 +32,7 @@ pub(super) fn startup_seconds(live: LiveWorkload<'_>) -> Option<u32> {
     times.get(times.len() / 2).copied().map(narrow)
 }
 
-fn start_limit(live: LiveWorkload<'_>) -> Duration {
+fn start_limit(live: WorkloadObjects<'_>) -> Duration {
     PATIENCE + 2 * Duration::from_secs(startup_seconds(live).unwrap_or(0).into())
 }
 
@@ -75,7 +75,7 @@ fn fault(pod: &Pod, start_limit: Duration, now: Moment) -> Option<PodFault> {
 /// What is wrong with the new Pods, if anything.
 pub(super) fn trouble(
     scope: &ReasonScope,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     now: Moment,
 ) -> Option<StateReason> {
     let limit = start_limit(live);
@@ -111,7 +111,7 @@ pub(super) fn trouble(
 pub(crate) fn grid(
     name: String,
     target: &TargetRecord,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     nodes: bool,
     now: Moment,
 ) -> PodGrid {
@@ -161,7 +161,12 @@ pub(crate) fn grid(
     grid
 }
 
-fn fill(grid: &mut PodGrid, live: LiveWorkload<'_>, (updated, other): (char, char), now: Moment) {
+fn fill(
+    grid: &mut PodGrid,
+    live: WorkloadObjects<'_>,
+    (updated, other): (char, char),
+    now: Moment,
+) {
     let slots: Vec<Option<&Pod>> = if live.is_deployment {
         let suffix = |pod: &Pod| pod.name.get(grid.name.len() + 1..).unwrap_or_default().to_owned();
         grid.suffixes = live.pods().map(suffix).collect();
@@ -195,7 +200,7 @@ fn fill(grid: &mut PodGrid, live: LiveWorkload<'_>, (updated, other): (char, cha
 
 fn special_letter(
     pod: &Pod,
-    live: LiveWorkload<'_>,
+    live: WorkloadObjects<'_>,
     limit: Duration,
     now: Moment,
 ) -> Option<(char, Option<Moment>, String)> {

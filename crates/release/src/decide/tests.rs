@@ -12,7 +12,7 @@ use crate::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback}
 use crate::model::{
     GitSource, Moment, ReleaseOutcome, ReleaseState, ReleaseVerb, TakesEffect, Through, VerbRequest,
 };
-use crate::record::{Ask, ReleaseDetails, ReleaseRecord, TargetRecord, TargetSetup};
+use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetRecord, TargetSetup};
 use crate::{Caller, ErrorCode, ReleaseSettings};
 
 const CLUSTERS: [&str; 3] = ["a", "b", "c"];
@@ -36,7 +36,7 @@ fn launched(clusters: &[&str], first: &str) -> ReleaseRecord {
         stage: "dev".into(),
         version: "v2".into(),
         phases: vec![1, 50, 100],
-        asked: vec![Ask {
+        asked: vec![AcceptedRequest {
             verb: None,
             by: "ci".into(),
             through: Through::Ci,

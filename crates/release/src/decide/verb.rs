@@ -8,7 +8,7 @@ use crate::model::{
     ClusterResult, Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
     TakesEffect, VerbRequest, passes,
 };
-use crate::record::{Ask, ClusterReport, ReleaseRecord, TargetRecord};
+use crate::record::{AcceptedRequest, ClusterReport, ReleaseRecord, TargetRecord};
 use crate::{Caller, ErrorCode, Problem};
 
 /// What an accepted verb does.
@@ -66,7 +66,7 @@ pub(crate) fn apply(
         message += &format!(" in {}", clusters_of(accepted().map(|index| &before.targets[index])));
     }
 
-    let ask = Ask {
+    let ask = AcceptedRequest {
         verb: Some(verb),
         by: caller.name.clone(),
         through: caller.through,
@@ -256,7 +256,7 @@ fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Problem {
     }
 }
 
-fn change(release: &str, target: &mut TargetRecord, verb: ReleaseVerb, ask: &Ask) {
+fn change(release: &str, target: &mut TargetRecord, verb: ReleaseVerb, ask: &AcceptedRequest) {
     match verb {
         // `advance` starts the targets whose turn it is.
         ReleaseVerb::Promote => {}

@@ -33,7 +33,7 @@ pub(crate) struct ClusterCache {
 
 /// The objects that share a workload's name.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct LiveWorkload<'a> {
+pub(crate) struct WorkloadObjects<'a> {
     pub is_deployment: bool,
     /// The StatefulsetRollout or Rollout.
     pub rollout: Option<&'a LiveObject>,
@@ -64,8 +64,8 @@ impl ClusterCache {
         self.objects.get(&kind).into_iter().flat_map(BTreeMap::values).map(Box::as_ref)
     }
 
-    pub(crate) fn workload(&self, name: &str, is_deployment: bool) -> LiveWorkload<'_> {
-        LiveWorkload {
+    pub(crate) fn workload(&self, name: &str, is_deployment: bool) -> WorkloadObjects<'_> {
+        WorkloadObjects {
             is_deployment,
             rollout: self.get(ObjectKind::rollout(is_deployment), name),
             workload: self.get(ObjectKind::workload(is_deployment), name),
@@ -74,7 +74,7 @@ impl ClusterCache {
     }
 
     /// The workload of this name, of either kind.
-    pub(crate) fn find(&self, name: &str) -> Option<LiveWorkload<'_>> {
+    pub(crate) fn find(&self, name: &str) -> Option<WorkloadObjects<'_>> {
         [false, true]
             .into_iter()
             .map(|kind| self.workload(name, kind))
@@ -82,7 +82,7 @@ impl ClusterCache {
     }
 }
 
-impl<'a> LiveWorkload<'a> {
+impl<'a> WorkloadObjects<'a> {
     /// The object that has the desired Pod template.
     pub(crate) fn source(self) -> Option<&'a LiveObject> {
         self.rollout.filter(|_| !self.is_deployment).or(self.workload)

@@ -17,7 +17,7 @@ use verbs::Session;
 
 use crate::settings::{ClusterSettings, ReleaseTimings};
 
-pub(crate) use cache::{ClusterCache, FleetCache, LiveWorkload};
+pub(crate) use cache::{ClusterCache, FleetCache, WorkloadObjects};
 
 const POISONED: &str = "no holder of the lock panics";
 

@@ -3,7 +3,7 @@
 //! Each choice narrows the next: service, version, stage, clusters. One that is missing or no longer
 //! fits gets a default. That launches nothing unseen, because a launch carries its plan's hash.
 
-use super::fields::Fields;
+use super::fields::FormFields;
 use super::frame::Frame;
 use crate::Problem;
 use crate::bedrock::{self, Bedrock};
@@ -22,7 +22,7 @@ pub(super) struct LaunchChoice {
 
 impl LaunchChoice {
     /// Stops at the first problem, with the options up to there filled in.
-    pub(super) async fn fill(&mut self, frame: &Frame, form: &Fields) -> Result<(), Problem> {
+    pub(super) async fn fill(&mut self, frame: &Frame, form: &FormFields) -> Result<(), Problem> {
         self.request.note = form.filled("note");
         self.request.plan = form.filled("plan");
         let pasted = form.all("bedrock").pop().or_else(|| match form.get("paste") {
@@ -43,7 +43,7 @@ impl LaunchChoice {
         Ok(())
     }
 
-    fn pasted_version(&mut self, form: &Fields, text: &str) -> Result<Bedrock, Problem> {
+    fn pasted_version(&mut self, form: &FormFields, text: &str) -> Result<Bedrock, Problem> {
         // Browsers send CRLF, which would make it another version than the same file from CI.
         let text = self.request.bedrock.insert(text.replace("\r\n", "\n"));
         if text.trim().is_empty() {
@@ -65,7 +65,11 @@ impl LaunchChoice {
         Ok(bedrock)
     }
 
-    async fn known_version(&mut self, frame: &Frame, form: &Fields) -> Result<Bedrock, Problem> {
+    async fn known_version(
+        &mut self,
+        frame: &Frame,
+        form: &FormFields,
+    ) -> Result<Bedrock, Problem> {
         let service = pick(form.get("service"), &self.services);
         self.request.service.clone_from(&service);
         let older = form.get("older") == "true";
@@ -87,7 +91,12 @@ impl LaunchChoice {
         parse(&text)
     }
 
-    fn place(&mut self, frame: &Frame, form: &Fields, bedrock: &Bedrock) -> Result<(), Problem> {
+    fn place(
+        &mut self,
+        frame: &Frame,
+        form: &FormFields,
+        bedrock: &Bedrock,
+    ) -> Result<(), Problem> {
         let request = &mut self.request;
         let order = &frame.releases().settings().stages;
         self.stages = bedrock.service(&request.service)?.stages.keys().cloned().collect();

@@ -13,9 +13,9 @@ use crate::{Call, ErrorCode, IdempotencyKey, Problem};
 
 /// Names and values in order. A name may repeat.
 #[derive(Clone, Default)]
-pub(super) struct Fields(Vec<(String, String)>);
+pub(super) struct FormFields(Vec<(String, String)>);
 
-impl Fields {
+impl FormFields {
     pub(super) fn parse(encoded: &[u8]) -> Self {
         Self(form_urlencoded::parse(encoded).into_owned().collect())
     }
@@ -68,7 +68,7 @@ impl Fields {
     }
 }
 
-impl FromRequest<Server> for Fields {
+impl FromRequest<Server> for FormFields {
     type Rejection = Problem;
 
     async fn from_request(request: Request, server: &Server) -> Result<Self, Problem> {
@@ -87,12 +87,12 @@ impl FromRequest<Server> for Fields {
 #[derive(Clone)]
 pub(super) struct PageUrl {
     pub(super) path: String,
-    pub(super) query: Fields,
+    pub(super) query: FormFields,
 }
 
 impl PageUrl {
     pub(super) fn of(uri: &Uri) -> Self {
-        let query = Fields::parse(uri.query().unwrap_or_default().as_bytes());
+        let query = FormFields::parse(uri.query().unwrap_or_default().as_bytes());
         Self { path: uri.path().to_owned(), query }
     }
 

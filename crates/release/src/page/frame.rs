@@ -6,7 +6,7 @@ use axum::response::{Html, IntoResponse, Response};
 use http::header::CACHE_CONTROL;
 use http::request::Parts;
 
-use super::fields::{Fields, PageUrl};
+use super::fields::{FormFields, PageUrl};
 use crate::decide::reasons::shell_word;
 use crate::http::Server;
 use crate::ids::random_hex;
@@ -46,7 +46,7 @@ impl Frame {
     }
 
     /// A `sluice` command for this server, quoted for a shell.
-    pub(super) fn command(&self, words: &[&str], flags: Fields) -> String {
+    pub(super) fn command(&self, words: &[&str], flags: FormFields) -> String {
         let flags = flags.and("--server", [&self.releases().settings().public_url]);
         let flags = flags.pairs().iter().flat_map(|(name, value)| [name.as_str(), value]);
         let words: Vec<_> = words.iter().copied().chain(flags).map(shell_word).collect();

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use http::StatusCode;
 
 use super::choice::LaunchChoice;
-use super::fields::{Fields, PageUrl};
+use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
 use super::text::{self, Figure};
 use crate::model::{LaunchPlan, PlannedTarget, StateReason, VersionView};
@@ -17,7 +17,7 @@ use crate::{Call, FieldError, Problem};
 #[template(path = "launch.html")]
 struct LaunchScreen<'a> {
     frame: &'a Frame,
-    form: &'a Fields,
+    form: &'a FormFields,
     choice: LaunchChoice,
     plan: Result<LaunchPlan, Problem>,
     /// Why the last press launched nothing.
@@ -28,7 +28,11 @@ pub(super) async fn show(frame: Frame) -> Result<Response, Problem> {
     plan(&frame, &frame.url.query, None).await
 }
 
-pub(super) async fn submit(frame: Frame, call: Call, form: Fields) -> Result<Response, Problem> {
+pub(super) async fn submit(
+    frame: Frame,
+    call: Call,
+    form: FormFields,
+) -> Result<Response, Problem> {
     if form.get("validateOnly") == "true" {
         return plan(&frame, &form, None).await;
     }
@@ -47,7 +51,11 @@ pub(super) async fn submit(frame: Frame, call: Call, form: Fields) -> Result<Res
     }
 }
 
-async fn plan(frame: &Frame, form: &Fields, refusal: Option<Problem>) -> Result<Response, Problem> {
+async fn plan(
+    frame: &Frame,
+    form: &FormFields,
+    refusal: Option<Problem>,
+) -> Result<Response, Problem> {
     let mut choice = LaunchChoice::default();
     let plan = async {
         choice.fill(frame, form).await?;
@@ -89,8 +97,8 @@ impl LaunchScreen<'_> {
             .with("older", "true")
     }
 
-    fn hidden_fields(&self) -> Fields {
-        Fields::default()
+    fn hidden_fields(&self) -> FormFields {
+        FormFields::default()
             .and("shownService", [&self.choice.request.service])
             .and("shownStage", [&self.choice.request.stage])
             .and("idempotencyKey", [&self.frame.form_key])
@@ -114,7 +122,7 @@ impl LaunchScreen<'_> {
         let request = &self.choice.request;
         let phases: Vec<_> = request.phases.iter().map(u8::to_string).collect();
         let some_clusters = request.clusters != self.choice.clusters;
-        let mut flags = Fields::default()
+        let mut flags = FormFields::default()
             .and("--stage", [&request.stage])
             .and("--cluster", request.clusters.iter().filter(|_| some_clusters))
             .and("--phases", (!phases.is_empty()).then(|| phases.join(",")))

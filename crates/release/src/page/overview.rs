@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 
-use super::fields::{Fields, Tab};
+use super::fields::{FormFields, Tab};
 use super::frame::{Frame, render};
 use super::text::{self, FEW_CLUSTERS, Figure};
 use crate::Problem;
@@ -74,7 +74,8 @@ impl OverviewScreen {
     }
 
     fn first_command(&self) -> String {
-        let flags = Fields::default().and("--stage", ["dev"]).and("--image", ["NAME=REFERENCE"]);
+        let flags =
+            FormFields::default().and("--stage", ["dev"]).and("--image", ["NAME=REFERENCE"]);
         self.frame.command(&["launch", "-f", "bedrock.yaml"], flags)
     }
 

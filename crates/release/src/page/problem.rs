@@ -6,7 +6,7 @@ use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 
-use super::fields::{Fields, PageUrl};
+use super::fields::{FormFields, PageUrl};
 use super::frame::render;
 use super::sign_in::FORM_LOST;
 use crate::http::RequestId;
@@ -18,7 +18,7 @@ struct ProblemScreen<'a> {
     problem: &'a Problem,
     request_id: String,
     /// The form that was sent, to send it again.
-    submitted: Option<Fields>,
+    submitted: Option<FormFields>,
     release_path: Option<&'a str>,
 }
 
@@ -47,14 +47,15 @@ pub(super) async fn as_page(
     let release_path = parent.filter(|parent| parent.starts_with("/releases/"));
     if problem.code == ErrorCode::SignInRequired {
         let next = release_path.map_or_else(|| url.to_string(), str::to_owned);
-        let query = Fields::default().and("next", [next]).and("error", posted.then_some(FORM_LOST));
+        let query =
+            FormFields::default().and("next", [next]).and("error", posted.then_some(FORM_LOST));
         let sign_in = PageUrl { path: "/sign-in".to_owned(), query };
         return Ok(Redirect::to(&sign_in.to_string()).into_response());
     }
     if response.status().is_server_error() {
         tracing::error!(request_id, "{}", problem.detail);
     }
-    let submitted = posted.then(|| Fields::parse(&body));
+    let submitted = posted.then(|| FormFields::parse(&body));
     let page = render(&ProblemScreen { problem, request_id, submitted, release_path })?;
     Ok((response.status(), page).into_response())
 }

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::{Redirect, Response};
 
-use super::fields::Fields;
+use super::fields::FormFields;
 use super::frame::{Frame, render};
 use super::text::{self, Figure};
 use crate::model::{ClusterResult, ReleaseVerb, ReleaseView, TakesEffect, VerbRequest};
@@ -37,7 +37,7 @@ pub(super) async fn submit(
     frame: Frame,
     call: Call,
     Path((id, verb)): Path<(String, String)>,
-    form: Fields,
+    form: FormFields,
 ) -> Result<Redirect, Problem> {
     let (verb, request) = read(&verb, &form)?;
     let call = form.keyed(call, &frame.url.path);
@@ -45,7 +45,7 @@ pub(super) async fn submit(
     Ok(Redirect::to(&response.release.path()))
 }
 
-fn read(verb: &str, fields: &Fields) -> Result<(ReleaseVerb, VerbRequest), Problem> {
+fn read(verb: &str, fields: &FormFields) -> Result<(ReleaseVerb, VerbRequest), Problem> {
     let verb = ReleaseVerb::from_name(verb)
         .ok_or_else(|| Problem::new(ErrorCode::NotFound, format!("There is no verb {verb:?}.")))?;
     let request = VerbRequest {
@@ -60,8 +60,8 @@ fn read(verb: &str, fields: &Fields) -> Result<(ReleaseVerb, VerbRequest), Probl
 }
 
 impl VerbRequest {
-    pub(super) fn fields(&self) -> Fields {
-        Fields::default()
+    pub(super) fn fields(&self) -> FormFields {
+        FormFields::default()
             .and("fromPhase", self.from_phase)
             .and("toPhase", self.to_phase)
             .and("toVersion", &self.to_version)
@@ -122,7 +122,7 @@ impl ConfirmScreen {
     }
 
     fn command(&self) -> String {
-        let flags = Fields::default()
+        let flags = FormFields::default()
             .and("--from-phase", self.request.from_phase)
             .and("--to-phase", self.request.to_phase)
             .and("--to-version", &self.request.to_version)

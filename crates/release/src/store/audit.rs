@@ -1,7 +1,7 @@
 //! Reads the audit trail.
 
 use super::events::Order;
-use super::{Database, Row, Sql};
+use super::{Database, Sql, SqlRow};
 use crate::Problem;
 use crate::model::{
     AccessRole, AuditCounts, AuditEntry, AuditOutcome, AuditQuery, ListQuery, Listing, RoleGrant,
@@ -99,7 +99,7 @@ fn matching(sql: Sql, column: &'static str, patterns: Option<&[String]>) -> Sql 
     sql.push(")")
 }
 
-fn read(row: &Row) -> Result<AuditEntry, Problem> {
+fn read(row: &SqlRow) -> Result<AuditEntry, Problem> {
     Ok(AuditEntry {
         number: row.get("number")?,
         time: row.get("time")?,

@@ -1,6 +1,6 @@
 //! The numbered events, and paging through numbered rows.
 
-use super::{Database, Row, Sql, Tx, only};
+use super::{Database, Sql, SqlRow, Tx, only};
 use crate::Problem;
 use crate::model::{ListQuery, Listing, ReleaseEvent};
 
@@ -59,7 +59,7 @@ impl Database {
         column: &'static str,
         order: Order,
         query: &ListQuery,
-        read: impl Fn(&Row) -> Result<Option<T>, Problem>,
+        read: impl Fn(&SqlRow) -> Result<Option<T>, Problem>,
     ) -> Result<Listing<T>, Problem> {
         let (mut cursor, beyond, direction) = match order {
             Order::NewestFirst => (i64::MAX, " < ? ORDER BY ", " DESC LIMIT ?"),

@@ -21,7 +21,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::{ErrorCode, Problem};
 
-pub(crate) use sql::{Row, Sql};
+pub(crate) use sql::{Sql, SqlRow};
 
 /// How long to wait for a connection, a lock or a statement.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -120,8 +120,8 @@ impl Database {
         self.postgres
     }
 
-    pub(crate) async fn fetch(&self, sql: Sql) -> Result<Vec<Row>, Problem> {
-        Ok(bounded(sql.query().fetch_all(&self.pool)).await?.into_iter().map(Row).collect())
+    pub(crate) async fn fetch(&self, sql: Sql) -> Result<Vec<SqlRow>, Problem> {
+        Ok(bounded(sql.query().fetch_all(&self.pool)).await?.into_iter().map(SqlRow).collect())
     }
 
     pub(crate) async fn counter(&self, name: &str) -> Result<i64, Problem> {
@@ -159,8 +159,12 @@ impl Database {
 }
 
 impl Tx {
-    pub(crate) async fn fetch(&mut self, sql: Sql) -> Result<Vec<Row>, Problem> {
-        Ok(bounded(sql.query().fetch_all(&mut *self.inner)).await?.into_iter().map(Row).collect())
+    pub(crate) async fn fetch(&mut self, sql: Sql) -> Result<Vec<SqlRow>, Problem> {
+        Ok(bounded(sql.query().fetch_all(&mut *self.inner))
+            .await?
+            .into_iter()
+            .map(SqlRow)
+            .collect())
     }
 
     /// Returns the number of rows affected.
@@ -201,7 +205,7 @@ async fn bounded<T>(work: impl Future<Output = sqlx::Result<T>>) -> Result<T, Pr
     })
 }
 
-fn only(rows: &[Row]) -> Result<&Row, Problem> {
+fn only(rows: &[SqlRow]) -> Result<&SqlRow, Problem> {
     rows.first().ok_or_else(|| corrupt("a row is missing"))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::events::Order;
-use super::{Database, Row, Sql, Tx};
+use super::{Database, Sql, SqlRow, Tx};
 use crate::Problem;
 use crate::model::{ListQuery, Listing, ReleaseOutcome};
 use crate::record::{Attempt, AttemptResult, ReleaseDetails, ReleaseRecord, TargetRecord};
@@ -178,7 +178,7 @@ impl Database {
     }
 }
 
-fn attempt(row: &Row) -> Result<Attempt, Problem> {
+fn attempt(row: &SqlRow) -> Result<Attempt, Problem> {
     Ok(Attempt {
         id: row.get("id")?,
         percent: row.get("percent")?,

@@ -101,9 +101,9 @@ bindable!(Integer, u32, u16, u8, bool => |number| i64::from(number));
 bindable!(Integer, usize => |number| i64::try_from(number).unwrap_or(i64::MAX));
 bindable!(Integer, Moment => |time| time.millis());
 
-pub(crate) struct Row(pub(super) AnyRow);
+pub(crate) struct SqlRow(pub(super) AnyRow);
 
-impl Row {
+impl SqlRow {
     pub(crate) fn get<T: FromColumn>(&self, column: &str) -> Result<T, Problem> {
         T::read(self, column)
     }
@@ -116,13 +116,13 @@ impl Row {
 
 /// A type that a column can be read as.
 pub(crate) trait FromColumn: Sized {
-    fn read(row: &Row, column: &str) -> Result<Self, Problem>;
+    fn read(row: &SqlRow, column: &str) -> Result<Self, Problem>;
 }
 
 macro_rules! readable {
     ($stored:ty => $($type:ty),+: $convert:expr) => {$(
         impl FromColumn for Option<$type> {
-            fn read(row: &Row, column: &str) -> Result<Self, Problem> {
+            fn read(row: &SqlRow, column: &str) -> Result<Self, Problem> {
                 let stored: Option<$stored> = row.0.try_get(column).map_err(corrupt)?;
                 let invalid = || corrupt(format!("{column} is out of range"));
                 stored.map($convert).map(|value| value.ok_or_else(invalid)).transpose()
@@ -130,7 +130,7 @@ macro_rules! readable {
         }
 
         impl FromColumn for $type {
-            fn read(row: &Row, column: &str) -> Result<Self, Problem> {
+            fn read(row: &SqlRow, column: &str) -> Result<Self, Problem> {
                 let value = row.get::<Option<Self>>(column)?;
                 value.ok_or_else(|| corrupt(format!("{column} is null")))
             }

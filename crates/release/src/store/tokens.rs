@@ -1,12 +1,12 @@
 //! API tokens, stored by the hash of their secret.
 
-use super::{Database, Row, Sql, Tx};
+use super::{Database, Sql, SqlRow, Tx};
 use crate::Problem;
 use crate::model::{ListQuery, Listing, Moment, TokenView};
 
 const COLUMNS: &str = "id, name, owner, roles, expires, last_used";
 
-fn read(row: &Row) -> Result<TokenView, Problem> {
+fn read(row: &SqlRow) -> Result<TokenView, Problem> {
     Ok(TokenView {
         id: row.get("id")?,
         name: row.get("name")?,

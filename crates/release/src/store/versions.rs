@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::events::Order;
-use super::{Database, Row, Sql, Tx, only};
+use super::{Database, Sql, SqlRow, Tx, only};
 use crate::Problem;
 use crate::bedrock::Objects;
 use crate::ids::sha256_hex;
@@ -132,7 +132,7 @@ impl Database {
     }
 }
 
-fn version(row: &Row) -> Result<VersionRecord, Problem> {
+fn version(row: &SqlRow) -> Result<VersionRecord, Problem> {
     Ok(VersionRecord {
         service: row.get("service")?,
         name: row.get("name")?,

@@ -1,7 +1,7 @@
 //! Reads the objects around a Rollout.
 
 use api::batches::names::STABLE_REVISION;
-use api::batches::{CanaryStatus, PlanError, Rollout, RolloutStatus, StatusCondition, StepPlan};
+use api::batches::{CanaryStatus, PlanError, Rollout, RolloutCondition, RolloutStatus, StepPlan};
 use cluster::Front;
 use engine::history::ReleaseHistory;
 use serde_json::Value;
@@ -76,7 +76,7 @@ pub fn canary(rollout: &Rollout) -> Option<&CanaryStatus> {
 }
 
 /// A condition by its type.
-pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a StatusCondition> {
+pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a RolloutCondition> {
     status(rollout)?.conditions.iter().find(|condition| condition.type_ == kind)
 }
 

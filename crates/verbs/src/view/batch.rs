@@ -97,7 +97,7 @@ impl BatchSummary {
             updated_ready_replicas: status.canary_status.updated_ready_replicas,
             phase: status.phase,
             diagnosis: Diagnosis::default(),
-            ready_replicas: super::steps::PodCounts::of(kind, workload).ready,
+            ready_replicas: super::steps::ReplicaCounts::of(kind, workload).ready,
             generation,
             observed_generation: status.observed_generation,
             warnings: warning::from_conditions(&status.conditions),

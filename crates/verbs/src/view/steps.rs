@@ -91,7 +91,7 @@ impl StepsSummary {
         let plan = plan(rollout).ok();
         let reference = &rollout.spec.workload_ref;
         let kind = kind::of(reference);
-        let counted = PodCounts::of(kind, workload);
+        let counted = ReplicaCounts::of(kind, workload);
         let in_progress = state.is_in_progress() && state != RolloutState::Held;
         let index = usize::try_from(canary.current_step_index - 1).ok();
         let targets = plan
@@ -239,7 +239,7 @@ fn waits_for(state: &RolloutState, said: &str) -> String {
 }
 
 /// The Pod counts in a workload's status.
-pub(super) struct PodCounts {
+pub(super) struct ReplicaCounts {
     replicas: u32,
     updated: i64,
     pub(super) ready: i64,
@@ -248,7 +248,7 @@ pub(super) struct PodCounts {
     generation: i64,
 }
 
-impl PodCounts {
+impl ReplicaCounts {
     pub(super) fn of(kind: Option<Kind>, workload: Option<&Value>) -> Self {
         let (Some(kind), Some(raw)) = (kind, workload) else {
             return Self { replicas: 0, updated: 0, ready: 0, seen: true, generation: 0 };

@@ -11,7 +11,7 @@ use super::{narrow, says_true, times};
 use crate::batches::batch_release::{BatchRelease, BatchReleaseStatus, BatchStatus};
 use crate::batches::names::{BATCH_RELEASE_FINALIZER, PAUSED, ROLLBACK_IN_BATCH};
 use crate::batches::plan::{PlanError, StepPlan, release_plan_hash};
-use crate::batches::rollout_status::StatusCondition;
+use crate::batches::rollout_status::RolloutCondition;
 
 /// Converts the spec for the engine. An invalid plan yields a `plan_error` and no batches.
 ///
@@ -145,8 +145,8 @@ pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchR
     }
 }
 
-fn condition_out(condition: &inner::Condition) -> StatusCondition {
-    StatusCondition {
+fn condition_out(condition: &inner::Condition) -> RolloutCondition {
+    RolloutCondition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         last_update_time: Some(condition.updated),
@@ -157,7 +157,7 @@ fn condition_out(condition: &inner::Condition) -> StatusCondition {
     }
 }
 
-fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
+fn condition_in(condition: &RolloutCondition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::rollout_status::StatusCondition;
+use super::rollout_status::RolloutCondition;
 
 /// Clamps a Pod count to the range of `u32`.
 fn narrow(number: i64) -> u32 {
@@ -23,7 +23,7 @@ fn says_true(annotations: Option<&BTreeMap<String, String>>, name: &str) -> bool
 }
 
 /// A condition's update and transition times. Each falls back to the other, then to the epoch.
-fn times(condition: &StatusCondition) -> (Timestamp, Timestamp) {
-    let StatusCondition { last_update_time: updated, last_transition_time: since, .. } = condition;
+fn times(condition: &RolloutCondition) -> (Timestamp, Timestamp) {
+    let RolloutCondition { last_update_time: updated, last_transition_time: since, .. } = condition;
     (updated.or(*since).unwrap_or_default(), since.or(*updated).unwrap_or_default())
 }

@@ -12,7 +12,7 @@ use super::super::names::{GROUP, PAUSED, PLAN_HASH, ROLLBACK_IN_BATCH, ROLLOUT_F
 use super::super::plan::{StepPause, StepPlan, plan_hash, release_plan_hash};
 use super::super::replicas::IntOrString;
 use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
-use super::super::rollout_status::{CanaryStatus, RolloutStatus, StatusCondition};
+use super::super::rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
 use super::{narrow, says_true, times};
 use crate::bedrock::PROGRESS_DEADLINE_SECONDS;
 
@@ -128,7 +128,7 @@ fn canary_in(canary: &CanaryStatus) -> inner::Canary {
 }
 
 /// `None` for a condition type that we don't own.
-fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
+fn condition_in(condition: &RolloutCondition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
@@ -144,11 +144,11 @@ fn condition_in(condition: &StatusCondition) -> Option<inner::Condition> {
 /// `before`.
 pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) -> RolloutStatus {
     let kept = before.cloned().unwrap_or_default();
-    let theirs = |it: &StatusCondition| inner::ConditionKind::of(&it.type_).is_none();
-    let mut conditions: Vec<StatusCondition> =
+    let theirs = |it: &RolloutCondition| inner::ConditionKind::of(&it.type_).is_none();
+    let mut conditions: Vec<RolloutCondition> =
         kept.conditions.iter().filter(|it| theirs(it)).cloned().collect();
     conditions.extend(status.conditions.iter().map(|condition| {
-        let same = |it: &&StatusCondition| it.type_ == condition.kind.name();
+        let same = |it: &&RolloutCondition| it.type_ == condition.kind.name();
         condition_out(condition, kept.conditions.iter().find(same))
     }));
     let canary = status.canary.as_ref();
@@ -191,9 +191,9 @@ fn canary_out(canary: &inner::Canary, before: Option<&CanaryStatus>) -> CanarySt
 
 fn condition_out(
     condition: &inner::Condition,
-    before: Option<&StatusCondition>,
-) -> StatusCondition {
-    StatusCondition {
+    before: Option<&RolloutCondition>,
+) -> RolloutCondition {
+    RolloutCondition {
         type_: condition.kind.name().to_owned(),
         status: if condition.holds { "True" } else { "False" }.to_owned(),
         last_update_time: Some(condition.updated),
@@ -246,7 +246,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
 }
 
 /// Why the BatchRelease is blocked, unless it is just waiting for its Rollout.
-fn held(conditions: &[StatusCondition]) -> Option<(inner::Reason, String)> {
+fn held(conditions: &[RolloutCondition]) -> Option<(inner::Reason, String)> {
     let goes_on = condition(conditions, "Progressing", "False")?;
     Some((
         inner::Reason::of(&goes_on.reason).filter(|reason| reason.blocks())?,
@@ -255,10 +255,10 @@ fn held(conditions: &[StatusCondition]) -> Option<(inner::Reason, String)> {
 }
 
 fn condition<'a>(
-    all: &'a [StatusCondition],
+    all: &'a [RolloutCondition],
     kind: &str,
     status: &str,
-) -> Option<&'a StatusCondition> {
+) -> Option<&'a RolloutCondition> {
     all.iter().find(|it| it.type_ == kind && it.status == status)
 }
 

@@ -17,7 +17,7 @@ use verbs::{RefusalReason, Session};
 
 use super::lint::kind::front;
 use super::lint::{budgets, cross, require_valid};
-use crate::connection::Connection;
+use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};
 
@@ -48,7 +48,7 @@ pub(crate) struct PlanArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionArgs,
 }
 
 /// Runs the command.
