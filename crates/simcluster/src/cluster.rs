@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use tokio::net::TcpListener;
 
 use crate::admission::WebhookCaller;
-use crate::behaviour::{Write, kruise};
+use crate::behaviour::{WriteRequest, kruise};
 use crate::driver::{Conduct, Driver};
 use crate::http::access::Access;
 use crate::http::{Clock, HttpState, router};
@@ -73,20 +73,24 @@ impl SimCluster {
         for name in ["default", "kube-system", "kube-public", "kube-node-lease"] {
             let object = json!({"metadata": {"name": name}});
             server
-                .commit(Write::Create { collection: NAMESPACES, object }, "kube-apiserver", now)
+                .commit(
+                    WriteRequest::Create { collection: NAMESPACES, object },
+                    "kube-apiserver",
+                    now,
+                )
                 .expect("an empty server takes the first namespaces");
         }
         for number in 0..options.nodes {
             let object = node(number, now);
             server
-                .commit(Write::Create { collection: NODES, object }, "kubelet", now)
+                .commit(WriteRequest::Create { collection: NODES, object }, "kubelet", now)
                 .expect("an empty server takes the first nodes");
         }
         server.furnish(now);
         if options.kruise {
             for object in kruise::definitions::all() {
                 server
-                    .commit(Write::Create { collection: CRDS, object }, kruise::MANAGER, now)
+                    .commit(WriteRequest::Create { collection: CRDS, object }, kruise::MANAGER, now)
                     .expect("an empty server takes definitions");
             }
         }

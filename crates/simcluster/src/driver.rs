@@ -31,7 +31,7 @@ use crate::behaviour::publisher::Publisher;
 use crate::behaviour::replicaset::ReplicaSets;
 use crate::behaviour::scheduler::Scheduler;
 use crate::behaviour::statefulset::StatefulSets;
-use crate::behaviour::{Behaviour, Change, Refusal, Verb, Write};
+use crate::behaviour::{Behaviour, Change, Refusal, Verb, WriteRequest};
 use crate::error::ApiError;
 use crate::http::Clock;
 use crate::object::Key;
@@ -315,14 +315,14 @@ async fn carry_out(
     server: Arc<Server>,
     actor: &'static str,
     key: &Key,
-    writes: Vec<Write>,
+    writes: Vec<WriteRequest>,
     now: Timestamp,
 ) -> Carried {
     let mut carried = Carried::default();
     for write in writes {
         let (verb, target) = write.target();
         // What is refused ends the step, but not what it knows: controllers note a status all the same.
-        let status = matches!(write, Write::Update { subresource: Some("status"), .. });
+        let status = matches!(write, WriteRequest::Update { subresource: Some("status"), .. });
         if carried.refused.is_some() && !(status && target == *key) {
             continue;
         }
@@ -341,7 +341,7 @@ async fn carry_out(
 /// server refuses, and no step ends on it.
 fn tell(
     server: Arc<Server>,
-    event: Write,
+    event: WriteRequest,
     actor: &'static str,
     now: Timestamp,
 ) -> Option<BoxFuture<'static, ()>> {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kube::Client;
-use simcluster::behaviour::{Refusal, Verb, View, Write};
+use simcluster::behaviour::{Refusal, Verb, View, WriteRequest};
 use simcluster::json::{Value, json};
 use simcluster::object::{self, Collection, Key};
 use simcluster::server::events::{self, Said};
@@ -51,7 +51,7 @@ pub struct ActorClient {
 }
 
 /// The request of a write, made while the picture is the one that the step saw.
-pub fn request(kinds: &Kinds, picture: &Picture, write: Write, now: Timestamp) -> Sent {
+pub fn request(kinds: &Kinds, picture: &Picture, write: WriteRequest, now: Timestamp) -> Sent {
     let (verb, target) = write.target();
     let known = picture.get(&target);
     let mut uid = String::new();
@@ -62,16 +62,16 @@ pub fn request(kinds: &Kinds, picture: &Picture, write: Write, now: Timestamp) -
     };
     let mut subresource = None;
     let (path, body) = match write {
-        Write::Create { mut object, .. } => {
+        WriteRequest::Create { mut object, .. } => {
             name_kind(&kind, &mut object);
             (path(&kind, &target.namespace), object)
         }
-        Write::Update { subresource: sub, mut object, .. } => {
+        WriteRequest::Update { subresource: sub, mut object, .. } => {
             name_kind(&kind, &mut object);
             subresource = sub;
             (own(sub), object)
         }
-        Write::Delete { uid: only, grace_period_seconds, .. } => {
+        WriteRequest::Delete { uid: only, grace_period_seconds, .. } => {
             let mut options = deletion(only.as_deref());
             if let Some(seconds) = grace_period_seconds {
                 options["gracePeriodSeconds"] = seconds.into();
@@ -79,13 +79,13 @@ pub fn request(kinds: &Kinds, picture: &Picture, write: Write, now: Timestamp) -
             uid = only.or_else(|| known.map(|one| object::uid(one).to_owned())).unwrap_or_default();
             (own(None), options)
         }
-        Write::DeleteForeground { uid: only, .. } => {
+        WriteRequest::DeleteForeground { uid: only, .. } => {
             let mut options = deletion(only.as_deref());
             options["propagationPolicy"] = "Foreground".into();
             uid = only.or_else(|| known.map(|one| object::uid(one).to_owned())).unwrap_or_default();
             (own(None), options)
         }
-        Write::Event { type_, reason, message, component, .. } => {
+        WriteRequest::Event { type_, reason, message, component, .. } => {
             let said = Said { type_, reason, message: &message, component };
             let mut event = said.event(&target, &kind, known, now);
             let kind = kinds.of(&EVENTS);

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::namespace::is_active;
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::json;
 use crate::object::{Collection, Key, NAMESPACES};
 
@@ -36,7 +36,7 @@ impl Behaviour for Accounts {
             return Step::default();
         }
         let object = json!({"metadata": {"name": NAME, "namespace": key.name}});
-        Step { writes: vec![Write::Create { collection: ACCOUNTS, object }], wake: None }
+        Step { writes: vec![WriteRequest::Create { collection: ACCOUNTS, object }], wake: None }
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Behaviour, Change, Step, View, Write, pod, select};
+use super::{Behaviour, Change, Step, View, WriteRequest, pod, select};
 use crate::json::{Value, json};
 use crate::object::{self, BUDGETS, CRDS, Collection, Key, Object, PODS, STATEFULSETS};
 
@@ -55,7 +55,7 @@ fn look(view: &dyn View, key: &Key, budget: &Object, now: Timestamp) -> Step {
         view.selected(&PODS, &key.namespace, &budget["spec"]["selector"]).collect();
     let mut step = Step::default();
     let mut say = |type_, reason, message| {
-        step.writes.push(Write::event(COMPONENT, key, type_, reason, message));
+        step.writes.push(WriteRequest::event(COMPONENT, key, type_, reason, message));
     };
     if pods.is_empty() {
         say("Normal", "NoPods", "No matching pods found".to_owned());
@@ -94,7 +94,7 @@ fn look(view: &dyn View, key: &Key, budget: &Object, now: Timestamp) -> Step {
     } else {
         step.writes.insert(
             0,
-            Write::Update { key: key.clone(), subresource: Some("status"), object: next },
+            WriteRequest::Update { key: key.clone(), subresource: Some("status"), object: next },
         );
     }
     step

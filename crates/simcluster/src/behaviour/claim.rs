@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::Value;
 use crate::object::{self, CLAIMS, Key};
 
@@ -37,7 +37,8 @@ impl Behaviour for Claims {
         bound["status"]["phase"] = "Bound".into();
         bound["status"]["accessModes"] = claim["spec"]["accessModes"].clone();
         bound["status"]["capacity"] = claim["spec"]["resources"]["requests"].clone();
-        let update = |subresource, object| Write::Update { key: key.clone(), subresource, object };
+        let update =
+            |subresource, object| WriteRequest::Update { key: key.clone(), subresource, object };
         Step { writes: vec![update(None, named), update(Some("status"), bound)], wake: None }
     }
 }
@@ -62,7 +63,7 @@ mod tests {
         store.put(key.clone(), claim);
         let now = "2026-01-01T00:00:00Z".parse().unwrap();
         let step = Claims.step(&store, &key, now, &mut fastrand::Rng::with_seed(0));
-        let Write::Update { object, .. } = &step.writes[1] else { panic!("{step:?}") };
+        let WriteRequest::Update { object, .. } = &step.writes[1] else { panic!("{step:?}") };
         assert_eq!(object["spec"]["volumeName"], "pvc-u");
         assert_eq!(object["status"]["capacity"]["storage"], "1Gi");
         store.put(key.clone(), object.clone());

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::{Value, json};
 use crate::object::{self, CRDS, Collection, Key};
 use crate::server::meta;
@@ -42,7 +42,7 @@ impl Behaviour for Definitions {
     }
 }
 
-fn establish(key: &Key, crd: &Value, now: Timestamp) -> Option<Write> {
+fn establish(key: &Key, crd: &Value, now: Timestamp) -> Option<WriteRequest> {
     let names = &crd["spec"]["names"];
     let known = crd["status"]["conditions"]
         .as_array()
@@ -65,10 +65,10 @@ fn establish(key: &Key, crd: &Value, now: Timestamp) -> Option<Write> {
         condition("NamesAccepted", "NoConflicts", "no conflicts found"),
         condition("Established", "InitialNamesAccepted", "the initial names have been accepted"),
     ]);
-    Some(Write::Update { key: key.clone(), subresource: Some("status"), object })
+    Some(WriteRequest::Update { key: key.clone(), subresource: Some("status"), object })
 }
 
-fn clean_up(view: &dyn View, key: &Key, crd: &Value) -> Vec<Write> {
+fn clean_up(view: &dyn View, key: &Key, crd: &Value) -> Vec<WriteRequest> {
     if !meta::finalizers(crd).contains(&CLEANUP) {
         return Vec::new();
     }
@@ -79,10 +79,10 @@ fn clean_up(view: &dyn View, key: &Key, crd: &Value) -> Vec<Write> {
     };
     let mut left = view.list(&collection, None).peekable();
     if left.peek().is_none() {
-        return vec![Write::without_finalizer(key, crd, CLEANUP)];
+        return vec![WriteRequest::without_finalizer(key, crd, CLEANUP)];
     }
     left.filter(|object| !object::is_terminating(object))
-        .map(|object| Write::delete(Key::of(collection.clone(), object), object))
+        .map(|object| WriteRequest::delete(Key::of(collection.clone(), object), object))
         .collect()
 }
 
@@ -103,7 +103,7 @@ mod tests {
         crd
     }
 
-    fn step(store: &Store) -> Vec<Write> {
+    fn step(store: &Store) -> Vec<WriteRequest> {
         let key = Key::new(CRDS, "", "gadgets.example.com");
         let mut rng = fastrand::Rng::with_seed(1);
         Definitions.step(store, &key, Timestamp::UNIX_EPOCH, &mut rng).writes
@@ -114,7 +114,8 @@ mod tests {
         let mut store = Store::new(10);
         store.put(Key::new(CRDS, "", "gadgets.example.com"), crd(false));
         let writes = step(&store);
-        let [Write::Update { key, subresource: Some("status"), object }] = writes.as_slice() else {
+        let [WriteRequest::Update { key, subresource: Some("status"), object }] = writes.as_slice()
+        else {
             panic!("one status write expected: {writes:?}");
         };
         store.put(key.clone(), object.clone());
@@ -128,10 +129,12 @@ mod tests {
         let gadgets = Collection::known("example.com", "gadgets");
         let gadget = Key::new(gadgets, "default", "a");
         store.put(gadget.clone(), json!({"metadata": {"namespace": "default", "name": "a"}}));
-        assert!(matches!(step(&store).as_slice(), [Write::Delete { key, .. }] if *key == gadget));
+        assert!(
+            matches!(step(&store).as_slice(), [WriteRequest::Delete { key, .. }] if *key == gadget)
+        );
         store.remove(&gadget);
         let writes = step(&store);
-        let [Write::Update { subresource: None, object, .. }] = writes.as_slice() else {
+        let [WriteRequest::Update { subresource: None, object, .. }] = writes.as_slice() else {
             panic!("the finalizer's removal expected: {writes:?}");
         };
         assert_eq!(meta::finalizers(object), Vec::<&str>::new());

@@ -31,7 +31,7 @@ use jiff::Timestamp;
 
 use crate::json::Value;
 
-pub use self::write::{Verb, Write};
+pub use self::write::{Verb, WriteRequest};
 use crate::object::{Collection, Key, Object};
 
 /// What a step may read: a consistent picture of the store.
@@ -96,7 +96,7 @@ pub struct Refusal {
 #[derive(Clone, Debug, Default)]
 pub struct Step {
     /// In order.
-    pub writes: Vec<Write>,
+    pub writes: Vec<WriteRequest>,
     /// When to look at this key again though nothing changed.
     pub wake: Option<Timestamp>,
 }
@@ -110,7 +110,7 @@ pub trait Behaviour: Send + Sync {
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key>;
 
     /// What to say when a write of a step on this key was refused.
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         let _ = (key, refusal);
         None
     }

@@ -1,6 +1,6 @@
 //! Controller references: orphans that a controller takes over, strays that it lets go.
 
-use super::{View, Write, select};
+use super::{View, WriteRequest, select};
 use crate::json::{Value, json};
 use crate::object::{self, Collection, Key, Object};
 
@@ -11,7 +11,7 @@ pub struct Claimed {
     pub objects: Vec<Object>,
     /// Adoptions and releases. Each changes an object's version, so that nothing else can be done
     /// to it in the same step.
-    pub writes: Vec<Write>,
+    pub writes: Vec<WriteRequest>,
 }
 
 /// The owner reference of a controller in what it makes: in the version that the owner is stored
@@ -72,7 +72,7 @@ fn is_selected(owner: &Value, one: &Value) -> bool {
 }
 
 /// Takes over an orphan.
-pub fn adopt(collection: &Collection, owner: &Value, kind: &str, orphan: &Object) -> Write {
+pub fn adopt(collection: &Collection, owner: &Value, kind: &str, orphan: &Object) -> WriteRequest {
     let mut object = Value::clone(orphan);
     let reference = reference(owner, kind);
     match object["metadata"]["ownerReferences"].as_array_mut() {
@@ -82,11 +82,11 @@ pub fn adopt(collection: &Collection, owner: &Value, kind: &str, orphan: &Object
         }
         None => object["metadata"]["ownerReferences"] = json!([reference]),
     }
-    Write::Update { key: Key::of(collection.clone(), orphan), subresource: None, object }
+    WriteRequest::Update { key: Key::of(collection.clone(), orphan), subresource: None, object }
 }
 
 /// Lets a stray go.
-pub fn release(collection: &Collection, owner: &Value, stray: &Object) -> Write {
+pub fn release(collection: &Collection, owner: &Value, stray: &Object) -> WriteRequest {
     let mut object = Value::clone(stray);
     if let Some(metadata) = object["metadata"].as_object_mut() {
         let owners = metadata.get_mut("ownerReferences").and_then(Value::as_array_mut);
@@ -98,7 +98,7 @@ pub fn release(collection: &Collection, owner: &Value, stray: &Object) -> Write 
             metadata.remove("ownerReferences");
         }
     }
-    Write::Update { key: Key::of(collection.clone(), stray), subresource: None, object }
+    WriteRequest::Update { key: Key::of(collection.clone(), stray), subresource: None, object }
 }
 
 /// The keys of the owners of this kind that an object names, before and after a change. Kinds of
@@ -155,7 +155,7 @@ mod tests {
         store.put(Key::of(PODS, &pod), pod);
         let out = claim(&store, &PODS, owner, "ReplicaSet", |_| true);
         let written = out.writes.into_iter().map(|write| match write {
-            Write::Update { object, .. } => object["metadata"]["ownerReferences"].clone(),
+            WriteRequest::Update { object, .. } => object["metadata"]["ownerReferences"].clone(),
             other => panic!("{other:?}"),
         });
         (out.objects.len(), written.collect())

@@ -1,7 +1,7 @@
 //! How Pods without an identity are made and deleted: ReplicaSets and DaemonSets do it with the same
 //! code, and say the same of it.
 
-use super::{Refusal, Verb, Write, own, pod};
+use super::{Refusal, Verb, WriteRequest, own, pod};
 use crate::json::Value;
 use crate::object::{self, Key, PODS};
 use crate::server::meta::random_suffix;
@@ -30,21 +30,21 @@ impl PodControl {
     }
 
     /// Makes a Pod, and says so; `key` is its owner's.
-    pub fn create(&self, key: &Key, pod: Value) -> [Write; 2] {
+    pub fn create(&self, key: &Key, pod: Value) -> [WriteRequest; 2] {
         let message = format!("Created pod: {}", object::name(&pod));
-        let create = Write::Create { collection: PODS, object: pod };
+        let create = WriteRequest::Create { collection: PODS, object: pod };
         [create, self.event(key, "Normal", "SuccessfulCreate", message)]
     }
 
     /// Deletes a Pod, and says so; `key` is its owner's.
-    pub fn delete(&self, key: &Key, pod: &Value) -> [Write; 2] {
+    pub fn delete(&self, key: &Key, pod: &Value) -> [WriteRequest; 2] {
         let message = format!("Deleted pod: {}", object::name(pod));
-        let delete = Write::delete(Key::of(PODS, pod), pod);
+        let delete = WriteRequest::delete(Key::of(PODS, pod), pod);
         [delete, self.event(key, "Normal", "SuccessfulDelete", message)]
     }
 
     /// What is said when a Pod could not be made or deleted.
-    pub fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    pub fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         let (reason, what) = match refusal.verb {
             _ if refusal.key.collection != PODS => return None,
             Verb::Create => ("FailedCreate", "creating"),
@@ -64,7 +64,7 @@ impl PodControl {
         type_: &'static str,
         reason: &'static str,
         message: String,
-    ) -> Write {
-        Write::event(self.component, key, type_, reason, message)
+    ) -> WriteRequest {
+        WriteRequest::event(self.component, key, type_, reason, message)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
 
-use super::{Behaviour, Change, Step, View, Write, affinity, pod};
+use super::{Behaviour, Change, Step, View, WriteRequest, affinity, pod};
 use crate::json::{Value, json};
 use crate::object::{self, Key, NODES, Object, PODS};
 
@@ -73,7 +73,8 @@ impl Behaviour for Scheduler {
         let fit: Vec<&Object> =
             nodes.iter().copied().filter(|node| refuses(node, pod).is_none()).collect();
         let mut object = Value::clone(pod);
-        let event = |type_, reason, message| Write::event(COMPONENT, key, type_, reason, message);
+        let event =
+            |type_, reason, message| WriteRequest::event(COMPONENT, key, type_, reason, message);
         let Some(node) = self.choose(&fit, rng) else {
             let message = unschedulable(&nodes, pod);
             let reason = "Unschedulable";
@@ -81,7 +82,8 @@ impl Behaviour for Scheduler {
             if !pod::set_observed_condition(&mut object, type_, no, reason, &message, now) {
                 return Step::default();
             }
-            let update = Write::Update { key: key.clone(), subresource: Some("status"), object };
+            let update =
+                WriteRequest::Update { key: key.clone(), subresource: Some("status"), object };
             return Step {
                 writes: vec![update, event("Warning", "FailedScheduling", message)],
                 wake: None,
@@ -90,7 +92,7 @@ impl Behaviour for Scheduler {
         object["spec"]["nodeName"] = node.into();
         pod::set_condition(&mut object, "PodScheduled", "True", "", "", now);
         let message = format!("Successfully assigned {}/{} to {node}", key.namespace, key.name);
-        let bind = Write::Update { key: key.clone(), subresource: Some("binding"), object };
+        let bind = WriteRequest::Update { key: key.clone(), subresource: Some("binding"), object };
         Step { writes: vec![bind, event("Normal", "Scheduled", message)], wake: None }
     }
 }
@@ -191,7 +193,8 @@ mod tests {
 
     fn check_refused(node: &Value, why: &str) {
         let step = step(node, &pod());
-        let Write::Update { subresource: Some("status"), object, .. } = &step.writes[0] else {
+        let WriteRequest::Update { subresource: Some("status"), object, .. } = &step.writes[0]
+        else {
             panic!("{step:?}")
         };
         let condition = pod::condition(object, "PodScheduled").unwrap();
@@ -202,12 +205,13 @@ mod tests {
     #[test]
     fn a_pod_is_bound_and_the_event_says_where() {
         let step = step(&json!({}), &pod());
-        let Write::Update { subresource: Some("binding"), object, .. } = &step.writes[0] else {
+        let WriteRequest::Update { subresource: Some("binding"), object, .. } = &step.writes[0]
+        else {
             panic!("{step:?}")
         };
         assert_eq!(object["spec"]["nodeName"], "node-1");
         assert!(pod::is_true(object, "PodScheduled"));
-        let Write::Event { message, .. } = &step.writes[1] else { panic!("{step:?}") };
+        let WriteRequest::Event { message, .. } = &step.writes[1] else { panic!("{step:?}") };
         assert_eq!(message, "Successfully assigned ns/p to node-1");
     }
 
@@ -231,7 +235,7 @@ mod tests {
         pod["spec"]["tolerations"] = json!([{"key": "a", "operator": "Exists"}]);
         assert!(matches!(
             step(&node, &pod).writes[0],
-            Write::Update { subresource: Some("binding"), .. }
+            WriteRequest::Update { subresource: Some("binding"), .. }
         ));
     }
 

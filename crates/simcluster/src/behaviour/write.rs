@@ -1,12 +1,12 @@
-//! What a step may ask for.
+//! The writes that the simulated controllers request.
 
 use crate::json::Value;
 use crate::object::{self, Collection, Key, Object};
 
-/// A write that a step asks for. It is committed as a client's would be, so it may fail with a
-/// conflict; the change that caused the conflict then brings the step round again.
+/// A controller's write. It is committed like a client's, so it can fail with a conflict; the conflicting
+/// change then triggers the controller again.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Write {
+pub enum WriteRequest {
     /// POST. `metadata.generateName` works.
     Create {
         /// Where.
@@ -54,7 +54,7 @@ pub enum Write {
     },
 }
 
-impl Write {
+impl WriteRequest {
     /// DELETE of this very object, as gently as it says itself.
     pub fn delete(key: Key, object: &Value) -> Self {
         let uid = Some(object::uid(object).to_owned());
@@ -105,7 +105,7 @@ impl Write {
     }
 }
 
-/// What a [`Write`] does.
+/// What a [`WriteRequest`] does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verb {
     /// POST.

@@ -3,7 +3,7 @@ mod life;
 mod looks;
 
 use super::*;
-use crate::behaviour::{View, Write, node, pod};
+use crate::behaviour::{View, WriteRequest, node, pod};
 use crate::json::{Value, json};
 use crate::object::{
     self, BUDGETS, CLAIMS, CONTROLLER_REVISIONS, Collection, NAMESPACES, NODES, PODS, STATEFULSETS,
@@ -72,7 +72,7 @@ impl Lab {
     }
 
     fn create(&self, collection: Collection, object: Value) {
-        self.server.commit(Write::Create { collection, object }, "test", self.now).unwrap();
+        self.server.commit(WriteRequest::Create { collection, object }, "test", self.now).unwrap();
     }
 
     fn get(&self, key: &Key) -> Option<Value> {
@@ -82,7 +82,7 @@ impl Lab {
     fn edit(&self, key: &Key, subresource: Option<&'static str>, edit: impl FnOnce(&mut Value)) {
         let mut object = self.get(key).unwrap();
         edit(&mut object);
-        let write = Write::Update { key: key.clone(), subresource, object };
+        let write = WriteRequest::Update { key: key.clone(), subresource, object };
         self.server.commit(write, "test", self.now).unwrap();
     }
 

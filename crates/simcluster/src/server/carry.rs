@@ -6,7 +6,7 @@ use super::Server;
 use super::events::{EVENTS, Said, Saying};
 use crate::admission::{MUTATING, VALIDATING};
 use crate::authorization::User;
-use crate::behaviour::{View, Write};
+use crate::behaviour::{View, WriteRequest};
 use crate::error::ApiError;
 use crate::object::{self, Key};
 use crate::server::options::{DeleteOptions, WriteOptions};
@@ -16,7 +16,7 @@ impl Server {
     /// Commits what a component wants, when the webhooks that want to be asked about it have been.
     pub(crate) async fn carry(
         &self,
-        write: Write,
+        write: WriteRequest,
         actor: &str,
         now: Timestamp,
     ) -> Result<(), ApiError> {
@@ -26,7 +26,7 @@ impl Server {
         let user = self.component(actor, &write.target().1);
         let options = WriteOptions { user: user.clone(), ..WriteOptions::of(actor) };
         let (key, deletion) = match write {
-            Write::Create { collection, object } => {
+            WriteRequest::Create { collection, object } => {
                 let kind = self.lock().kind_of(&collection)?;
                 let namespace = object::namespace(&object).to_owned();
                 let prepare = |inner: &mut super::Inner| {
@@ -34,7 +34,7 @@ impl Server {
                 };
                 return self.submit(&kind, &options, now, prepare).await.map(drop);
             }
-            Write::Update { key, subresource, object } => {
+            WriteRequest::Update { key, subresource, object } => {
                 let kind = self.lock().kind_of(&key.collection)?;
                 let part = Part::parse(subresource.unwrap_or_default())
                     .ok_or_else(ApiError::no_such_resource)?;
@@ -43,14 +43,14 @@ impl Server {
                 };
                 return self.submit(&kind, &options, now, prepare).await.map(drop);
             }
-            Write::Delete { key, uid, grace_period_seconds } => {
+            WriteRequest::Delete { key, uid, grace_period_seconds } => {
                 (key, DeleteOptions { uid, grace_period_seconds, ..Default::default() })
             }
-            Write::DeleteForeground { key, uid } => {
+            WriteRequest::DeleteForeground { key, uid } => {
                 let propagation = Some("Foreground".to_owned());
                 (key, DeleteOptions { uid, propagation, ..Default::default() })
             }
-            Write::Event { regarding, type_, reason, message, component } => {
+            WriteRequest::Event { regarding, type_, reason, message, component } => {
                 let said = Said { type_, reason, message: &message, component };
                 let options = WriteOptions { user, ..WriteOptions::of(component) };
                 let kind = self.lock().kind_of(&EVENTS)?;
@@ -172,10 +172,10 @@ mod tests {
         for hook in hooks {
             let collection =
                 if hook["kind"] == "MutatingWebhookConfiguration" { MUTATING } else { VALIDATING };
-            let write = Write::Create { collection, object: hook.clone() };
+            let write = WriteRequest::Create { collection, object: hook.clone() };
             server.commit(write, "test", start).expect("is taken");
         }
-        let write = Write::Create { collection: object::STATEFULSETS, object: set };
+        let write = WriteRequest::Create { collection: object::STATEFULSETS, object: set };
         server.commit(write, "test", start).expect("is taken");
         let mut driver = cluster.driver();
         for second in 0..10 {

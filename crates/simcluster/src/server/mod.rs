@@ -32,7 +32,7 @@ use jiff::Timestamp;
 use tokio::sync::Notify;
 
 use crate::admission::WebhookCaller;
-use crate::behaviour::{Change, Write};
+use crate::behaviour::{Change, WriteRequest};
 use crate::conversion::Converted;
 use crate::error::ApiError;
 use crate::json::{Value, json};
@@ -116,32 +116,32 @@ impl Server {
 
     /// Commits what a component wants, as a client's request would be, but for webhooks: what furnishes a
     /// cluster, and what nobody is to be asked about.
-    pub fn commit(&self, write: Write, actor: &str, now: Timestamp) -> Result<(), ApiError> {
+    pub fn commit(&self, write: WriteRequest, actor: &str, now: Timestamp) -> Result<(), ApiError> {
         let options = WriteOptions::of(actor);
         self.write(|inner| match write {
-            Write::Create { collection, object } => {
+            WriteRequest::Create { collection, object } => {
                 let kind = inner.kind_of(&collection)?;
                 let namespace = crate::object::namespace(&object).to_owned();
                 inner.create(&kind, &namespace, object, &options, now).map(|_| ())
             }
-            Write::Update { key, subresource, object } => {
+            WriteRequest::Update { key, subresource, object } => {
                 let kind = inner.kind_of(&key.collection)?;
                 let part = Part::parse(subresource.unwrap_or_default())
                     .ok_or_else(ApiError::no_such_resource)?;
                 inner.update(&kind, &key, part, object, &options, now).map(|_| ())
             }
-            Write::Delete { key, uid, grace_period_seconds } => {
+            WriteRequest::Delete { key, uid, grace_period_seconds } => {
                 let kind = inner.kind_of(&key.collection)?;
                 let options = DeleteOptions { uid, grace_period_seconds, ..Default::default() };
                 inner.delete(&kind, &key, &options, now).map(|_| ())
             }
-            Write::DeleteForeground { key, uid } => {
+            WriteRequest::DeleteForeground { key, uid } => {
                 let kind = inner.kind_of(&key.collection)?;
                 let propagation = Some("Foreground".to_owned());
                 let options = DeleteOptions { uid, propagation, ..Default::default() };
                 inner.delete(&kind, &key, &options, now).map(|_| ())
             }
-            Write::Event { regarding, type_, reason, message, component } => {
+            WriteRequest::Event { regarding, type_, reason, message, component } => {
                 let event = events::Said { type_, reason, message: &message, component };
                 inner.say(&regarding, &event, now)
             }

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use jiff::{SignedDuration, Timestamp};
 use simcluster::behaviour::kruise::CLONESETS;
 use simcluster::behaviour::kruise::conversion::{V1ALPHA1, V1BETA1, convert};
-use simcluster::behaviour::{View, Write};
+use simcluster::behaviour::{View, WriteRequest};
 use simcluster::cluster::{Options, SimCluster};
 use simcluster::driver::Driver;
 use simcluster::json::{Value, json};
@@ -78,7 +78,7 @@ impl Lab {
 
     pub(crate) fn create(&self, collection: Collection, object: Value) {
         let object = in_version(&collection, object, V1BETA1);
-        let write = Write::Create { collection, object };
+        let write = WriteRequest::Create { collection, object };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }
 
@@ -92,19 +92,20 @@ impl Lab {
         let mut object = self.get(key).expect("it is there");
         edit(&mut object);
         let object = in_version(&key.collection, object, V1BETA1);
-        let write = Write::Update { key: key.clone(), subresource: None, object };
+        let write = WriteRequest::Update { key: key.clone(), subresource: None, object };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }
 
     pub(crate) fn write_status(&self, key: &Key, status: Value) {
         let mut object = self.get(key).expect("it is there");
         object["status"] = status;
-        let write = Write::Update { key: key.clone(), subresource: Some("status"), object };
+        let write = WriteRequest::Update { key: key.clone(), subresource: Some("status"), object };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }
 
     pub(crate) fn delete(&self, key: &Key) {
-        let write = Write::Delete { key: key.clone(), uid: None, grace_period_seconds: None };
+        let write =
+            WriteRequest::Delete { key: key.clone(), uid: None, grace_period_seconds: None };
         self.cluster.server().commit(write, "test", self.now()).unwrap();
     }
 

@@ -15,7 +15,7 @@ use simcluster::behaviour::kubelet::Kubelets;
 use simcluster::behaviour::replicaset::ReplicaSets;
 use simcluster::behaviour::scheduler::Scheduler;
 use simcluster::behaviour::statefulset::StatefulSets;
-use simcluster::behaviour::{View, Write};
+use simcluster::behaviour::{View, WriteRequest};
 use simcluster::cluster::{Options, SimCluster};
 use simcluster::fault::{FaultPlan, Faults, Rates};
 use simcluster::http::Clock;
@@ -99,7 +99,7 @@ impl Stage {
     }
 
     pub(crate) fn create(&self, collection: Collection, object: Value) {
-        let write = Write::Create { collection, object };
+        let write = WriteRequest::Create { collection, object };
         self.cluster.server().commit(write, "test", (self.clock)()).expect("is taken");
     }
 
@@ -111,12 +111,13 @@ impl Stage {
     pub(crate) fn edit(&self, key: &Key, edit: impl FnOnce(&mut Value)) {
         let mut object = self.get(key);
         edit(&mut object);
-        let write = Write::Update { key: key.clone(), subresource: None, object };
+        let write = WriteRequest::Update { key: key.clone(), subresource: None, object };
         self.cluster.server().commit(write, "test", (self.clock)()).expect("is taken");
     }
 
     pub(crate) fn delete(&self, key: &Key) {
-        let write = Write::Delete { key: key.clone(), uid: None, grace_period_seconds: None };
+        let write =
+            WriteRequest::Delete { key: key.clone(), uid: None, grace_period_seconds: None };
         self.cluster.server().commit(write, "test", (self.clock)()).expect("is taken");
     }
 

@@ -59,7 +59,7 @@ fn status(step: &Step) -> Value {
     step.writes
         .iter()
         .find_map(|write| match write {
-            Write::Update { object, .. } => Some(object["status"].clone()),
+            WriteRequest::Update { object, .. } => Some(object["status"].clone()),
             _ => None,
         })
         .expect("a status write")

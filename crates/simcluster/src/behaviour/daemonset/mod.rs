@@ -16,7 +16,7 @@ use jiff::Timestamp;
 use self::backoff::Backoff;
 use self::keep::{Place, Plan};
 use self::writer::{CONTROL, Writer};
-use super::{Behaviour, Change, Refusal, Step, View, Write, pod};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, pod};
 use crate::object::{self, DAEMONSETS, Key, NODES, Object};
 
 const KIND: &str = "DaemonSet";
@@ -41,7 +41,7 @@ impl Behaviour for DaemonSets {
         writer::concerns(view, change, &DAEMONSETS, pod::matters)
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         CONTROL.refused(key, refusal)
     }
 

@@ -14,7 +14,7 @@ use crate::behaviour::pod::Matters;
 use crate::behaviour::pod_control::PodControl;
 use crate::behaviour::share::scaled;
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{Change, Step, View, Write, own, pod};
+use crate::behaviour::{Change, Step, View, WriteRequest, own, pod};
 use crate::json::Value;
 use crate::object::{self, CONTROLLER_REVISIONS, Collection, Key, NODES, Object, PODS};
 
@@ -84,7 +84,7 @@ pub struct Writer<'a> {
     /// All Pods that are its own, ended ones and those on their way out too.
     pub pods: Vec<Object>,
     /// What has been done so far.
-    pub writes: Vec<Write>,
+    pub writes: Vec<WriteRequest>,
     /// When to look again though nothing changed.
     pub wake: Option<Timestamp>,
 }
@@ -124,7 +124,7 @@ impl<'a> Writer<'a> {
     fn record(&mut self, view: &dyn View, current: &Current) -> bool {
         match current {
             Current::Known(_) => {}
-            Current::Raised(object) => self.writes.push(Write::Update {
+            Current::Raised(object) => self.writes.push(WriteRequest::Update {
                 key: Key::of(CONTROLLER_REVISIONS, object),
                 subresource: None,
                 object: object.clone(),
@@ -135,7 +135,7 @@ impl<'a> Writer<'a> {
                     return false;
                 }
                 let object = object.clone();
-                self.writes.push(Write::Create { collection: CONTROLLER_REVISIONS, object });
+                self.writes.push(WriteRequest::Create { collection: CONTROLLER_REVISIONS, object });
             }
         }
         true
@@ -259,13 +259,13 @@ impl<'a> Writer<'a> {
         let limit = usize::try_from(limit).unwrap_or(usize::MAX);
         for revision in history::surplus(old, live, limit) {
             let key = Key::of(CONTROLLER_REVISIONS, &revision);
-            self.writes.push(Write::delete(key, &revision));
+            self.writes.push(WriteRequest::delete(key, &revision));
         }
     }
 
     /// Writes the status if it says anything new.
     pub fn write_status(&mut self, status: Value) {
-        self.writes.extend(Write::status(self.key, self.set, status));
+        self.writes.extend(WriteRequest::status(self.key, self.set, status));
     }
 
     /// The end of the look: it is taken again when the next of these Pods becomes available.

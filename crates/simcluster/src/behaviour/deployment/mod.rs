@@ -13,7 +13,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use self::bounds::Bounds;
-use super::{Behaviour, Change, Refusal, Step, Verb, View, Write, own, pod};
+use super::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own, pod};
 use crate::json::Value;
 use crate::object::{self, DEPLOYMENTS, Key, Object, PODS, REPLICASETS};
 
@@ -56,7 +56,7 @@ impl Behaviour for Deployments {
         if *collection == PODS { waits_for_end(view, change) } else { Vec::new() }
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         if refusal.verb != Verb::Create || refusal.key.collection != REPLICASETS {
             return None;
         }
@@ -123,7 +123,7 @@ struct Reconcile<'a> {
     /// From the oldest to the newest.
     old: Vec<Object>,
     now: Timestamp,
-    writes: Vec<Write>,
+    writes: Vec<WriteRequest>,
 }
 
 impl Reconcile<'_> {
@@ -173,12 +173,12 @@ impl Reconcile<'_> {
     }
 
     fn write_status(&mut self, status: Value) {
-        self.writes.extend(Write::status(self.key, self.deployment, status));
+        self.writes.extend(WriteRequest::status(self.key, self.deployment, status));
     }
 }
 
-fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> Write {
-    Write::event(COMPONENT, key, type_, reason, message)
+fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> WriteRequest {
+    WriteRequest::event(COMPONENT, key, type_, reason, message)
 }
 
 #[cfg(test)]
@@ -207,12 +207,12 @@ mod tests {
         let message = "no more of these".to_owned();
         let refusal = Refusal { verb: Verb::Create, key: set.clone(), message };
         let said = deployments.refused(&key, &refusal);
-        let Some(Write::Event { reason, message, .. }) = said else { panic!("{said:?}") };
+        let Some(WriteRequest::Event { reason, message, .. }) = said else { panic!("{said:?}") };
         assert_eq!(reason, "ReplicaSetCreateError");
         let expect = format!("Failed to create new replica set \"{}\": no more of these", set.name);
         assert_eq!(message, expect);
         let again = look();
-        let Write::Update { object, .. } = &again[0] else { panic!("{again:?}") };
+        let WriteRequest::Update { object, .. } = &again[0] else { panic!("{again:?}") };
         let shown = pod::condition(object, "Progressing").unwrap();
         assert_eq!((&shown["status"], &shown["message"]), (&json!("False"), &json!(expect)));
         assert_eq!(again[1].target(), (Verb::Create, set));

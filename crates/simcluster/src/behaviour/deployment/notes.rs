@@ -3,7 +3,7 @@
 use super::sizes::Size;
 use super::{Reconcile, sets, sizes, status};
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{Verb, Write};
+use crate::behaviour::{Verb, WriteRequest};
 use crate::json::{Value, json};
 use crate::object::{self, Key, REPLICASETS};
 
@@ -40,7 +40,7 @@ impl Reconcile<'_> {
         }
         if set != *new {
             let key = Key::of(REPLICASETS, &set);
-            self.writes.push(Write::Update { key, subresource: None, object: set });
+            self.writes.push(WriteRequest::Update { key, subresource: None, object: set });
             return false;
         }
         let revision = object::annotation(&new, sets::REVISION).unwrap_or_default();
@@ -86,7 +86,7 @@ impl Reconcile<'_> {
         let revision = self.next_revision();
         sets::annotate(self.deployment, &mut set, revision);
         sets::note_size(&mut set, self.bounds);
-        self.writes.push(Write::Create { collection: REPLICASETS, object: set });
+        self.writes.push(WriteRequest::Create { collection: REPLICASETS, object: set });
         let name = key.name;
         if size > 0 {
             self.event(format!("Scaled up replica set {name} from 0 to {size}"));
@@ -109,6 +109,6 @@ impl Reconcile<'_> {
         object["status"] = status;
         sets::note(&mut object, sets::REVISION, json!(revision));
         let key = self.key.clone();
-        self.writes.push(Write::Update { key, subresource: Some("status"), object });
+        self.writes.push(WriteRequest::Update { key, subresource: Some("status"), object });
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::sizes::{Resize, Size};
 use super::{Reconcile, sets, sizes, status};
-use crate::behaviour::{Write, pod};
+use crate::behaviour::{WriteRequest, pod};
 use crate::json::Value;
 use crate::object::{self, Key, Object, PODS, REPLICASETS};
 
@@ -97,7 +97,7 @@ impl Reconcile<'_> {
         for (_, object) in written {
             let key = Key::of(REPLICASETS, &object);
             if self.view.get(&key).is_none_or(|known| **known != object) {
-                self.writes.push(Write::Update { key, subresource: None, object });
+                self.writes.push(WriteRequest::Update { key, subresource: None, object });
             }
         }
     }
@@ -114,7 +114,7 @@ impl Reconcile<'_> {
             let seen = set["status"]["observedGeneration"].as_i64().unwrap_or(0);
             let empty = |part: &str| set[part]["replicas"].as_i64().unwrap_or(0) == 0;
             if empty("spec") && empty("status") && seen >= object::generation(set) {
-                self.writes.push(Write::delete(Key::of(REPLICASETS, set), set));
+                self.writes.push(WriteRequest::delete(Key::of(REPLICASETS, set), set));
             }
         }
     }

@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use self::graph::{Graph, owners, references};
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::Value;
 use crate::object::{self, Collection, Key, Object};
 use crate::server::meta;
@@ -80,7 +80,7 @@ impl Behaviour for Garbage {
             if has_finalizer(object, ORPHAN) {
                 orphan(key, object, &dependents, &mut writes);
             } else if has_finalizer(object, FOREGROUND) && !blocked(object, &dependents) {
-                writes.push(Write::without_finalizer(key, object, FOREGROUND));
+                writes.push(WriteRequest::without_finalizer(key, object, FOREGROUND));
             }
             return Step { writes, wake: None };
         }
@@ -95,12 +95,12 @@ impl Behaviour for Garbage {
         if !solid.is_empty() {
             let mut kept = Value::clone(object);
             kept["metadata"]["ownerReferences"] = solid.into_iter().cloned().collect();
-            writes.push(Write::Update { key: key.clone(), subresource: None, object: kept });
+            writes.push(WriteRequest::Update { key: key.clone(), subresource: None, object: kept });
         } else if !waiting.is_empty() && !dependents.is_empty() {
             let uid = Some(object::uid(object).to_owned());
-            writes.push(Write::DeleteForeground { key: key.clone(), uid });
+            writes.push(WriteRequest::DeleteForeground { key: key.clone(), uid });
         } else {
-            writes.push(Write::delete(key.clone(), object));
+            writes.push(WriteRequest::delete(key.clone(), object));
         }
         Step { writes, wake: None }
     }
@@ -147,7 +147,12 @@ fn plural(kind: &str) -> String {
     format!("{}s", kind.to_ascii_lowercase())
 }
 
-fn orphan(key: &Key, owner: &Object, dependents: &[(&Key, &Object)], writes: &mut Vec<Write>) {
+fn orphan(
+    key: &Key,
+    owner: &Object,
+    dependents: &[(&Key, &Object)],
+    writes: &mut Vec<WriteRequest>,
+) {
     for (dependent_key, dependent) in dependents {
         let mut freed = Value::clone(dependent);
         if let Some(all) = freed["metadata"]["ownerReferences"].as_array_mut() {
@@ -158,9 +163,9 @@ fn orphan(key: &Key, owner: &Object, dependents: &[(&Key, &Object)], writes: &mu
             metadata.remove("ownerReferences");
         }
         let key = Key::clone(dependent_key);
-        writes.push(Write::Update { key, subresource: None, object: freed });
+        writes.push(WriteRequest::Update { key, subresource: None, object: freed });
     }
-    writes.push(Write::without_finalizer(key, owner, ORPHAN));
+    writes.push(WriteRequest::without_finalizer(key, owner, ORPHAN));
 }
 
 /// Whether an owner has dependents that it may not go before.
@@ -226,7 +231,7 @@ mod tests {
             self.garbage.concerns(&self.store, &Change { key: key(name), before, after: None })
         }
 
-        fn step(&self, name: &str) -> Vec<Write> {
+        fn step(&self, name: &str) -> Vec<WriteRequest> {
             let now = "2026-01-01T00:00:00Z".parse().unwrap();
             let rng = &mut fastrand::Rng::with_seed(0);
             self.garbage.step(&self.store, &key(name), now, rng).writes
@@ -243,7 +248,7 @@ mod tests {
         lab.put("one", &json!(["owner"]), &json!({}));
         assert!(lab.step("one").is_empty());
         assert_eq!(lab.remove("owner"), [key("one")]);
-        assert!(matches!(&lab.step("one")[..], [Write::Delete { .. }]));
+        assert!(matches!(&lab.step("one")[..], [WriteRequest::Delete { .. }]));
     }
 
     #[test]
@@ -253,7 +258,7 @@ mod tests {
         lab.put("one", &json!(["owner", "other"]), &json!({}));
         lab.remove("owner");
         let writes = lab.step("one");
-        let [Write::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
+        let [WriteRequest::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
         assert_eq!(owners(object).collect::<Vec<_>>(), ["other"]);
     }
 
@@ -264,10 +269,12 @@ mod tests {
         let concerned = lab.put("owner", &json!([]), &going(FOREGROUND));
         assert_eq!(concerned, [key("owner"), key("one")]);
         assert!(lab.step("owner").is_empty());
-        assert!(matches!(&lab.step("one")[..], [Write::Delete { key, .. }] if key.name == "one"));
+        assert!(
+            matches!(&lab.step("one")[..], [WriteRequest::Delete { key, .. }] if key.name == "one")
+        );
         assert!(lab.remove("one").contains(&key("owner")));
         let writes = lab.step("owner");
-        let [Write::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
+        let [WriteRequest::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
         assert_eq!(object["metadata"]["finalizers"], json!([]));
     }
 
@@ -277,7 +284,7 @@ mod tests {
         lab.put("one", &json!(["owner"]), &json!({}));
         lab.put("two", &json!(["one"]), &json!({}));
         lab.put("owner", &json!([]), &going(FOREGROUND));
-        assert!(matches!(&lab.step("one")[..], [Write::DeleteForeground { .. }]));
+        assert!(matches!(&lab.step("one")[..], [WriteRequest::DeleteForeground { .. }]));
         lab.put("one", &json!(["owner"]), &going("example.com/hold"));
         assert!(lab.step("owner").is_empty(), "it is still there");
     }
@@ -289,10 +296,10 @@ mod tests {
         lab.put("one", &json!(["owner", "other"]), &json!({}));
         lab.put("owner", &json!([]), &going(FOREGROUND));
         let writes = lab.step("one");
-        let [Write::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
+        let [WriteRequest::Update { object, .. }] = &writes[..] else { panic!("{writes:?}") };
         assert_eq!(owners(object).collect::<Vec<_>>(), ["other"]);
         assert!(lab.put("one", &json!(["other"]), &json!({})).contains(&key("owner")));
-        assert!(matches!(&lab.step("owner")[..], [Write::Update { .. }]));
+        assert!(matches!(&lab.step("owner")[..], [WriteRequest::Update { .. }]));
     }
 
     #[test]
@@ -301,8 +308,10 @@ mod tests {
         lab.put("one", &json!(["owner"]), &json!({}));
         lab.put("owner", &json!([]), &going(ORPHAN));
         let writes = lab.step("owner");
-        let [Write::Update { object: freed, .. }, Write::Update { object: owner, .. }] =
-            &writes[..]
+        let [
+            WriteRequest::Update { object: freed, .. },
+            WriteRequest::Update { object: owner, .. },
+        ] = &writes[..]
         else {
             panic!("{writes:?}")
         };
@@ -314,6 +323,6 @@ mod tests {
     fn an_owner_that_never_was_makes_garbage_too() {
         let mut lab = Lab::new();
         assert_eq!(lab.put("one", &json!(["nobody"]), &json!({})), [key("one")]);
-        assert!(matches!(&lab.step("one")[..], [Write::Delete { .. }]));
+        assert!(matches!(&lab.step("one")[..], [WriteRequest::Delete { .. }]));
     }
 }

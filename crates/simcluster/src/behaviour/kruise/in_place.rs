@@ -11,7 +11,7 @@ use super::lifecycle;
 use crate::behaviour::kubelet::status;
 use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{Write, pod};
+use crate::behaviour::{WriteRequest, pod};
 use crate::json::{Text, Value, json};
 use crate::object::{self, Key, Object, PODS};
 
@@ -70,9 +70,9 @@ pub fn lets_pass(pod: &Value) -> bool {
 pub fn proceed(
     pod: &Object,
     updated: bool,
-    update: impl FnOnce() -> Option<Write>,
+    update: impl FnOnce() -> Option<WriteRequest>,
     now: Timestamp,
-) -> Option<(bool, Write)> {
+) -> Option<(bool, WriteRequest)> {
     let begun = is_closed(pod) && !updated;
     match begun.then(update).flatten() {
         Some(write) => Some((true, write)),
@@ -83,7 +83,7 @@ pub fn proceed(
 /// The next write of an update from the template of one revision to that of another. The Pod is
 /// labelled with the hash that the revision itself is labelled with, else with its name. `None` where
 /// another Pod has to be made.
-pub fn update(pod: &Object, old: &Value, new: &Value, now: Timestamp) -> Option<Write> {
+pub fn update(pod: &Object, old: &Value, new: &Value, now: Timestamp) -> Option<WriteRequest> {
     let (before, template) = (revision::template(old), revision::template(new));
     if !is_possible(before, template) {
         return None;
@@ -94,7 +94,7 @@ pub fn update(pod: &Object, old: &Value, new: &Value, now: Timestamp) -> Option<
         pod::set_condition(&mut object, GATE, "False", BEGUN, "", now);
         let running = pod::is_true(pod, "ContainersReady");
         status::set_ready(&mut object, running, now);
-        return Some(Write::Update { key, subresource: Some("status"), object });
+        return Some(WriteRequest::Update { key, subresource: Some("status"), object });
     }
     let replaced = replace_images(&mut object, template);
     replace_metadata(&mut object, &before["metadata"], &template["metadata"]);
@@ -110,7 +110,7 @@ pub fn update(pod: &Object, old: &Value, new: &Value, now: Timestamp) -> Option<
     if !lifecycle::state(pod).is_empty() {
         lifecycle::set(&mut object, lifecycle::UPDATING, now);
     }
-    Some(Write::Update { key, subresource: None, object })
+    Some(WriteRequest::Update { key, subresource: None, object })
 }
 
 /// What a controller says of an update to a revision.
@@ -198,13 +198,13 @@ pub fn is_complete(pod: &Value) -> bool {
 
 /// The write that brings gate and state label of a Pod forward, if there is one: the gate of a new
 /// Pod and of one that has been updated is opened, and then the label says that it is at work.
-pub fn refresh(pod: &Object, now: Timestamp) -> Option<Write> {
+pub fn refresh(pod: &Object, now: Timestamp) -> Option<WriteRequest> {
     let complete = is_complete(pod);
     if complete && has_gate(pod) && !pod::is_true(pod, GATE) {
         let mut object = Value::clone(pod);
         pod::set_condition(&mut object, GATE, "True", "", "", now);
         let subresource = Some("status");
-        return Some(Write::Update { key: Key::of(PODS, pod), subresource, object });
+        return Some(WriteRequest::Update { key: Key::of(PODS, pod), subresource, object });
     }
     let done = match lifecycle::state(pod) {
         lifecycle::PREPARING_NORMAL => true,
@@ -214,7 +214,7 @@ pub fn refresh(pod: &Object, now: Timestamp) -> Option<Write> {
     done.then(|| {
         let mut object = Value::clone(pod);
         lifecycle::set(&mut object, lifecycle::NORMAL, now);
-        Write::Update { key: Key::of(PODS, pod), subresource: None, object }
+        WriteRequest::Update { key: Key::of(PODS, pod), subresource: None, object }
     })
 }
 

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use self::script::Script;
 use self::status::Containers;
-use super::{Behaviour, Change, Step, View, Write, node, pod};
+use super::{Behaviour, Change, Step, View, WriteRequest, node, pod};
 use crate::json::{Value, json};
 use crate::object::{self, Key, NODES, Object, PODS};
 
@@ -100,7 +100,7 @@ struct Reconcile<'a> {
     now: Timestamp,
     script: Script,
     memory: &'a mut ContainerTimes,
-    writes: Vec<Write>,
+    writes: Vec<WriteRequest>,
 }
 
 impl Reconcile<'_> {
@@ -129,12 +129,12 @@ impl Reconcile<'_> {
         edit(&mut object, self.now);
         if object != **self.pod {
             let key = self.key.clone();
-            self.writes.push(Write::Update { key, subresource: Some("status"), object });
+            self.writes.push(WriteRequest::Update { key, subresource: Some("status"), object });
         }
     }
 
     fn event(&mut self, type_: &'static str, reason: &'static str, message: String) {
-        self.writes.push(Write::event(COMPONENT, self.key, type_, reason, message));
+        self.writes.push(WriteRequest::event(COMPONENT, self.key, type_, reason, message));
     }
 
     fn admit(&mut self) -> Option<Timestamp> {
@@ -336,7 +336,7 @@ impl Reconcile<'_> {
                 status::set_ready(object, false, now);
             });
         }
-        self.writes.push(Write::Delete {
+        self.writes.push(WriteRequest::Delete {
             key: self.key.clone(),
             uid: Some(object::uid(self.pod).to_owned()),
             grace_period_seconds: Some(0),

@@ -65,12 +65,12 @@ impl Lab {
         }
     }
 
-    fn commit(&mut self, write: Write) {
+    fn commit(&mut self, write: WriteRequest) {
         match write {
-            Write::Update { key, object, .. } => {
+            WriteRequest::Update { key, object, .. } => {
                 self.store.put(key, object);
             }
-            Write::Delete { key, grace_period_seconds, .. } => {
+            WriteRequest::Delete { key, grace_period_seconds, .. } => {
                 assert_eq!(grace_period_seconds, Some(0));
                 let pod = self.store.get(&key).unwrap();
                 if pod["metadata"]["finalizers"].is_array() {
@@ -81,10 +81,12 @@ impl Lab {
                     self.store.remove(&key);
                 }
             }
-            Write::Event { reason, message, .. } => {
+            WriteRequest::Event { reason, message, .. } => {
                 self.events.push(format!("{reason}: {message}"));
             }
-            Write::Create { .. } | Write::DeleteForeground { .. } => panic!("a kubelet does not"),
+            WriteRequest::Create { .. } | WriteRequest::DeleteForeground { .. } => {
+                panic!("a kubelet does not")
+            }
         }
     }
 

@@ -5,7 +5,7 @@ mod contents;
 use jiff::Timestamp;
 
 use self::contents::collections;
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::{Value, json};
 use crate::object::{self, Key, NAMESPACES};
 
@@ -42,14 +42,18 @@ impl Behaviour for Namespaces {
             for object in view.list(&collection, Some(&key.name)) {
                 left = true;
                 if !object::is_terminating(object) {
-                    writes.push(Write::delete(Key::of(collection.clone(), object), object));
+                    writes.push(WriteRequest::delete(Key::of(collection.clone(), object), object));
                 }
             }
         }
         if !left {
             let mut object = Value::clone(namespace);
             object["spec"]["finalizers"] = json!([]);
-            writes.push(Write::Update { key: key.clone(), subresource: Some("finalize"), object });
+            writes.push(WriteRequest::Update {
+                key: key.clone(),
+                subresource: Some("finalize"),
+                object,
+            });
         }
         Step { writes, wake: None }
     }
@@ -66,7 +70,7 @@ mod tests {
     use crate::object::PODS;
     use crate::store::Store;
 
-    fn step(store: &Store) -> Vec<Write> {
+    fn step(store: &Store) -> Vec<WriteRequest> {
         let now = "2026-01-01T00:00:00Z".parse().unwrap();
         let rng = &mut fastrand::Rng::with_seed(0);
         Namespaces.step(store, &Key::new(NAMESPACES, "", "ns"), now, rng).writes
@@ -88,11 +92,11 @@ mod tests {
         let pod = json!({"metadata": {"name": "p", "namespace": "ns", "uid": "u"}});
         store.put(Key::of(PODS, &pod), pod);
         let writes = step(&store);
-        assert!(matches!(&writes[..], [Write::Delete { key, .. }] if key.name == "p"));
+        assert!(matches!(&writes[..], [WriteRequest::Delete { key, .. }] if key.name == "p"));
         store.remove(&Key::new(PODS, "ns", "p"));
         let writes = step(&store);
         assert!(
-            matches!(&writes[..], [Write::Update { subresource: Some("finalize"), object, .. }]
+            matches!(&writes[..], [WriteRequest::Update { subresource: Some("finalize"), object, .. }]
                 if object["spec"]["finalizers"] == json!([]))
         );
     }

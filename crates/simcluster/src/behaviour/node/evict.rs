@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{event, update};
 use crate::behaviour::scheduler::toleration;
-use crate::behaviour::{Step, Write, pod};
+use crate::behaviour::{Step, WriteRequest, pod};
 use crate::json::Value;
 use crate::object::{self, Key, Object};
 
@@ -77,6 +77,10 @@ pub(super) fn force_delete(
     Step { writes: vec![update(key, Some("status"), going), delete(key, pod, Some(0))], wake: None }
 }
 
-fn delete(key: &Key, pod: &Value, grace_period_seconds: Option<i64>) -> Write {
-    Write::Delete { key: key.clone(), uid: Some(object::uid(pod).to_owned()), grace_period_seconds }
+fn delete(key: &Key, pod: &Value, grace_period_seconds: Option<i64>) -> WriteRequest {
+    WriteRequest::Delete {
+        key: key.clone(),
+        uid: Some(object::uid(pod).to_owned()),
+        grace_period_seconds,
+    }
 }

@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::{UNREACHABLE, event, update};
 use crate::behaviour::kubelet::status;
 use crate::behaviour::scheduler::taints;
-use crate::behaviour::{Step, View, Write, pod};
+use crate::behaviour::{Step, View, WriteRequest, pod};
 use crate::json::{Value, json};
 use crate::object::{Key, Object, PODS};
 
@@ -74,7 +74,7 @@ pub(super) fn welcome_back(
 
 /// What the kubelet of a node that is back says of the Pods that were marked meanwhile. Marks carry
 /// no reason: they are told from other people's by their time.
-fn heal(view: &dyn View, key: &Key, since: Timestamp, now: Timestamp) -> Vec<Write> {
+fn heal(view: &dyn View, key: &Key, since: Timestamp, now: Timestamp) -> Vec<WriteRequest> {
     let marked = |pod: &&Object| {
         pod["spec"]["nodeName"] == *key.name
             && pod::is_true(pod, "ContainersReady")

@@ -14,7 +14,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use self::evict::{force_delete, pod_step};
 use self::lost::{declare_lost, welcome_back};
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::Value;
 use crate::object::{self, Key, NODES, Object, PODS};
 
@@ -93,8 +93,8 @@ impl Behaviour for Nodes {
     }
 }
 
-fn update(key: &Key, subresource: Option<&'static str>, object: Value) -> Write {
-    Write::Update { key: key.clone(), subresource, object }
+fn update(key: &Key, subresource: Option<&'static str>, object: Value) -> WriteRequest {
+    WriteRequest::Update { key: key.clone(), subresource, object }
 }
 
 impl Nodes {
@@ -134,8 +134,8 @@ impl Nodes {
     }
 }
 
-fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> Write {
-    Write::event("node-controller", key, type_, reason, message)
+fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> WriteRequest {
+    WriteRequest::event("node-controller", key, type_, reason, message)
 }
 
 #[cfg(test)]
@@ -180,7 +180,7 @@ mod tests {
             let step = self.1.step(&self.0, key, at(seconds), rng);
             for write in step.writes.clone() {
                 match write {
-                    Write::Update { key, subresource, mut object } => {
+                    WriteRequest::Update { key, subresource, mut object } => {
                         let mut stored = Value::clone(self.0.get(&key).unwrap());
                         if subresource == Some("status") {
                             stored["status"] = object["status"].take();
@@ -191,10 +191,10 @@ mod tests {
                         }
                         self.0.put(key, stored);
                     }
-                    Write::Delete { key, grace_period_seconds: Some(0), .. } => {
+                    WriteRequest::Delete { key, grace_period_seconds: Some(0), .. } => {
                         self.0.remove(&key);
                     }
-                    Write::Delete { key, .. } => {
+                    WriteRequest::Delete { key, .. } => {
                         let mut going = Value::clone(self.0.get(&key).unwrap());
                         going["metadata"]["deletionTimestamp"] = pod::stamp(at(seconds)).into();
                         self.0.put(key, going);

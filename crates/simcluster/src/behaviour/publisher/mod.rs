@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use super::namespace::is_active;
-use super::{Behaviour, Change, Step, View, Write};
+use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::{Value, json};
 use crate::object::{Collection, Key, NAMESPACES};
 
@@ -43,7 +43,7 @@ impl Behaviour for Publisher {
         let at = Key::new(CONFIG_MAPS, &key.name, NAME);
         let data = json!({"ca.crt": CERTIFICATE});
         let write = match view.get(&at) {
-            None => Write::Create {
+            None => WriteRequest::Create {
                 collection: CONFIG_MAPS,
                 object: json!({
                     "metadata": {
@@ -61,7 +61,7 @@ impl Behaviour for Publisher {
                 let mut object = Value::clone(found);
                 object["data"] = data;
                 object["metadata"]["annotations"][DESCRIPTION] = DESCRIBED.into();
-                Write::Update { key: at, subresource: None, object }
+                WriteRequest::Update { key: at, subresource: None, object }
             }
         };
         Step { writes: vec![write], wake: None }
@@ -83,13 +83,17 @@ mod tests {
             let now = "2026-01-01T00:00:00Z".parse().expect("a constant");
             Publisher.step(store, &key, now, &mut fastrand::Rng::with_seed(0)).writes
         };
-        let [Write::Create { object, .. }] = &look(&store)[..] else { panic!("none is made") };
+        let [WriteRequest::Create { object, .. }] = &look(&store)[..] else {
+            panic!("none is made")
+        };
         let mut map = object.clone();
         store.put(Key::of(CONFIG_MAPS, &map), map.clone());
         assert!(look(&store).is_empty(), "as it should be");
         map["data"] = json!({"ca.crt": "mine"});
         store.put(Key::of(CONFIG_MAPS, &map), map);
-        let [Write::Update { object, .. }] = &look(&store)[..] else { panic!("it is left alone") };
+        let [WriteRequest::Update { object, .. }] = &look(&store)[..] else {
+            panic!("it is left alone")
+        };
         assert_eq!(object["data"]["ca.crt"], CERTIFICATE);
     }
 }

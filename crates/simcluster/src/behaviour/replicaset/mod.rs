@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use super::pod_control::PodControl;
-use super::{Behaviour, Change, Refusal, Step, View, Write, own, pod};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, own, pod};
 use crate::json::Value;
 use crate::object::{self, Key, PODS, REPLICASETS};
 
@@ -65,7 +65,7 @@ impl Behaviour for ReplicaSets {
         keys
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         let said = CONTROL.refused(key, refusal)?;
         if let Some(failed) = self.failed().get_mut(key) {
             failed.message.clone_from(&refusal.message);
@@ -92,7 +92,7 @@ impl Behaviour for ReplicaSets {
             .count();
         let counted = status::of(set, &pods, gone, failed.as_deref(), now);
         step.wake = counted.wake;
-        step.writes.extend(Write::status(key, set, counted.status));
+        step.writes.extend(WriteRequest::status(key, set, counted.status));
         if object::is_terminating(set) {
             return step;
         }
@@ -164,7 +164,7 @@ mod tests {
         let look = || {
             let step = sets.step(&store, &key, now, &mut fastrand::Rng::with_seed(0));
             let statuses = step.writes.iter().filter_map(|write| match write {
-                Write::Update { object, .. } => Some(object["status"]["conditions"].clone()),
+                WriteRequest::Update { object, .. } => Some(object["status"]["conditions"].clone()),
                 _ => None,
             });
             statuses.collect::<Vec<_>>()
@@ -176,7 +176,7 @@ mod tests {
             message: "pods \"web-x\" is forbidden".to_owned(),
         };
         let said = sets.refused(&key, &refusal);
-        let Some(Write::Event { reason, message, .. }) = said else { panic!("{said:?}") };
+        let Some(WriteRequest::Event { reason, message, .. }) = said else { panic!("{said:?}") };
         assert_eq!(reason, "FailedCreate");
         assert_eq!(message, "Error creating: pods \"web-x\" is forbidden");
         let shown = look();

@@ -18,7 +18,7 @@ use self::seen::{Counts, Seen};
 use self::sync::Act;
 use self::want::Want;
 use self::writer::Writer;
-use super::{Behaviour, Change, Refusal, Step, View, Write, pod};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, pod};
 use crate::json::json;
 use crate::object::{self, Key, STATEFULSETS};
 
@@ -35,7 +35,7 @@ impl Behaviour for StatefulSets {
         writer::concerns(view, change, &STATEFULSETS, pod::matters)
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         writer::refused(key, refusal)
     }
 

@@ -1,7 +1,7 @@
 //! The revisions of a workload that keeps a current one and brings its Pods to another.
 
 use super::revision::{self, Update};
-use crate::behaviour::{View, Write};
+use crate::behaviour::{View, WriteRequest};
 use crate::json::Value;
 use crate::object::{self, CONTROLLER_REVISIONS, Key, Object};
 
@@ -21,7 +21,11 @@ pub struct Revisions {
 impl Revisions {
     /// Of a set with this history, in whatever order; and the write that brings the history up to
     /// date, if there is one.
-    pub fn of(view: &dyn View, set: &Value, mut history: Vec<Object>) -> (Self, Option<Write>) {
+    pub fn of(
+        view: &dyn View,
+        set: &Value,
+        mut history: Vec<Object>,
+    ) -> (Self, Option<WriteRequest>) {
         revision::sort(&mut history);
         let namespace = object::namespace(set);
         let taken =
@@ -30,12 +34,14 @@ impl Revisions {
         let held = update.object().clone();
         let write = match update {
             Update::Newest(_) => None,
-            Update::RolledBack(object) => Some(Write::Update {
+            Update::RolledBack(object) => Some(WriteRequest::Update {
                 key: Key::of(CONTROLLER_REVISIONS, &object),
                 subresource: None,
                 object,
             }),
-            Update::New(object) => Some(Write::Create { collection: CONTROLLER_REVISIONS, object }),
+            Update::New(object) => {
+                Some(WriteRequest::Create { collection: CONTROLLER_REVISIONS, object })
+            }
         };
         let named = &set["status"]["currentRevision"];
         let current = history.iter().find(|one| *named == *object::name(one));
@@ -60,13 +66,13 @@ impl Revisions {
     }
 
     /// Deletes what is beyond `spec.revisionHistoryLimit` and in no Pod's label.
-    pub fn prune(&self, set: &Value, in_use: impl Fn(&str) -> bool) -> Vec<Write> {
+    pub fn prune(&self, set: &Value, in_use: impl Fn(&str) -> bool) -> Vec<WriteRequest> {
         let limit = set["spec"]["revisionHistoryLimit"].as_u64().unwrap_or(10);
         let limit = usize::try_from(limit).unwrap_or(usize::MAX);
         let live =
             |name: &str| name == self.current_name() || name == self.update_name() || in_use(name);
         let surplus = revision::surplus(&self.history, live, limit);
-        let delete = |one: &Object| Write::delete(Key::of(CONTROLLER_REVISIONS, one), one);
+        let delete = |one: &Object| WriteRequest::delete(Key::of(CONTROLLER_REVISIONS, one), one);
         surplus.into_iter().map(delete).collect()
     }
 }

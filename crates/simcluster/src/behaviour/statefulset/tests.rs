@@ -66,9 +66,9 @@ impl Lab {
         step
     }
 
-    fn commit(&mut self, write: Write) {
+    fn commit(&mut self, write: WriteRequest) {
         match write {
-            Write::Create { collection, mut object } => {
+            WriteRequest::Create { collection, mut object } => {
                 self.uids += 1;
                 object["metadata"]["uid"] = format!("uid-{}", self.uids).into();
                 let key = Key::of(collection, &object);
@@ -78,13 +78,13 @@ impl Lab {
                 }
                 self.store.put(key, object);
             }
-            Write::Update { key, object, .. } => {
+            WriteRequest::Update { key, object, .. } => {
                 self.store.put(key, object);
             }
-            Write::Delete { key, .. } | Write::DeleteForeground { key, .. } => {
+            WriteRequest::Delete { key, .. } | WriteRequest::DeleteForeground { key, .. } => {
                 self.store.remove(&key);
             }
-            Write::Event { reason, message, .. } => {
+            WriteRequest::Event { reason, message, .. } => {
                 self.events.push(format!("{reason}: {message}"));
             }
         }

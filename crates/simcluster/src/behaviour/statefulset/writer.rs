@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::revisions::Revisions;
 use super::{replica, revision};
 use crate::behaviour::pod::Matters;
-use crate::behaviour::{Change, Refusal, Verb, View, Write, own, select};
+use crate::behaviour::{Change, Refusal, Verb, View, WriteRequest, own, select};
 use crate::json::{Value, json};
 use crate::object::{
     self, CLAIMS, CONTROLLER_REVISIONS, Collection, Key, Object, PODS, STATEFULSETS,
@@ -47,7 +47,7 @@ fn adopters(view: &dyn View, pod: &Value, sets: &Collection) -> Vec<Key> {
 }
 
 /// What is said when a Pod could not be made or deleted.
-pub fn refused(key: &Key, refusal: &Refusal) -> Option<Write> {
+pub fn refused(key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
     let (verb, reason) = match refusal.verb {
         _ if refusal.key.collection != PODS => return None,
         Verb::Create => ("Create", "FailedCreate"),
@@ -59,8 +59,8 @@ pub fn refused(key: &Key, refusal: &Refusal) -> Option<Write> {
     Some(event(key, "Warning", reason, message))
 }
 
-fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> Write {
-    Write::event(COMPONENT, key, type_, reason, message)
+fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> WriteRequest {
+    WriteRequest::event(COMPONENT, key, type_, reason, message)
 }
 
 /// Builds the writes of one reconcile of a set.
@@ -72,7 +72,7 @@ pub struct Writer<'a> {
     /// The set.
     pub set: &'a Object,
     /// What has been done so far.
-    pub writes: Vec<Write>,
+    pub writes: Vec<WriteRequest>,
 }
 
 impl<'a> Writer<'a> {
@@ -179,12 +179,12 @@ impl<'a> Writer<'a> {
                 object::name(&claim),
                 pod_key.name
             );
-            self.writes.push(Write::Create { collection: CLAIMS, object: claim });
+            self.writes.push(WriteRequest::Create { collection: CLAIMS, object: claim });
             self.say("SuccessfulCreate", message);
         }
         let mut object = replica::pod(self.set, from, ordinal);
         dress(&mut object);
-        self.writes.push(Write::Create { collection: PODS, object });
+        self.writes.push(WriteRequest::Create { collection: PODS, object });
         let message = format!("Create Pod {} in StatefulSet {set_name} successful", pod_key.name);
         self.say("SuccessfulCreate", message);
     }
@@ -198,13 +198,17 @@ impl<'a> Writer<'a> {
                 let claim_key = Key::of(CLAIMS, &claim);
                 let (Some(claim), Some(pod)) = (self.view.get(&claim_key), pod) else { continue };
                 let object = replica::owned_by_pod(claim, pod);
-                self.writes.push(Write::Update { key: claim_key, subresource: None, object });
+                self.writes.push(WriteRequest::Update {
+                    key: claim_key,
+                    subresource: None,
+                    object,
+                });
             }
         }
         let uid = pod.map(|pod| object::uid(pod).to_owned());
         let message =
             format!("Delete Pod {} in StatefulSet {} successful", key.name, object::name(self.set));
-        self.writes.push(Write::Delete { key, uid, grace_period_seconds: None });
+        self.writes.push(WriteRequest::Delete { key, uid, grace_period_seconds: None });
         self.say("SuccessfulDelete", message);
     }
 
@@ -224,7 +228,7 @@ impl<'a> Writer<'a> {
             let mut object = Value::clone(self.set);
             object["status"] = status;
             let key = self.key.clone();
-            self.writes.push(Write::Update { key, subresource: Some("status"), object });
+            self.writes.push(WriteRequest::Update { key, subresource: Some("status"), object });
         }
     }
 

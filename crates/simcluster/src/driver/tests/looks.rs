@@ -95,7 +95,9 @@ fn the_driver_runs_on_tokios_paused_clock() {
             "metadata": {"name": "web-0", "namespace": "default"},
             "spec": {"containers": [{"name": "main", "image": "app:v1"}]},
         });
-        lab.server.commit(Write::Create { collection: PODS, object }, "test", clock()).unwrap();
+        lab.server
+            .commit(WriteRequest::Create { collection: PODS, object }, "test", clock())
+            .unwrap();
         tokio::time::sleep(std::time::Duration::from_secs(3)).await;
         let pod = lab.server.view().get(&pod_key(0)).unwrap().clone();
         assert!(pod::is_ready(&pod), "{pod}");

@@ -2,7 +2,7 @@
 
 use super::{INSTANCE, KIND, Reconcile};
 use crate::behaviour::statefulset::replica;
-use crate::behaviour::{View, Write, own};
+use crate::behaviour::{View, WriteRequest, own};
 use crate::json::{Value, json};
 use crate::object::{self, CLAIMS, Key, Object};
 
@@ -20,7 +20,7 @@ impl Reconcile<'_> {
             if self.claims.iter().all(|known| object::name(known) != object::name(&claim)) {
                 claim["metadata"]["labels"][INSTANCE] = id.into();
                 claim["metadata"]["ownerReferences"] = json!([own::reference(self.set, KIND)]);
-                self.writes.push(Write::Create { collection: CLAIMS, object: claim });
+                self.writes.push(WriteRequest::Create { collection: CLAIMS, object: claim });
             }
         }
         if let Some(volumes) = replica::volumes(self.set, name, &pod["spec"]["volumes"]) {
@@ -32,6 +32,6 @@ impl Reconcile<'_> {
     pub(super) fn delete_claims(&mut self, pod: &Value) {
         let id = object::label(pod, INSTANCE);
         let claims = self.claims.iter().filter(|claim| object::label(claim, INSTANCE) == id);
-        self.writes.extend(claims.map(|claim| Write::delete(Key::of(CLAIMS, claim), claim)));
+        self.writes.extend(claims.map(|claim| WriteRequest::delete(Key::of(CLAIMS, claim), claim)));
     }
 }

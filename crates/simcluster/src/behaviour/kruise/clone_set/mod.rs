@@ -17,7 +17,7 @@ use self::sizes::{Bounds, Group, Sizes};
 use super::{CLONESETS, MANAGER, in_place, lifecycle};
 use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::behaviour::statefulset::revisions::Revisions;
-use crate::behaviour::{Behaviour, Change, Refusal, Step, Verb, View, Write, own, pod};
+use crate::behaviour::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own, pod};
 use crate::json::Value;
 use crate::object::{self, CONTROLLER_REVISIONS, Key, Object, PODS};
 
@@ -47,7 +47,7 @@ impl Behaviour for CloneSets {
         if matters { own::owners(change, &CLONESETS, KIND) } else { Vec::new() }
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         let (reason, what) = match refusal.verb {
             _ if refusal.key.collection != PODS => return None,
             Verb::Create => ("FailedCreate", "create"),
@@ -76,8 +76,8 @@ impl Behaviour for CloneSets {
     }
 }
 
-fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> Write {
-    Write::event(COMPONENT, key, type_, reason, message)
+fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) -> WriteRequest {
+    WriteRequest::event(COMPONENT, key, type_, reason, message)
 }
 
 /// One Pod as the controller counts it.
@@ -133,7 +133,7 @@ struct Reconcile<'a> {
     claims: Vec<Object>,
     bounds: Bounds,
     revisions: Revisions,
-    writes: Vec<Write>,
+    writes: Vec<WriteRequest>,
 }
 
 impl Reconcile<'_> {
@@ -182,10 +182,10 @@ impl Reconcile<'_> {
         let key = self.key.clone();
         if self.set["status"] != status {
             object["status"] = status;
-            self.writes.push(Write::Update { key, subresource: Some("status"), object });
+            self.writes.push(WriteRequest::Update { key, subresource: Some("status"), object });
         } else if left.len() < listed.len() && !object::is_terminating(self.set) {
             object["spec"]["scaleStrategy"]["podsToDelete"] = left.into();
-            self.writes.push(Write::Update { key, subresource: None, object });
+            self.writes.push(WriteRequest::Update { key, subresource: None, object });
         }
     }
 

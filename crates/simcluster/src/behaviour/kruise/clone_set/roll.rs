@@ -2,7 +2,7 @@
 
 use super::sizes::Sizes;
 use super::{MARK, Reconcile, Seen, order};
-use crate::behaviour::Write;
+use crate::behaviour::WriteRequest;
 use crate::behaviour::kruise::in_place;
 use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::json::Value;
@@ -16,7 +16,7 @@ impl Reconcile<'_> {
         let (begun, others): (Vec<_>, Vec<_>) =
             all.iter().partition(|seen| in_place::is_begun(seen.pod));
         let refresh = |seen: &&Seen<'_>| in_place::refresh(seen.pod, self.now);
-        let refreshed: Vec<Write> = others.iter().filter_map(refresh).collect();
+        let refreshed: Vec<WriteRequest> = others.iter().filter_map(refresh).collect();
         self.writes.extend(refreshed);
         if self.writes.len() > before {
             return;
@@ -65,7 +65,7 @@ impl Reconcile<'_> {
             let old = object::label(pod, REVISION_LABEL).and_then(|old| self.revisions.named(old));
             let write = |old| in_place::update(pod, old, &self.revisions.update, self.now);
             if let Some(write) = old.and_then(write) {
-                let replaced = matches!(write, Write::Update { subresource: None, .. });
+                let replaced = matches!(write, WriteRequest::Update { subresource: None, .. });
                 self.writes.push(write);
                 if replaced {
                     let message = in_place::said(pod, &update);
@@ -82,7 +82,11 @@ impl Reconcile<'_> {
         }
         let mut object = Value::clone(pod);
         object["metadata"]["labels"][MARK] = "true".into();
-        self.writes.push(Write::Update { key: Key::of(PODS, pod), subresource: None, object });
+        self.writes.push(WriteRequest::Update {
+            key: Key::of(PODS, pod),
+            subresource: None,
+            object,
+        });
         let message =
             format!("successfully patch pod {name} specified-delete for update(revision {update})");
         self.event("Normal", "SuccessfulUpdatePodReCreate", message);

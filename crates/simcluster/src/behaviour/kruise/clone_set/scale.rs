@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::sizes::Sizes;
 use super::{INSTANCE, Reconcile, Seen, order, pods};
-use crate::behaviour::Write;
+use crate::behaviour::WriteRequest;
 use crate::object::{self, Key, PODS};
 
 /// The Pods that go when there are too many: from each revision its own share.
@@ -71,7 +71,7 @@ impl Reconcile<'_> {
             let mut object = pods::of(self.set, from, &id, self.now);
             self.create_claims(&mut object, &id);
             let message = format!("succeed to create pod {}", object::name(&object));
-            self.writes.push(Write::Create { collection: PODS, object });
+            self.writes.push(WriteRequest::Create { collection: PODS, object });
             self.event("Normal", "SuccessfulCreate", message);
         }
     }
@@ -88,7 +88,7 @@ impl Reconcile<'_> {
             }
             let key = Key::of(PODS, seen.pod);
             let message = format!("succeed to delete pod {}", key.name);
-            self.writes.push(Write::delete(key, seen.pod));
+            self.writes.push(WriteRequest::delete(key, seen.pod));
             self.delete_claims(seen.pod);
             self.event("Normal", "SuccessfulDelete", message);
         }

@@ -14,7 +14,7 @@ use crate::behaviour::daemonset::keep::{Place, Plan};
 use crate::behaviour::daemonset::writer::{self, CONTROL, Writer};
 use crate::behaviour::daemonset::{self, BURST, status};
 use crate::behaviour::share::scaled;
-use crate::behaviour::{Behaviour, Change, Refusal, Step, View, Write, select};
+use crate::behaviour::{Behaviour, Change, Refusal, Step, View, WriteRequest, select};
 use crate::json::Value;
 use crate::object::{self, Key, NODES, Object};
 
@@ -34,7 +34,7 @@ impl Behaviour for AdvancedDaemonSets {
         writer::concerns(view, change, &ADVANCED_DAEMONSETS, in_place::matters)
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         CONTROL.refused(key, refusal)
     }
 
@@ -93,7 +93,7 @@ impl Reconcile<'_> {
             Some((object::name(pod).to_owned(), begun, write))
         };
         let stays = |pod: &&Object| !object::is_terminating(pod);
-        let steps: Vec<(String, bool, Write)> =
+        let steps: Vec<(String, bool, WriteRequest)> =
             self.writer.pods.iter().filter(stays).filter_map(step).collect();
         for (name, begun, write) in steps {
             if begun {
@@ -105,7 +105,7 @@ impl Reconcile<'_> {
     }
 
     /// The next write that updates a Pod in place, where it can be done.
-    fn in_place(&self, pod: &Object) -> Option<Write> {
+    fn in_place(&self, pod: &Object) -> Option<WriteRequest> {
         if !self.works_in_place() || !in_place::has_gate(pod) {
             return None;
         }

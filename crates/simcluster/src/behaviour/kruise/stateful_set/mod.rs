@@ -18,7 +18,7 @@ use crate::behaviour::statefulset::seen::{self, Seen};
 use crate::behaviour::statefulset::sync::{self, Act};
 use crate::behaviour::statefulset::want::Want;
 use crate::behaviour::statefulset::writer::{self, Writer};
-use crate::behaviour::{Behaviour, Change, Refusal, Step, View, Write};
+use crate::behaviour::{Behaviour, Change, Refusal, Step, View, WriteRequest};
 use crate::json::Value;
 use crate::object::{self, Key, Object};
 
@@ -35,7 +35,7 @@ impl Behaviour for AdvancedStatefulSets {
         writer::concerns(view, change, &ADVANCED_STATEFULSETS, in_place::matters)
     }
 
-    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<Write> {
+    fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         writer::refused(key, refusal)
     }
 
@@ -107,7 +107,8 @@ impl Reconcile<'_> {
             Some((*ordinal, write))
         };
         let stays = |owned: &&(i64, Object)| !object::is_terminating(&owned.1);
-        let steps: Vec<(i64, Write)> = self.owned.iter().filter(stays).filter_map(step).collect();
+        let steps: Vec<(i64, WriteRequest)> =
+            self.owned.iter().filter(stays).filter_map(step).collect();
         for (ordinal, write) in steps {
             self.written.insert(ordinal);
             self.writer.writes.push(write);
@@ -119,7 +120,7 @@ impl Reconcile<'_> {
     }
 
     /// The next write that updates a Pod in place, where it can be done.
-    fn in_place(&self, pod: &Object) -> Option<Write> {
+    fn in_place(&self, pod: &Object) -> Option<WriteRequest> {
         let policy = self.rolling()["podUpdatePolicy"].as_str().unwrap_or_default();
         if !matches!(policy, "InPlaceIfPossible" | "InPlaceOnly") {
             return None;

@@ -143,7 +143,7 @@ fn settling_at_partition_zero_cures_the_switch_trap_and_restarts_nothing() {
     lab.spec(rolling(1));
     lab.lose(&[1, 2]);
     let step = lab.once();
-    let created = step.writes.iter().filter(|w| matches!(w, Write::Create { .. })).count();
+    let created = step.writes.iter().filter(|w| matches!(w, WriteRequest::Create { .. })).count();
     assert_eq!(created, 2, "both come back at once");
     lab.run();
     assert_eq!(lab.images(), ["v2", "v3", "v3"]);
