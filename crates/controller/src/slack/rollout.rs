@@ -32,6 +32,10 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let step = step.map(|(step, _)| step).or(steps.last())?;
     let awaits_approval = canary.state == StepState::StepPaused && step.pause == Pause::Approval;
     let (state, reason) = state(status, progressing.reason, awaits_approval, key)?;
+    // A new template ends a rollback even if Pods have yet to go back.
+    if state == ReportState::RolledBack && !workload.is_at(&canary.canary_revision) {
+        return Some(Observation::Closed("The template changed during the rollback."));
+    }
     // The caches can show the next template before the status does.
     let current = workload.is_observed() && workload.is_at(&canary.canary_revision);
     if !current && !state.is_final() {

@@ -174,6 +174,22 @@ fn a_release_that_ends_early_says_how() {
 }
 
 #[test]
+fn an_interrupted_rollback_is_not_reported_as_finished() {
+    play(async |harness, services| {
+        release_one_step(harness).await;
+        // The budget keeps the updated Pod from going back.
+        let budget = json!({"metadata": {"name": "web"},
+            "spec": {"maxUnavailable": 0, "selector": {"matchLabels": {"app": "web"}}}});
+        let budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
+        request(harness, "POST", budgets, budget).await;
+        wait(10).await;
+        change(harness, SETS, statefulset("app:v1")).await;
+        change(harness, SETS, statefulset("app:v3")).await;
+        assert_channel(services, &["v1 to v2: no longer tracked", "to v3: blocked"]);
+    });
+}
+
+#[test]
 fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
     play(async |harness, services| {
         request(harness, "POST", PERCENT, by_percent("app:v1")).await;
