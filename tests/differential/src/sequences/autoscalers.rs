@@ -166,12 +166,12 @@ fn both() -> Vec<Step> {
             "target": {"type": "Utilization", "averageUtilization": percent}}}])
     };
     vec![
-        apply(&one, "alice", false, in_first(json!({"targetCPUUtilizationPercentage": 50}))),
-        apply(&two, "bob", false, in_second(json!({"metrics": processor(50)}))),
-        apply(&two, "bob", false, in_second(json!({"metrics": processor(60)}))),
-        apply(&two, "bob", true, in_second(json!({"metrics": processor(60)}))),
-        apply(&one, "alice", false, in_first(json!({"maxReplicas": 6}))),
-        apply(&one, "alice", true, in_first(json!({"maxReplicas": 6}))),
+        apply(&one, "admin", false, in_first(json!({"targetCPUUtilizationPercentage": 50}))),
+        apply(&two, "bot", false, in_second(json!({"metrics": processor(50)}))),
+        apply(&two, "bot", false, in_second(json!({"metrics": processor(60)}))),
+        apply(&two, "bot", true, in_second(json!({"metrics": processor(60)}))),
+        apply(&one, "admin", false, in_first(json!({"maxReplicas": 6}))),
+        apply(&one, "admin", true, in_first(json!({"maxReplicas": 6}))),
         merge(&two, json!({"spec": {"minReplicas": 2}})),
         merge(&one, json!({"spec": {"minReplicas": 3}})),
         merge(&one, json!({"spec": {"scaleTargetRef": {"name": "other"}}})),
