@@ -9,6 +9,9 @@ use simulation::batches::script::{Script, Start, Step};
 use simulation::batches::{play, play_script};
 use simulation::{Report, Trouble, in_virtual_time};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Faults come at this rate of each kind.
 const RATE: f64 = 0.02;
 

@@ -7,6 +7,9 @@ use simulation::bedrock::script::{Script, Start, Step};
 use simulation::bedrock::{play, play_script};
 use simulation::{Report, Trouble, in_virtual_time};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Faults come at this rate of each kind.
 const RATE: f64 = 0.02;
 

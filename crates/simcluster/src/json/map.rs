@@ -27,6 +27,14 @@ impl Map {
         self.0.binary_search_by(|(known, _)| known.as_str().cmp(key))
     }
 
+    /// Scanning a small map is faster than searching it, because most keys differ in length.
+    fn position(&self, key: &str) -> Option<usize> {
+        if self.len() > 16 {
+            return self.place(key).ok();
+        }
+        self.keys().position(|known| known.as_str() == key)
+    }
+
     /// Whether both are one in memory.
     pub(super) fn is(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
@@ -49,17 +57,17 @@ impl Map {
 
     /// Whether there is such a field.
     pub fn contains_key(&self, key: &str) -> bool {
-        self.place(key).is_ok()
+        self.position(key).is_some()
     }
 
     /// A field.
     pub fn get(&self, key: &str) -> Option<&Value> {
-        self.place(key).ok().map(|at| &self.0[at].1)
+        self.position(key).map(|at| &self.0[at].1)
     }
 
     /// A field, to change it.
     pub fn get_mut(&mut self, key: &str) -> Option<&mut Value> {
-        let at = self.place(key).ok()?;
+        let at = self.position(key)?;
         Some(&mut Arc::make_mut(&mut self.0)[at].1)
     }
 
@@ -79,7 +87,7 @@ impl Map {
 
     /// Takes a field out.
     pub fn remove(&mut self, key: &str) -> Option<Value> {
-        let at = self.place(key).ok()?;
+        let at = self.position(key)?;
         Some(Arc::make_mut(&mut self.0).remove(at).1)
     }
 

@@ -14,3 +14,6 @@ mod rules;
 mod suite;
 mod upgrade;
 mod webhooks;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
