@@ -34,6 +34,9 @@ use scenarios::{Env, Failure, Outcome, Scenario, all, longest_first};
 use serde_json::json;
 use tokio::time::Instant;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let counts = match setting("KUBECONFIG") {
         None => {
