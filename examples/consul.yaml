@@ -1,4 +1,4 @@
-# A rollout that waits for Consul and reports its result. See docs/consul.md and docs/callback.md.
+# A rollout that waits for Consul and reports its result. See docs/guides/consul.md and docs/guides/callback.md.
 apiVersion: bedrock.operator.slack.com/v1
 kind: StatefulsetRollout
 metadata:

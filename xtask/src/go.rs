@@ -96,7 +96,7 @@ pub(crate) fn own_tests(run: &Run) -> anyhow::Result<()> {
     count(run, captured(go_test().args(LIGHT))?)
 }
 
-/// The stage 'facts': checks `docs/kubernetes-facts.md`, and the behaviour that the scenarios rely on.
+/// The stage 'facts': checks `docs/contributing/kubernetes-facts.md`, and the behaviour that the scenarios rely on.
 pub(crate) fn facts(run: &Run) -> anyhow::Result<()> {
     run.require_go()?;
     run::with_directory("facts", |directory| {

@@ -24,7 +24,7 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask TASK
   test [--skip STAGE] [--only STAGE] [--faults] [--all]
-                       run every check (docs/testing.md lists the stages); --skip and --only take the start
+                       run every check (docs/contributing/testing.md lists the stages); --skip and --only take the start
                        of a stage's name and can be repeated; --faults plays all faults; --all also runs the
                        slow tests, the static image, the oldest Kubernetes, and `differential` even if nothing changed
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md

@@ -12,15 +12,28 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
+/// The pages at any depth below a directory.
+fn pages(directory: &Path) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(directory).expect("a directory of pages") {
+        let path = entry.expect("an entry").path();
+        if path.is_dir() {
+            found.extend(pages(&path));
+        } else if path.extension().is_some_and(|extension| extension == "md") {
+            found.push(path);
+        }
+    }
+    found
+}
+
 #[test]
-fn the_index_leads_to_every_page() {
-    let index = fs::read_to_string(root().join("docs/README.md")).expect("the index");
+fn the_index_links_to_every_page() {
+    let docs = root().join("docs");
+    let index = fs::read_to_string(docs.join("README.md")).expect("the index");
     let mut missing = Vec::new();
-    for entry in fs::read_dir(root().join("docs")).expect("the pages") {
-        let entry = entry.expect("an entry");
-        let name = entry.file_name().to_string_lossy().into_owned();
-        let written = entry.metadata().is_ok_and(|file| file.is_file() && file.len() > 0);
-        if written && name != "README.md" && !index.contains(&format!("]({name})")) {
+    for page in pages(&docs) {
+        let name = page.strip_prefix(&docs).expect("below docs").display().to_string();
+        if name != "README.md" && !index.contains(&format!("]({name})")) {
             missing.push(name);
         }
     }
@@ -69,8 +82,8 @@ fn untold(page: &str, kinds: &[&str], at_least: usize) -> Vec<String> {
 #[test]
 fn every_field_of_the_resources_is_in_the_docs() {
     let none = Vec::<String>::new();
-    assert_eq!(untold("statefulsetrollout.md", &["StatefulsetRollout"], 50), none);
-    assert_eq!(untold("rollout.md", &["Rollout", "BatchRelease"], 100), none);
+    assert_eq!(untold("reference/statefulsetrollout.md", &["StatefulsetRollout"], 50), none);
+    assert_eq!(untold("reference/rollout.md", &["Rollout", "BatchRelease"], 100), none);
 }
 
 #[test]

@@ -227,7 +227,7 @@ mod tests {
             let lines = text.lines().filter_map(|line| line.strip_prefix(prefix));
             lines.filter_map(|line| line.split(['{', '`', ' ']).next()).map(Into::into).collect()
         };
-        let docs = include_str!("../../../docs/operations.md");
+        let docs = include_str!("../../../docs/operate/monitoring.md");
         assert_eq!(names(docs, "| `sluice_"), names(&served, "sluice_"));
     }
 }

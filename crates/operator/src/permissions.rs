@@ -363,7 +363,7 @@ mod tests {
 
     #[test]
     fn every_rule_has_a_line_in_the_docs() {
-        let docs = include_str!("../../../docs/install.md");
+        let docs = include_str!("../../../docs/install/helm.md");
         for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let resource = match rule.group {
                 "" => rule.resource.to_owned(),
@@ -371,7 +371,7 @@ mod tests {
             };
             let name = rule.name.map(|name| format!(" `{name}`")).unwrap_or_default();
             let row = format!("| {resource}{name} | {} | {} |", rule.verbs.join(", "), rule.why);
-            assert!(docs.contains(&row), "docs/install.md has no line {row}");
+            assert!(docs.contains(&row), "docs/install/helm.md has no line {row}");
         }
     }
 

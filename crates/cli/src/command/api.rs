@@ -267,7 +267,7 @@ mod tests {
     use super::*;
     use crate::testing::flags;
 
-    const MANUAL: &str = include_str!("../../../../docs/release-server.md");
+    const MANUAL: &str = include_str!("../../../../docs/releases/server.md");
 
     fn documented_settings() -> SettingsFile {
         let blocks = MANUAL.split("```").filter_map(|block| block.strip_prefix("yaml\n"));

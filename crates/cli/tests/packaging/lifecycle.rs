@@ -76,13 +76,13 @@ fn a_release_survives_upgrade_uninstall_and_migration_in_both_directions() {
     let Some(mut cluster) = Cluster::start() else { return };
     cluster.shell.env.insert("KRUISE_CHART", format!("{FIXTURES}/kruise-rollout"));
     let shell = &cluster.shell;
-    shell.follow("install", "With Helm");
+    shell.follow("install/helm", "With Helm");
     begin_release(shell);
     let identity = || shell.run("kubectl get rollout web -o jsonpath={.metadata.uid}");
     let (rollout, canary) = (identity(), updated(shell));
     assert_eq!(canary.len(), 1);
     shell.eventually("curl -sS $METRICS/metrics | grep 'sluice_steps_awaiting_approval 1'");
-    shell.follow("install", "Upgrading");
+    shell.follow("install/helm", "Upgrading");
 
     shell.run("helm uninstall sluice -n sluice-system");
     shell.eventually(NO_WEBHOOKS);
@@ -98,7 +98,7 @@ spec: {holderIdentity: manager, leaseDurationSeconds: 15, renewTime: '$(date -u 
 EOF
 sleep 2; done";
     let manager = Process(shell.command(renew).spawn().unwrap());
-    shell.follow_twice("migration", "Switching the manager");
+    shell.follow_twice("install/migration", "Switching the manager");
     operator_leads(shell);
     shell.eventually("kubectl get rollout web -o yaml | grep OtherManager");
     assert!(shell.try_run("helm uninstall kruise-rollout").unwrap_err().contains("not found"));
@@ -111,7 +111,7 @@ sleep 2; done";
 
     shell.run("sluice abort rollout/web");
     shell.eventually("sluice install --uninstall-plan");
-    shell.follow("migration", "Switching back");
+    shell.follow("install/migration", "Switching back");
     assert_eq!(identity(), rollout);
 }
 
@@ -126,25 +126,25 @@ fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
     );
     begin_release(shell);
     let canary = updated(shell);
-    shell.follow_twice("install", "From manifests to Helm");
+    shell.follow_twice("install/helm", "From manifests to Helm");
     operator_leads(shell);
     assert_eq!(updated(shell), canary);
     shell.run("kubectl get crd rollouts.rollouts.kruise.io -o jsonpath={.spec} | grep notices");
     approve_first_step(shell);
     shell.run("sluice approve rollout/web");
     shell.eventually("sluice install --uninstall-plan");
-    shell.follow("install", "Uninstalling");
+    shell.follow("install/helm", "Uninstalling");
     shell.eventually(NO_WEBHOOKS);
 
-    shell.follow_twice("install", "Without Helm");
+    shell.follow_twice("install/helm", "Without Helm");
     operator_leads(shell);
     follow_uninstall_plan(shell);
-    shell.follow("install", "Without Helm");
+    shell.follow("install/helm", "Without Helm");
     operator_leads(shell);
-    shell.follow_twice("install", "Removing the manifests");
+    shell.follow_twice("install/helm", "Removing the manifests");
     shell.run(NAMESPACE_STAYS);
     shell.run("kubectl create namespace shop");
-    shell.follow_twice("install", "One namespace, without an administrator");
+    shell.follow_twice("install/helm", "One namespace, without an administrator");
     operator_leads(shell);
 }
 
@@ -154,7 +154,7 @@ const USES_MIN_READY: &str = "kubectl get deployment web -o yaml | grep original
 fn the_published_patch_turns_the_gate_on() {
     let Some(cluster) = Cluster::start() else { return };
     let shell = &cluster.shell;
-    shell.follow_twice("install", "Under the names of OpenKruise Rollouts");
+    shell.follow_twice("install/helm", "Under the names of OpenKruise Rollouts");
     begin_release(shell);
     shell.run(USES_MIN_READY);
 }
@@ -169,10 +169,10 @@ fn gates_integrations_and_the_release_api_work_under_the_charts_roles() {
     env.insert("SLUICE_SERVER", format!("http://{}", env["API"]));
     let shell = &cluster.shell;
     for heading in ["With Helm", "Feature gates", "Slack and Consul", "The release API"] {
-        shell.follow_twice("install", heading);
+        shell.follow_twice("install/helm", heading);
     }
     // The first command keeps what the later ones have set.
-    shell.follow("install", "With Helm");
+    shell.follow("install/helm", "With Helm");
     begin_release(shell);
     shell.run(USES_MIN_READY);
 
@@ -244,9 +244,9 @@ fn the_crds_can_be_applied_again_under_an_operator_outside_the_cluster() {
     // The operator moves into the cluster. kubectl and Helm can then both apply the CRDs.
     drop(operator);
     shell.run("kubectl create namespace sluice-system");
-    shell.follow("install", "From manifests to Helm");
+    shell.follow("install/helm", "From manifests to Helm");
     shell.run("sluice crds | kubectl apply --server-side --force-conflicts -f -");
-    shell.follow("install", "Upgrading");
+    shell.follow("install/helm", "Upgrading");
 }
 
 #[test]
@@ -262,8 +262,8 @@ fn the_program_and_the_image_are_built_as_documented() {
     shell.env.insert("REGISTRY", free_address());
     let serve = "exec crane registry serve --address $REGISTRY 2>/dev/null";
     let _registry = Process(shell.command(serve).spawn().unwrap());
-    shell.follow_twice("install", "The program");
+    shell.follow_twice("install/helm", "The program");
     shell.run("cd $WORK; kubectl sluice demo --once");
-    shell.follow("install", "The image");
+    shell.follow("install/helm", "The image");
     shell.run("mkdir $WORK/image; cd $WORK/image; crane export $REGISTRY/sluice:0.1.0 | tar x; ./sluice demo --once");
 }

@@ -19,7 +19,7 @@ fn every_alert_has_a_passing_test() {
 fn every_panel_shows_data_and_only_registered_metrics_are_used() {
     let Some(shell) = Shell::with("promtool") else { return };
     // A test in `controller` compares this table with the registry.
-    let table = shell.run("grep -oP '^[|] `\\Ksluice_\\w+' docs/operations.md");
+    let table = shell.run("grep -oP '^[|] `\\Ksluice_\\w+' docs/operate/monitoring.md");
     let series: Vec<&str> = table.lines().collect();
     for name in shell.run(&format!("grep -o 'sluice_[a-z_]*' {DIRECTORY}/alerts.yaml")).lines() {
         assert!(series.contains(&name), "{name} is not served");

@@ -149,7 +149,7 @@ fn with_client_side_helm(app: &App<'_>) {
 fn helm_and_kubectl_upgrade_and_roll_back_without_force() {
     let Some(cluster) = Cluster::start() else { return };
     let shell = &cluster.shell;
-    shell.follow("install", "With Helm");
+    shell.follow("install/helm", "With Helm");
     operator_leads(shell);
     let all = ["Deployment", "StatefulSet", "DaemonSet", "StatefulsetRollout"];
     let both = ["Deployment", "StatefulsetRollout"];
@@ -158,7 +158,7 @@ fn helm_and_kubectl_upgrade_and_roll_back_without_force() {
         for_each(shell, "kubectl", &both, with_kubectl);
         for_each(shell, "client", &both, with_client_side_helm);
     });
-    shell.follow("install", "Feature gates");
+    shell.follow("install/helm", "Feature gates");
     operator_leads(shell);
     for_each(shell, "min-ready", &["Deployment"], with_server_side_apply);
 }

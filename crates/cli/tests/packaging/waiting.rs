@@ -35,7 +35,10 @@ impl Release {
 
     /// Runs a section of the page.
     fn follow(&self, heading: &str, tag: &str, timeout: &str) -> Result<String, String> {
-        self.0.try_run(&format!("TAG={tag} TIMEOUT={timeout}\n{}", commands("gitops", heading)))
+        self.0.try_run(&format!(
+            "TAG={tag} TIMEOUT={timeout}\n{}",
+            commands("guides/gitops", heading)
+        ))
     }
 
     fn upgrade(&self, tag: &str, timeout: &str) -> Result<String, String> {
@@ -143,7 +146,7 @@ fn helm_waits_as_the_gitops_page_says() {
     let Some(cluster) = Cluster::start() else { return };
     let shell = &cluster.shell;
     let _kruise = start_kruise(shell);
-    shell.follow("install", "With Helm");
+    shell.follow("install/helm", "With Helm");
     operator_leads(shell);
     new_rollouts_have_a_default_status(shell);
     let waits: fn(&Release) = Release::helm_fails_at_the_deadline;
@@ -163,7 +166,7 @@ fn helm_waits_as_the_gitops_page_says() {
         }
     });
 
-    shell.follow("install", "Feature gates");
+    shell.follow("install/helm", "Feature gates");
     operator_leads(shell);
     Release::install(shell, "min-ready", "apps/v1", "Deployment").only_the_pipeline_works();
 }

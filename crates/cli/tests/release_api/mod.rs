@@ -79,7 +79,7 @@ async fn the_curl_session_of_the_manual_runs_as_written() {
         return eprintln!("skipped: curl or jq is missing");
     }
     let _running = stack.start("").await;
-    let manual = include_str!("../../../../docs/release-api.md");
+    let manual = include_str!("../../../../docs/releases/api.md");
     let blocks =
         |kind| String::from_iter(manual.split("```").filter_map(|it| it.strip_prefix(kind)));
     let mut shell = stack.program("sh");

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::*;
 
 const SERVICE: &str = "bedrock-tester-sts";
-const MANUAL: &str = include_str!("../../../../docs/bedrock-yaml.md");
+const MANUAL: &str = include_str!("../../../../docs/releases/bedrock-yaml.md");
 
 fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Objects, RenderError> {
     let image = "account-id.dkr.ecr.us-east-1.amazonaws.com/bedrock-tester@sha256:SHA";

@@ -98,7 +98,7 @@ impl RolloutView {
 /// Why a rollout is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Blocked {
-    /// A reason code; see `docs/operations.md`.
+    /// A reason code; see `docs/operate/monitoring.md`.
     pub reason: String,
     pub message: String,
 }

@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// What docs/kubernetes-facts.md says, replayed. Each claim makes its own objects; the name of a claim's
+// What docs/contributing/kubernetes-facts.md says, replayed. Each claim makes its own objects; the name of a claim's
 // test is the one that the page gives.
 
 const factSet = `

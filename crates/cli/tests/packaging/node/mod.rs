@@ -52,7 +52,7 @@ fn install(shell: &Shell) {
         for archive in "$images"/*; do $SLUICE_NODE_IMPORT "$archive"; done"#,
         env!("CARGO_PKG_VERSION")
     ));
-    shell.follow("install", "With Helm");
+    shell.follow("install/helm", "With Helm");
     // A cluster that outlives the test still has the workloads of the last run, and its operator.
     shell.run(&format!(
         "kubectl delete namespace {NAMESPACE} --ignore-not-found --timeout=3m

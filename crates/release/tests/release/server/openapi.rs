@@ -126,7 +126,7 @@ async fn generated_requests_get_documented_responses_and_no_server_error() {
 
 #[tokio::test]
 async fn every_operation_is_in_the_manual_and_as_protected_as_it_says() {
-    let manual = include_str!("../../../../../docs/release-api.md");
+    let manual = include_str!("../../../../../docs/releases/api.md");
     let api = TestApi::start().await;
     for (method, path, operation) in operations(&api.document) {
         assert!(manual.contains(&format!("`{method} {path}`")), "{method} {path}");

@@ -2,7 +2,7 @@
 {{- $api := .Values.api }}
 {{- $postgres := $api.postgres.existingSecret }}
 {{- if not $api.settings.access }}
-{{- fail "api.settings.access is not set, so nobody could sign in: add tokens or issuers, as in docs/install.md" }}
+{{- fail "api.settings.access is not set, so nobody could sign in: add tokens or issuers, as in docs/install/helm.md" }}
 {{- end }}
 {{- if and (gt (int $api.replicaCount) 1) (not $postgres) }}
 {{- fail "api.replicaCount is above 1, but SQLite takes one replica: set api.postgres.existingSecret" }}

@@ -1,4 +1,4 @@
-//! The Lua and CEL of `docs/gitops.md`, against the statuses that the operator writes.
+//! The Lua and CEL of `docs/guides/gitops.md`, against the statuses that the operator writes.
 
 mod tools;
 

@@ -1,4 +1,4 @@
-//! Evaluates the scripts of `docs/gitops.md` by the rules of Argo CD and Flux.
+//! Evaluates the scripts of `docs/guides/gitops.md` by the rules of Argo CD and Flux.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -36,7 +36,7 @@ impl Page {
             eprintln!("skipped: {LUA} is not on PATH");
             return None;
         }
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/gitops.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/gitops.md");
         let text = std::fs::read_to_string(path).unwrap();
         let blocks = text.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
         let blocks = blocks.filter(|block| !block.contains("{{"));
