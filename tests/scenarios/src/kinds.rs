@@ -14,7 +14,7 @@ pub struct Facts {
     pub kind: Kind,
     /// As manifests call it.
     pub name: &'static str,
-    /// As `docs/release-rules.md` calls it.
+    /// As `release-rules.md` calls it.
     pub letter: &'static str,
     /// Whether it has `replicas`, and not a Pod for each Node.
     pub replicas: bool,

@@ -1,4 +1,4 @@
-//! Parses `docs/release-rules.md`: the rules, the tests cited for them, and the kinds covered.
+//! Parses `release-rules.md`: the rules, the tests cited for them, and the kinds covered.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ pub(crate) fn letters() -> Vec<&'static str> {
 
 /// All rows of the page.
 pub(crate) fn rules() -> Vec<Rule> {
-    let page = include_str!("../../../../docs/release-rules.md");
+    let page = include_str!("../../release-rules.md");
     let rows = page.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| ---"));
     let rules = rows.filter(|line| !line.contains("| shown by |"));
     rules.map(rule).collect()

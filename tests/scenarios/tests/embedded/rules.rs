@@ -1,4 +1,4 @@
-//! `docs/release-rules.md` leaves no rule, fault or kind out, and names no test that is not there.
+//! `release-rules.md` leaves no rule, fault or kind out, and names no test that is not there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -109,7 +109,7 @@ fn noted(harness: &Harness, made: &Arc<Mutex<BTreeSet<String>>>) -> axum::Router
     }))
 }
 
-/// `docs/release-rules.md` says on which kinds a scenario shows something.
+/// `release-rules.md` says on which kinds a scenario shows something.
 fn plays_what_is_said_of_it(name: &str, made: &BTreeSet<String>) {
     for rule in page::rules() {
         let said = rule.shown.iter().filter(|shown| shown.place.is_none() && shown.name == name);
