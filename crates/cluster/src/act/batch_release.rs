@@ -53,7 +53,7 @@ pub async fn act(
         Action::AddFinalizer => writer.finalizers(true).await,
         Action::RemoveFinalizer => writer.finalizers(false).await,
         Action::Take { keep, held } => writer.take(*keep, *held).await,
-        Action::Release { restore } => writer.release(*restore).await,
+        Action::HandBack { restore } => writer.hand_back(*restore).await,
         Action::Move(PodAction::SetStrategy { strategy } | PodAction::Apply { strategy }) => {
             writer.strategy(*strategy, None).await;
         }
@@ -122,9 +122,10 @@ impl Writer<'_> {
         self.patch(&object(live), patch).await;
     }
 
-    async fn release(&mut self, restore: Option<Original>) {
+    async fn hand_back(&mut self, restore: Option<Original>) {
         let Some(live) = &self.observed.workload else { return };
-        let patch = live.workload.kind.adapter(&live.object).patcher.release(&live.object, restore);
+        let patch =
+            live.workload.kind.adapter(&live.object).patcher.hand_back(&live.object, restore);
         self.patch(&object(live), patch).await;
     }
 

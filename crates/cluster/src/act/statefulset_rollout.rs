@@ -72,7 +72,7 @@ pub async fn roll_back(
 ///
 /// # Errors
 /// The rollout cannot be patched.
-pub async fn forget_rollback(
+pub async fn clear_rollback(
     api_client: &ApiClient,
     observed: &Observed,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
@@ -80,7 +80,7 @@ pub async fn forget_rollback(
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
     let object = Object::of(&subject, &observed.uid.0, &observed.resource_version);
     let mut work = ActionRun::new(api_client, subject, proceed);
-    work.patch(&object, rollback::forget()).await?;
+    work.patch(&object, rollback::clear()).await?;
     Ok(work.report.unseen)
 }
 

@@ -50,7 +50,7 @@ pub fn statefulset_rollout(live: &Value, set: &Value, to: Target<'_>) -> Value {
 }
 
 /// The merge patch that removes from a StatefulsetRollout what [`statefulset_rollout`] has noted.
-pub(crate) fn forget() -> Value {
+pub(crate) fn clear() -> Value {
     json!({"metadata": {"annotations": {ROLLBACK_ANNOTATION: null, RESTORED_FIELDS: null}}})
 }
 

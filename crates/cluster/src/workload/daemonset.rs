@@ -89,7 +89,7 @@ impl Patcher for DaemonSets {
         draft.patch()
     }
 
-    fn release(&self, live: &Value, restore: Option<Original>) -> Value {
+    fn hand_back(&self, live: &Value, restore: Option<Original>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, Value::Null);
         let Some(Original::Strategy(own)) = restore else { return draft.patch() };

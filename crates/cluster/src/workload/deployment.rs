@@ -179,7 +179,7 @@ impl Patcher for Deployments {
         draft.patch()
     }
 
-    fn release(&self, live: &Value, restore: Option<Original>) -> Value {
+    fn hand_back(&self, live: &Value, restore: Option<Original>) -> Value {
         let mut draft = Draft::default();
         draft.annotate(CONTROL_INFO, Value::Null);
         let Some(Original::Rolling(own)) = restore else { return draft.patch() };

@@ -15,7 +15,7 @@ pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freez
     let patcher = kind.adapter(object).patcher;
     let mut patch = json!({});
     if let Some(restore) = restore.filter(|_| !freeze) {
-        patch = patcher.release(object, Some(restore));
+        patch = patcher.hand_back(object, Some(restore));
     }
     let extra = match freeze {
         true => ExtraMetadata { annotations: &[], labels: &[] },

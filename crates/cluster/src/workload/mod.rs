@@ -213,7 +213,7 @@ pub(crate) trait Patcher: Sync {
     fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value;
 
     /// Hands the workload back. Without `restore` it stays held, under nobody's control.
-    fn release(&self, live: &Value, restore: Option<Original>) -> Value;
+    fn hand_back(&self, live: &Value, restore: Option<Original>) -> Value;
 
     /// Changes only the strategy; `None` if this adapter does not move Pods that way. `percent` gives the
     /// partition as a percentage, so that it keeps its share when the workload is scaled.

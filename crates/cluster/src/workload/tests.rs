@@ -277,7 +277,10 @@ fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own()
         assert_eq!(own_of(&held), Some(own));
         let back = with(
             &held,
-            Kind::StatefulSet.adapter(&held).patcher.release(&held, Some(Original::Strategy(own))),
+            Kind::StatefulSet
+                .adapter(&held)
+                .patcher
+                .hand_back(&held, Some(Original::Strategy(own))),
         );
         assert_eq!(back["spec"]["updateStrategy"]["rollingUpdate"]["partition"], 0);
         // Nor by a change on top of it.

@@ -66,7 +66,7 @@ pub(super) async fn reconcile(
     let gauges = Some(Gauges::of_rollout(&observed.world.rollout, &decision.status));
     let mut wake = earlier(decision.wake, kruise_manager.map(|running| running.until));
     wake = earlier(wake, contested_until);
-    let events: Vec<_> = decision.told.into_iter().map(to_event).collect();
+    let events: Vec<_> = decision.notices.into_iter().map(to_event).collect();
     let receipt = observed.slack.as_ref().is_some_and(|it| !it.stored);
     let change = if receipt || any_new(&events, stored, now) {
         Change::State
@@ -130,7 +130,7 @@ async fn perform(
     if let Some(until) = repeats.until(&write, clock.now()) {
         return earlier(wake, Some(until));
     }
-    if *action == Action::Forget {
+    if *action == Action::RemoveFinalizer {
         state.notices.flush().await;
     }
     let report = carry_out(reconciler, subject, observed, action).await;
@@ -138,7 +138,7 @@ async fn perform(
     let conflict = report.failed.as_ref().is_some_and(cluster::Error::is_conflict);
     let counts = match action {
         Action::Label => report.failed.is_none() && report.stopped.is_none(),
-        Action::Hold | Action::MarkHash => !conflict,
+        Action::Hold | Action::UpdatePlanHash => !conflict,
         _ => false,
     };
     if counts {

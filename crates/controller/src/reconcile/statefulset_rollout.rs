@@ -1,6 +1,6 @@
 //! Reconciles a `StatefulsetRollout`.
 
-use cluster::act::statefulset_rollout::{act, forget_rollback, roll_back};
+use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Event, Front, Key, Proceed, Subject, status};
 use engine::action::Action;
@@ -88,9 +88,9 @@ pub(super) async fn reconcile(
         let retry = checkpoint::store(reconciler, &subject, version, checkpoint, &mut state).await;
         wake = earlier(wake, retry);
     }
-    if decision.forget_rollback {
+    if decision.clear_rollback {
         let proceed = || may_proceed(reconciler, &subject, &observed);
-        match forget_rollback(&reconciler.api_client, &observed, &proceed).await {
+        match clear_rollback(&reconciler.api_client, &observed, &proceed).await {
             Ok(written) => state.unseen.add(&written),
             Err(error) => {
                 wake = earlier(wake, action_failed(reconciler, &subject, &error, &mut state));

@@ -208,11 +208,13 @@ impl Led {
         self.wake = decision.wake;
         match decision.action {
             None => {}
-            Some(Action::Adopt) => {
+            Some(Action::AddFinalizer) => {
                 self.rollout.finalizer = true;
                 self.rollout.marked_hash = Some(self.rollout.hash.clone());
             }
-            Some(Action::MarkHash) => self.rollout.marked_hash = Some(self.rollout.hash.clone()),
+            Some(Action::UpdatePlanHash) => {
+                self.rollout.marked_hash = Some(self.rollout.hash.clone());
+            }
             Some(Action::Label) => self.labelled = true,
             Some(Action::Create(plan)) => {
                 self.cluster.begin();
@@ -227,7 +229,7 @@ impl Led {
                 assert_eq!(uid, self.cluster.release.uid);
                 self.cluster.release.deleted = true;
             }
-            Some(Action::Release { freeze }) => {
+            Some(Action::HandBack { freeze }) => {
                 assert!(!freeze, "no gate asks for it");
                 if is_held(&self.cluster.body) {
                     let own = original(&self.cluster.body);

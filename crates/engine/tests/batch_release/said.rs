@@ -46,7 +46,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
             };
             format!("take {held}{keep}")
         }
-        Some(Action::Release { restore }) => {
+        Some(Action::HandBack { restore }) => {
             format!("release to {}", restore.map_or("what it is".into(), original))
         }
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),

@@ -2,7 +2,9 @@
 
 use engine::front::rollout::{ConditionKind, Phase, Reason, Status, World, decide};
 
-use crate::fixture::{changed, check, healthy, now, on_release, set, told, upgrading, waiting};
+use crate::fixture::{
+    changed, check, healthy, notice_reasons, now, on_release, set, upgrading, waiting,
+};
 
 #[track_caller]
 fn blocked(mut world: World, reason: Reason, words: &str) {
@@ -12,12 +14,12 @@ fn blocked(mut world: World, reason: Reason, words: &str) {
     assert!(decision.status.message.contains(words), "{}", decision.status.message);
     let said = decision.status.condition(ConditionKind::Blocked).expect("it is said");
     assert_eq!((said.holds, said.reason), (true, reason));
-    assert_eq!(decision.told.len(), 1);
-    assert!(decision.told[0].warning);
+    assert_eq!(decision.notices.len(), 1);
+    assert!(decision.notices[0].warning);
     // Once.
     world.status = decision.status;
     let again = engine::front::rollout::decide(&world, crate::fixture::now());
-    assert_eq!((again.status, again.told), (world.status, Vec::new()));
+    assert_eq!((again.status, again.notices), (world.status, Vec::new()));
 }
 
 #[test]
@@ -87,7 +89,7 @@ fn a_rollout_that_is_born_blocked_stands_at_its_beginning_and_can_go() {
     world.status = Status::default();
     world.rollout.not_served = Some("canary style is not served".to_owned());
     let decision = check(&world, "Initial: -");
-    assert_eq!(told(&decision), ["NotServed"]);
+    assert_eq!(notice_reasons(&decision), ["NotServed"]);
     world.status = decision.status;
     world.rollout.deleted = true;
     check(&world, "Terminating: forget");
@@ -124,9 +126,9 @@ fn while_the_originals_manager_runs_nothing_is_done_and_it_is_said() {
         let same =
             Status { conditions: world.status.conditions.clone(), ..decision.status.clone() };
         assert_eq!(same, world.status, "all else is the other's");
-        assert_eq!(decision.told.len(), 1);
+        assert_eq!(decision.notices.len(), 1);
         world.status = decision.status;
-        assert!(decide(&world, now()).told.is_empty(), "it is said once");
+        assert!(decide(&world, now()).notices.is_empty(), "it is said once");
         world.other_manager = None;
         let after = decide(&world, now());
         assert_eq!(after.status.condition(ConditionKind::Blocked), None);
@@ -150,10 +152,10 @@ fn what_holds_the_pods_of_a_step_is_said_by_the_rollout_as_its_batch_release_say
     let stands = "Rollout is in step(1/3), and upgrade workload to new version";
     let both = format!("{stands}; PodDisruptionBudget shop/web never allows");
     assert_eq!(decision.status.message, both);
-    assert_eq!(told(&decision), ["BudgetNeverAllows"]);
+    assert_eq!(notice_reasons(&decision), ["BudgetNeverAllows"]);
     world.status = decision.status;
     let again = decide(&world, now());
-    assert_eq!((again.status, again.told), (world.status.clone(), Vec::new()), "once");
+    assert_eq!((again.status, again.notices), (world.status.clone(), Vec::new()), "once");
     on_release(&mut world, |release| release.held = None);
     let mended = decide(&world, now());
     assert_eq!(mended.status.condition(ConditionKind::Blocked), None);
@@ -164,7 +166,7 @@ fn what_holds_the_pods_of_a_step_is_said_by_the_rollout_as_its_batch_release_say
 fn what_passes_by_itself_is_said_and_no_event_is_made_of_it() {
     let decision = decide(&held(Reason::BudgetExhausted, "no room"), now());
     let said = decision.status.condition(ConditionKind::Blocked).expect("it is said");
-    assert_eq!((said.reason, told(&decision)), (Reason::BudgetExhausted, Vec::new()));
+    assert_eq!((said.reason, notice_reasons(&decision)), (Reason::BudgetExhausted, Vec::new()));
 }
 
 #[test]

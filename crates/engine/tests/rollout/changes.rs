@@ -4,7 +4,7 @@ use engine::front::rollout::{ConditionKind, Reason, StepState, World};
 use engine::quantity::IntOrPercent::{self, Int, Percent};
 
 use crate::fixture::{
-    ago, canary, check, condition, on_release, set, steps, told, upgrading, waiting,
+    ago, canary, check, condition, notice_reasons, on_release, set, steps, upgrading, waiting,
 };
 
 /// The template is back at v1.
@@ -49,7 +49,7 @@ fn a_roll_back_cancels_at_once_in_every_state() {
         let decision = check(&world, &expect);
         let message = "The workload has been rolled back and the rollout process will be canceled";
         assert_eq!(decision.status.message, message);
-        assert_eq!(told(&decision), ["Progressing"]);
+        assert_eq!(notice_reasons(&decision), ["Progressing"]);
         let release = decision.status.canary.unwrap();
         assert_eq!(release.canary_revision, "v1");
         assert_eq!(release.observed_rollout_id, "rollback-v1");
@@ -125,7 +125,7 @@ fn another_change_begins_again_on_top() {
     check(&world, "Progressing InRolling 2>3 StepPaused: -");
     world.release = None;
     let decision = check(&world, "Progressing Initializing 1>2 BeforeStepUpgrade: -");
-    assert_eq!(told(&decision), ["Progressing"]);
+    assert_eq!(notice_reasons(&decision), ["Progressing"]);
     let release = decision.status.canary.as_ref().unwrap();
     assert_eq!((release.stable_revision.as_str(), release.canary_revision.as_str()), ("v1", "v3"));
     assert_eq!((release.canary_replicas, release.message.as_str()), (0, ""));

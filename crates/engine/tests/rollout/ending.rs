@@ -5,7 +5,7 @@ use engine::front::rollout::{
 };
 
 use crate::fixture::{
-    canary, changed, check, condition, healthy, on_release, set, told, upgrading, waiting,
+    canary, changed, check, condition, healthy, notice_reasons, on_release, set, upgrading, waiting,
 };
 
 /// All steps are done.
@@ -84,7 +84,7 @@ fn completed_is_said_when_every_pod_runs_what_was_released() {
     check(&world, "Progressing Finalising 3>-1 Completed END: -");
     set(&mut world, |workload| (workload.updated, workload.old) = (5, 0));
     let decision = check(&world, "Healthy Completed 3>-1 Completed END: -");
-    assert_eq!(told(&decision), ["Completed"]);
+    assert_eq!(notice_reasons(&decision), ["Completed"]);
 }
 
 #[test]
@@ -111,8 +111,8 @@ fn disabled_half_way_the_workload_goes_on_by_itself() {
     for mut world in [waiting(1), upgrading(2)] {
         world.rollout.disabled = true;
         let decision = engine::front::rollout::decide(&world, crate::fixture::now());
-        assert_eq!(told(&decision), ["WorkloadReleased", "Disabling"]);
-        assert!(decision.told[0].text.contains("its own controller updates them"));
+        assert_eq!(notice_reasons(&decision), ["WorkloadReleased", "Disabling"]);
+        assert!(decision.notices[0].text.contains("its own controller updates them"));
         assert_eq!(decision.status.message, "Disabling rollout, release resources");
         let order = ["promote WaitResume", "delete-release", "release"];
         assert_eq!(writes(&mut world, "Disabling"), order);
@@ -161,9 +161,11 @@ fn deleted_or_disabled_before_the_first_step_nothing_stays_held() {
     world.rollout.deleted = true;
     let end = "ReleaseWorkloadControl: release";
     let decision = check(&world, &format!("Terminating 3>-1 Completed {end}"));
-    assert_eq!(told(&decision), ["WorkloadReleased"]);
+    assert_eq!(notice_reasons(&decision), ["WorkloadReleased"]);
     world.status = decision.status;
-    assert!(told(&check(&world, &format!("Terminating 3>-1 Completed {end}"))).is_empty());
+    assert!(
+        notice_reasons(&check(&world, &format!("Terminating 3>-1 Completed {end}"))).is_empty()
+    );
     let mut world = changed();
     world.rollout.disabled = true;
     check(&world, &format!("Disabling 3>-1 Completed {end}"));
@@ -189,7 +191,7 @@ fn the_gate_freezes_what_a_deleted_rollout_leaves_and_nothing_else() {
     let mut world = waiting(1);
     (world.settings, world.rollout.deleted) = (gate, true);
     let decision = engine::front::rollout::decide(&world, crate::fixture::now());
-    assert!(decision.told[0].text.ends_with("it is left held"));
+    assert!(decision.notices[0].text.ends_with("it is left held"));
     let order = ["promote Immediate", "delete-release", "release frozen", "forget"];
     assert_eq!(writes(&mut world, "Terminating"), order);
     for mut world in [done(), {

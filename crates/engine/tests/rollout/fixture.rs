@@ -257,7 +257,7 @@ pub(crate) fn say_action(action: Option<&Action>) -> String {
         Some(Action::Update(plan)) => format!("update {}", say_plan(plan)),
         Some(Action::Promote(Policy::WaitResume)) => "promote WaitResume".to_owned(),
         Some(Action::Promote(Policy::Immediate)) => "promote Immediate".to_owned(),
-        Some(Action::Release { freeze: true }) => "release frozen".to_owned(),
+        Some(Action::HandBack { freeze: true }) => "release frozen".to_owned(),
         Some(other) => other.name().to_owned(),
     }
 }
@@ -300,8 +300,8 @@ fn settled(world: &World, decision: &Decision) {
 }
 
 /// The reasons of the Events.
-pub(crate) fn told(decision: &Decision) -> Vec<String> {
-    decision.told.iter().map(|notice| notice.reason.clone()).collect()
+pub(crate) fn notice_reasons(decision: &Decision) -> Vec<String> {
+    decision.notices.iter().map(|notice| notice.reason.clone()).collect()
 }
 
 fn history(attempted: &str) -> engine::history::ReleaseHistory {

@@ -15,10 +15,10 @@ pub(crate) fn judge(cluster: &Cluster, world: &World, decision: &Decision) {
             let before = release.and_then(|it| it.plan.partition).unwrap_or(0);
             allowed(cluster, world, plan, before);
         }
-        Some(Action::Promote(_) | Action::Release { .. }) => {
+        Some(Action::Promote(_) | Action::HandBack { .. }) => {
             assert!(ends(decision), "let go in mid-release: {decision:#?}");
         }
-        Some(Action::Forget) => {
+        Some(Action::RemoveFinalizer) => {
             let free = |it: &crate::model::Work| {
                 !it.marked && (cluster.settings.freeze_on_deletion || !it.held)
             };

@@ -218,14 +218,14 @@ impl Cluster {
         let version = self.version();
         let rollout = self.rollout.as_mut().expect("it is looked at");
         match action {
-            Action::Adopt => {
+            Action::AddFinalizer => {
                 rollout.finalizer = true;
                 rollout.marked_hash = Some(rollout.hash.clone());
             }
             Action::RollBack => panic!("onFailure is Hold"),
-            Action::MarkHash => rollout.marked_hash = Some(rollout.hash.clone()),
+            Action::UpdatePlanHash => rollout.marked_hash = Some(rollout.hash.clone()),
             // Asked of the server itself, not of what may be late.
-            Action::Forget => {
+            Action::RemoveFinalizer => {
                 let freeze = self.settings.freeze_on_deletion;
                 let held = |work: &Work| work.marked || (work.held && !freeze);
                 if !self.work.as_ref().is_some_and(held) && self.batches.is_none() {
@@ -242,7 +242,7 @@ impl Cluster {
                 let old = work.pods.iter().copied().find(|pod| *pod != template);
                 work.stable = work.stable.or(old);
             }),
-            Action::Release { freeze } => self.write(|work| {
+            Action::HandBack { freeze } => self.write(|work| {
                 (work.marked, work.controlled) = (false, false);
                 if !freeze {
                     (work.held, work.stable) = (false, None);

@@ -2,7 +2,7 @@
 
 use engine::front::rollout::{ConditionKind, Phase, Reason, Status, World};
 
-use crate::fixture::{canary, changed, check, healthy, rolling, set, told, waiting};
+use crate::fixture::{canary, changed, check, healthy, notice_reasons, rolling, set, waiting};
 use engine::front::rollout::StepState;
 
 fn born() -> World {
@@ -47,7 +47,7 @@ fn a_rollout_before_its_workload_waits_for_it() {
     world.workload = None;
     let decision = check(&world, "Initial: -");
     assert_eq!(decision.status.message, "Workload Not Found");
-    assert_eq!(told(&decision), ["WorkloadNotFound"]);
+    assert_eq!(notice_reasons(&decision), ["WorkloadNotFound"]);
 }
 
 #[test]
@@ -135,8 +135,8 @@ fn a_change_that_no_webhook_held_is_held_late_and_told() {
         (workload.marked, workload.updated, workload.old) = (false, 2, 3);
     });
     let decision = check(&world, "Healthy 3>-1 Completed: hold");
-    assert_eq!(told(&decision), ["ChangeNotHeld"]);
-    assert!(decision.told[0].text.contains("2 of 5 Pods run it already"));
+    assert_eq!(notice_reasons(&decision), ["ChangeNotHeld"]);
+    assert!(decision.notices[0].text.contains("2 of 5 Pods run it already"));
     // All is over already, or there was never anything: then it is what is released.
     for (replicas, updated) in [(5, 5), (0, 0)] {
         set(&mut world, |workload| {
@@ -153,7 +153,7 @@ fn a_mark_that_somebody_took_away_is_put_back() {
         set(&mut world, |workload| workload.marked = false);
         let decision = engine::front::rollout::decide(&world, crate::fixture::now());
         assert_eq!(crate::fixture::say_action(decision.action.as_ref()), "hold");
-        assert_eq!(told(&decision), ["MarkRemoved"]);
+        assert_eq!(notice_reasons(&decision), ["MarkRemoved"]);
     }
 }
 

@@ -3,7 +3,7 @@
 use engine::admit::ending;
 use engine::front::rollout::{ConditionKind, Reason, Status, World};
 
-use crate::fixture::{changed, check, healthy, set, told, waiting};
+use crate::fixture::{changed, check, healthy, notice_reasons, set, waiting};
 
 fn unprotected(status: &Status) -> Option<Reason> {
     status.condition(ConditionKind::ChangesHeld).filter(|it| !it.holds).map(|it| it.reason)
@@ -13,7 +13,7 @@ fn unprotected(status: &Status) -> Option<Reason> {
 fn a_hold_does_not_wait_for_the_label() {
     let mut world = changed();
     set(&mut world, |it| (it.marked, it.labelled) = (false, false));
-    assert_eq!(told(&check(&world, "Healthy 3>-1 Completed: hold")), ["ChangeNotHeld"]);
+    assert_eq!(notice_reasons(&check(&world, "Healthy 3>-1 Completed: hold")), ["ChangeNotHeld"]);
     set(&mut world, |it| it.recreates = true);
     check(&world, "Healthy 3>-1 Completed: label");
 }
@@ -43,7 +43,7 @@ fn a_change_that_skipped_all_steps_is_reported_unless_there_were_no_pods() {
         set(&mut world, |it| {
             (it.marked, it.replicas, it.updated, it.old) = (false, replicas, replicas, 0);
         });
-        assert_eq!(told(&check(&world, "Healthy 3>-1 Completed: -")), expect);
+        assert_eq!(notice_reasons(&check(&world, "Healthy 3>-1 Completed: -")), expect);
     }
 }
 
@@ -61,7 +61,7 @@ fn a_missing_webhook_is_reported_once_and_blocks_nothing() {
     world.settings.webhook = false;
     for expect in [vec!["NoWebhook"], vec![]] {
         let decision = check(&world, "Healthy 3>-1 Completed: -");
-        assert_eq!(told(&decision), expect);
+        assert_eq!(notice_reasons(&decision), expect);
         assert_eq!(unprotected(&decision.status), Some(Reason::NoWebhook));
         assert_eq!(decision.status.condition(ConditionKind::Blocked), None);
         world.status = decision.status;

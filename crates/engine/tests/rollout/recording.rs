@@ -191,11 +191,11 @@ impl Player {
             let same = self.world.status == decision.status;
             self.world.status = decision.status;
             match decision.action {
-                Some(Action::Adopt) => self.world.rollout.finalizer = true,
-                Some(Action::MarkHash) => {
+                Some(Action::AddFinalizer) => self.world.rollout.finalizer = true,
+                Some(Action::UpdatePlanHash) => {
                     self.world.rollout.marked_hash = Some(self.world.rollout.hash.clone());
                 }
-                Some(Action::Forget) => self.born = false,
+                Some(Action::RemoveFinalizer) => self.born = false,
                 _ if same => return,
                 _ => {}
             }

@@ -5,8 +5,8 @@ use engine::quantity::IntOrPercent::{self, Int, Percent};
 use jiff::SignedDuration;
 
 use crate::fixture::{
-    ago, canary, changed, check, condition, now, on_release, rolling, steps, told, upgrading,
-    waiting,
+    ago, canary, changed, check, condition, notice_reasons, now, on_release, rolling, steps,
+    upgrading, waiting,
 };
 
 fn beginning(since: i64) -> World {
@@ -59,8 +59,8 @@ fn a_step_waits_until_its_batch_is_ready() {
     check(&world, "Progressing InRolling 2>3 StepUpgrade: -");
     let decision =
         check(&rolling(1, StepState::StepUpgrade), "Progressing InRolling 1>2 StepPaused: -");
-    assert_eq!(told(&decision), ["Progressing"]);
-    assert_eq!(decision.told[0].text, "upgrade step(1) canary pods with new versions done");
+    assert_eq!(notice_reasons(&decision), ["Progressing"]);
+    assert_eq!(decision.notices[0].text, "upgrade step(1) canary pods with new versions done");
     assert_eq!(decision.status.canary.unwrap().last_update, Some(now()));
 }
 
@@ -137,7 +137,7 @@ fn a_pause_ends_by_approval_or_by_the_clock() {
     let mut world = pausing(Pause::Approval);
     canary(&mut world, |it| it.state = StepState::StepReady);
     let decision = check(&world, next);
-    assert_eq!(told(&decision), ["Approved"]);
+    assert_eq!(notice_reasons(&decision), ["Approved"]);
 }
 
 /// The last of these steps is done: is it waited at?

@@ -7,7 +7,7 @@ use engine::front::rollout::{
 use engine::rollback::OnFailure;
 use jiff::SignedDuration;
 
-use crate::fixture::{ago, now, on_release, told, upgrading, waiting};
+use crate::fixture::{ago, notice_reasons, now, on_release, upgrading, waiting};
 
 /// Looks at it this many seconds from now.
 fn after(world: &mut World, seconds: i64) -> Decision {
@@ -25,22 +25,22 @@ fn a_step_without_progress_is_stuck_after_the_deadline_and_told_once() {
     let said = decision.status.condition(ConditionKind::Stuck).unwrap();
     assert_eq!((said.holds, said.reason), (false, Reason::Waiting));
     assert_eq!(said.message, "step 1/3: 1 Pod updated, 0 of them ready");
-    assert_eq!(told(&after(&mut world, 599)), Vec::<&str>::new());
+    assert_eq!(notice_reasons(&after(&mut world, 599)), Vec::<&str>::new());
     let waits = world.status.clone();
     let decision = after(&mut world, 600);
     let said = decision.status.condition(ConditionKind::Stuck).unwrap();
     assert_eq!((said.holds, said.reason), (true, Reason::ProgressDeadlineExceeded));
-    assert_eq!(told(&decision), ["Stuck"]);
+    assert_eq!(notice_reasons(&decision), ["Stuck"]);
     assert_eq!(decision.status.change(&waits), Change::State);
-    assert!(decision.told[0].warning);
+    assert!(decision.notices[0].warning);
     let text = "no progress for 10 minutes: step 1/3: 1 Pod updated, 0 of them ready; \
                 BatchRelease shop/web says: Pod web-1 is not ready";
-    assert_eq!(decision.told[0].text, text);
+    assert_eq!(decision.notices[0].text, text);
     assert!(world.status.message.ends_with(text));
     // The condition follows the cause, without another Event.
     on_release(&mut world, |release| release.message = "other words".to_owned());
 
-    assert_eq!(told(&after(&mut world, 900)), Vec::<&str>::new());
+    assert_eq!(notice_reasons(&after(&mut world, 900)), Vec::<&str>::new());
     let stuck = world.status.condition(ConditionKind::Stuck).unwrap();
     assert!(stuck.holds && stuck.since == ago(-600) && stuck.message.ends_with("other words"));
 }
@@ -52,8 +52,8 @@ fn progress_begins_the_time_again() {
     on_release(&mut world, |release| release.last_progress = Some(ago(-500)));
     after(&mut world, 500);
     on_release(&mut world, |release| release.batch_state = Some(BatchState::Upgrading));
-    assert_eq!(told(&after(&mut world, 1099)), Vec::<&str>::new());
-    assert_eq!(told(&after(&mut world, 1100)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 1099)), Vec::<&str>::new());
+    assert_eq!(notice_reasons(&after(&mut world, 1100)), ["Stuck"]);
     on_release(&mut world, |release| release.last_progress = Some(ago(-1200)));
     after(&mut world, 1200);
     assert!(!world.status.condition(ConditionKind::Stuck).unwrap().holds);
@@ -86,10 +86,10 @@ fn the_end_of_a_release_can_be_stuck_too() {
         (release.plan.partition, release.phase) = (None, Some(ReleasePhase::Finalizing));
     });
     after(&mut world, 0);
-    assert_eq!(told(&after(&mut world, 600)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 600)), ["Stuck"]);
     on_release(&mut world, |release| release.deleting = true);
     after(&mut world, 700);
-    assert_eq!(told(&after(&mut world, 1300)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 1300)), ["Stuck"]);
 }
 
 #[test]
@@ -99,7 +99,7 @@ fn readiness_that_comes_and_goes_is_no_progress() {
         on_release(&mut world, |release| release.updated_ready = ready);
         assert_eq!(after(&mut world, second).wake, Some(ago(-600)));
     }
-    assert_eq!(told(&after(&mut world, 600)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 600)), ["Stuck"]);
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn the_deadline_is_the_users_and_can_be_raised_after_it_has_passed() {
     world.rollout.progress_deadline = SignedDuration::from_secs(15);
     on_release(&mut world, |release| release.last_progress = Some(now()));
     after(&mut world, 0);
-    assert_eq!(told(&after(&mut world, 15)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 15)), ["Stuck"]);
     world.rollout.progress_deadline = SignedDuration::from_secs(3600);
     assert_eq!(after(&mut world, 700).wake, Some(ago(-3600)));
     assert!(!world.status.condition(ConditionKind::Stuck).unwrap().holds);
@@ -153,7 +153,7 @@ fn scaling_does_not_restart_the_clock() {
     crate::fixture::set(&mut world, |it| it.generation += 1);
     after(&mut world, 300);
     crate::fixture::set(&mut world, |it| it.observed_generation += 1);
-    assert_eq!(told(&after(&mut world, 600)), ["Stuck"]);
+    assert_eq!(notice_reasons(&after(&mut world, 600)), ["Stuck"]);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn a_rollback_waits_for_confirmation_and_is_repeated_but_reported_once() {
     assert_eq!(after(&mut recovering, 601).action, None);
     for events in [vec!["RolledBack"], vec![]] {
         let decision = after(&mut world, 601);
-        assert_eq!(told(&decision), events);
+        assert_eq!(notice_reasons(&decision), events);
         assert_eq!(decision.action, Some(Action::RollBack));
     }
 }

@@ -3,7 +3,8 @@
 use engine::front::rollout::{BatchState, ConditionKind, Reason, StepState};
 
 use crate::fixture::{
-    canary, check, condition, healthy, now, on_release, rolling, set, told, upgrading, waiting,
+    canary, check, condition, healthy, notice_reasons, now, on_release, rolling, set, upgrading,
+    waiting,
 };
 
 #[test]
@@ -17,7 +18,7 @@ fn an_approval_before_the_pods_are_ready_skips_the_pause_and_not_the_pods() {
         (release.batch_state, release.updated_ready) = (Some(BatchState::Ready), 1);
     });
     let next = "Progressing InRolling 2>3 StepUpgrade: update 20% 60% 100% to 1 of v2";
-    assert_eq!(told(&check(&world, next)), ["Approved"]);
+    assert_eq!(notice_reasons(&check(&world, next)), ["Approved"]);
     // Nor does one before the batch was even asked for.
     world.release = None;
     check(&world, "Progressing InRolling 1>2 StepReady: create 20% 60% 100% to 0 of v2");
@@ -48,7 +49,7 @@ fn a_jump_goes_to_any_step() {
     canary(&mut world, |it| it.next_step = 3);
     let decision =
         check(&world, "Progressing InRolling 3>-1 StepUpgrade: update 20% 60% 100% to 2 of v2");
-    assert_eq!(told(&decision), ["Jumped"]);
+    assert_eq!(notice_reasons(&decision), ["Jumped"]);
 }
 
 #[test]
@@ -71,7 +72,7 @@ fn paused_stands_still_with_the_batch_that_is_under_way() {
         assert_eq!(decision.status.message, message);
         let said = decision.status.condition(ConditionKind::Progressing).unwrap();
         assert_eq!((said.holds, said.message.as_str()), (true, message));
-        assert_eq!(told(&decision), ["Paused"]);
+        assert_eq!(notice_reasons(&decision), ["Paused"]);
         on_release(&mut world, |release| release.plan.paused = true);
         check(&world, &format!("Progressing Paused 2>3 {state}: -"));
     }
@@ -98,7 +99,7 @@ fn resumed_it_goes_on_where_it_stood() {
     on_release(&mut world, |release| release.plan.paused = true);
     let update = "update 20% 60% 100% to 1 of v2";
     let decision = check(&world, &format!("Progressing InRolling 2>3 StepPaused: {update}"));
-    assert_eq!(told(&decision), ["Resumed"]);
+    assert_eq!(notice_reasons(&decision), ["Resumed"]);
     let said = decision.status.condition(ConditionKind::Progressing).unwrap();
     assert!(said.message.starts_with("Rollout is in step(2/3)"), "no word of a pause is left");
     // What was approved meanwhile is taken up.

@@ -61,7 +61,7 @@ impl Writer<'_> {
     async fn carry_out(&mut self, action: &Action) -> Result<(), Error> {
         let observed = self.observed;
         match action {
-            Action::Adopt => {
+            Action::AddFinalizer => {
                 let mut finalizers = observed.rollout.finalizers().to_vec();
                 finalizers.push(ROLLOUT_FINALIZER.to_owned());
                 self.patch_rollout(json!({
@@ -70,12 +70,12 @@ impl Writer<'_> {
                 }))
                 .await
             }
-            Action::MarkHash => {
+            Action::UpdatePlanHash => {
                 let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
             Action::RollBack => self.roll_back().await,
-            Action::Forget => self.forget().await,
+            Action::RemoveFinalizer => self.remove_finalizer().await,
             Action::Label => {
                 let Some(live) = &observed.live else { return Ok(()) };
                 let kind = live.workload.kind.facts().label;
@@ -102,7 +102,7 @@ impl Writer<'_> {
             }
             Action::Promote(policy) => self.patch_release(convert::promotion(*policy)).await,
             Action::Delete(uid) => self.delete_release(uid).await,
-            Action::Release { freeze } => {
+            Action::HandBack { freeze } => {
                 let Some(live) = &observed.live else { return Ok(()) };
                 // Without a BatchRelease, as in a paused Rollout, nobody has done this yet.
                 if let Some(set) = &live.miscounting {
@@ -195,7 +195,7 @@ impl Writer<'_> {
 
     /// Removes the finalizer once the API server confirms that nothing is left to hand back. The
     /// caches may lag, and there is no later reconcile to catch a mistake.
-    async fn forget(&mut self) -> Result<(), Error> {
+    async fn remove_finalizer(&mut self) -> Result<(), Error> {
         if let Some(why) = self.left_over().await? {
             self.waits = Some(why);
             return Ok(());

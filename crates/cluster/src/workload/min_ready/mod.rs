@@ -173,7 +173,7 @@ impl Patcher for MinReady {
         draft.patch()
     }
 
-    fn release(&self, live: &Value, restore: Option<Original>) -> Value {
+    fn hand_back(&self, live: &Value, restore: Option<Original>) -> Value {
         let mut draft = Draft::default();
         if let Some(Original::Availability(own)) = restore {
             draft.set(&["spec"], restored_spec(live, own));

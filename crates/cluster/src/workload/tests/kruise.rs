@@ -91,7 +91,7 @@ fn a_workload_of_kruise_that_is_paused_in_release_stays_so_until_that_is_taken_b
         let object = kruise(within, json!(4));
         let own = Original::Strategy(Strategy::RollingUpdate { partition: 0 });
         let given_back = |object: &Value| {
-            let back = with(object, kind.adapter(object).patcher.release(object, Some(own)));
+            let back = with(object, kind.adapter(object).patcher.hand_back(object, Some(own)));
             let strategy = back["spec"]["updateStrategy"].clone();
             within.map_or(strategy.clone(), |within| strategy[within].clone())
         };

@@ -52,7 +52,7 @@ async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
     );
     assert_eq!((held.control, held.max_unavailable), (Control::Ours, Some(IntOrPercent::Int(2))));
     assert_eq!(held.stable_revision.as_deref(), Some("old"), "it is written down");
-    let back = Action::Release { restore: keep };
+    let back = Action::HandBack { restore: keep };
     let given = with(&taken, &patched(objects, &back, DAEMONSET).await);
     assert_eq!(given["spec"]["updateStrategy"], own);
     assert_eq!(given["metadata"]["annotations"], json!({}));

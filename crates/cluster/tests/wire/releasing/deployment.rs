@@ -71,7 +71,7 @@ async fn a_deployment_is_taken_over_and_given_back_in_one_write_each() {
         (mechanism.saved, held.max_unavailable),
         (Some(rolling()), Some(IntOrPercent::Int(0)))
     );
-    let back = Action::Release { restore: Some(Original::Rolling(rolling())) };
+    let back = Action::HandBack { restore: Some(Original::Rolling(rolling())) };
     let back = patched(of_deployment(taken.clone()), &back, DEPLOYMENT).await;
     let mut given = with(&taken, &back);
     given["metadata"]["resourceVersion"] = json!("50");
@@ -85,14 +85,15 @@ async fn whose_own_strategy_is_recreate_gets_that_back() {
     let keep = Some(Original::Rolling(Rolling::default()));
     let body = patched(of_deployment(live.clone()), &take(keep, HoldBy::Paused), DEPLOYMENT).await;
     let taken = with(&live, &body);
-    let back = Action::Release { restore: keep };
+    let back = Action::HandBack { restore: keep };
     let back = patched(of_deployment(taken.clone()), &back, DEPLOYMENT).await;
     assert_eq!(with(&taken, &back)["spec"], live["spec"]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn what_is_let_go_as_it_is_loses_only_the_name_on_it() {
-    let body = patched(of_deployment(deployment()), &Action::Release { restore: None }, DEPLOYMENT);
+    let body =
+        patched(of_deployment(deployment()), &Action::HandBack { restore: None }, DEPLOYMENT);
     let mut body = body.await;
     body["metadata"].as_object_mut().unwrap().retain(|key, _| key == "annotations");
     assert_eq!(body, json!({"metadata": {"annotations": {CONTROL: null}}}));

@@ -89,7 +89,7 @@ async fn check(course: Course) {
     let (_, body) = seen(objects.clone()).await;
     assert_eq!(body.workload.strategy, partition(2));
 
-    let back = patched(objects.clone(), &Action::Release { restore: keep }, &path).await;
+    let back = patched(objects.clone(), &Action::HandBack { restore: keep }, &path).await;
     let given = with(&objects[1].1, &back);
     assert_eq!(given["spec"]["updateStrategy"], own, "{plural} is given back");
     assert_eq!(given["metadata"]["annotations"], json!({}));
@@ -177,7 +177,7 @@ async fn under_on_delete_those_that_have_it_are_let_alone() {
         let patch = patched(objects.clone(), &take(keep, HoldBy::AsItIs), &path).await;
         assert_eq!(patch.get("spec"), None, "{plural}");
         objects[1].1 = with(&objects[1].1, &patch);
-        let back = patched(objects.clone(), &Action::Release { restore: keep }, &path).await;
+        let back = patched(objects.clone(), &Action::HandBack { restore: keep }, &path).await;
         assert_eq!(with(&objects[1].1, &back)["spec"]["updateStrategy"], own, "{plural}");
     }
 }
@@ -203,6 +203,6 @@ async fn under_on_delete_the_partition_of_a_cloneset_is_lifted_for_the_release()
     let patch = patched(objects.clone(), &take(keep, HoldBy::AsItIs), &path).await;
     assert_eq!(patch["spec"], json!({"updateStrategy": {"partition": 0}}));
     objects[1].1 = with(&objects[1].1, &patch);
-    let back = patched(objects.clone(), &Action::Release { restore: keep }, &path).await;
+    let back = patched(objects.clone(), &Action::HandBack { restore: keep }, &path).await;
     assert_eq!(with(&objects[1].1, &back)["spec"]["updateStrategy"], own);
 }

@@ -46,7 +46,7 @@ async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
         opened["spec"]["updateStrategy"],
         json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 3}})
     );
-    let back = Action::Release { restore: keep };
+    let back = Action::HandBack { restore: keep };
     let given = with(&taken, &patched(objects, &back, STATEFULSET).await);
     assert_eq!(given["spec"]["updateStrategy"], own);
     assert_eq!(given["metadata"]["annotations"], json!({}));
@@ -73,7 +73,7 @@ async fn a_statefulset_under_on_delete_is_let_alone() {
     assert_eq!(patch.get("spec"), None);
     let taken = with(&objects[1].1, &patch);
     let objects = vec![objects[0].clone(), ("statefulsets", taken.clone())];
-    let back = patched(objects, &Action::Release { restore: keep }, STATEFULSET).await;
+    let back = patched(objects, &Action::HandBack { restore: keep }, STATEFULSET).await;
     assert_eq!(with(&taken, &back)["spec"]["updateStrategy"], own);
 }
 

@@ -50,7 +50,7 @@ async fn written(objects: Objects, action: &Action) -> (String, Value) {
 async fn a_rollout_is_adopted_with_the_finalizers_that_it_has_under_the_version_that_was_read() {
     let mut objects = of_deployment(deployment());
     objects[0].1["metadata"]["finalizers"] = json!(["other/one"]);
-    let (line, body) = written(objects, &Action::Adopt).await;
+    let (line, body) = written(objects, &Action::AddFinalizer).await;
     assert_eq!(line, format!("PATCH {ROLLOUT}?fieldManager=sluice"));
     let metadata = &body["metadata"];
     assert_eq!(metadata["finalizers"], json!(["other/one", "rollouts.kruise.io/rollout"]));
@@ -85,7 +85,7 @@ async fn a_workload_is_labelled_held_and_given_back_in_one_write_each() {
     let mut held = with(deployment(), marks);
     held["spec"]["paused"] = json!(true);
     held["spec"]["strategy"] = json!({"type": "Recreate"});
-    let (_, body) = written(of_deployment(held.clone()), &Action::Release { freeze: false }).await;
+    let (_, body) = written(of_deployment(held.clone()), &Action::HandBack { freeze: false }).await;
     let annotations = &body["metadata"]["annotations"];
     for gone in [MARK, CONTROL, "rollouts.kruise.io/deployment-strategy"] {
         assert!(annotations.as_object().unwrap().contains_key(gone) && annotations[gone].is_null());
@@ -94,7 +94,7 @@ async fn a_workload_is_labelled_held_and_given_back_in_one_write_each() {
     let rolling = json!({"maxSurge": 2, "maxUnavailable": 0});
     assert_eq!(body["spec"]["strategy"]["rollingUpdate"], rolling);
 
-    let (_, body) = written(of_deployment(held), &Action::Release { freeze: true }).await;
+    let (_, body) = written(of_deployment(held), &Action::HandBack { freeze: true }).await;
     assert_eq!(body.get("spec"), None, "what is held stays held");
     assert_eq!(body["metadata"]["annotations"], json!({MARK: null, CONTROL: null}));
 }
@@ -162,7 +162,8 @@ async fn a_release_that_is_gone_already_is_deleted() {
 async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
     async fn check(release: Reply, live: Reply, expect: &[&str], waits: Option<&str>) {
         let replies = vec![release, live, done()];
-        let (asked, report) = acted(of_deployment(deployment()), &Action::Forget, replies).await;
+        let (asked, report) =
+            acted(of_deployment(deployment()), &Action::RemoveFinalizer, replies).await;
         let verbs: Vec<&str> =
             asked.iter().map(|asked| asked.line.split(' ').next().unwrap()).collect();
         assert_eq!(verbs, expect);
@@ -186,7 +187,9 @@ async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
 async fn nothing_is_written_once_the_lead_is_lost() {
     let played = Played::start(of_deployment(deployment()), nothing).await;
     let seen = look(&played);
-    for action in [Action::Label, Action::Forget, Action::Adopt, Action::Create(plan())] {
+    for action in
+        [Action::Label, Action::RemoveFinalizer, Action::AddFinalizer, Action::Create(plan())]
+    {
         let report = act(&played.api_client, &seen, &action, &|| Proceed::NotLeading).await;
         assert_eq!(report.stopped, Some(Proceed::NotLeading));
     }

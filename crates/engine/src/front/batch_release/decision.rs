@@ -42,7 +42,7 @@ pub enum Action {
     },
     /// One write to the workload: restores the user's fields and removes our marks, including control-info.
     /// The in-progressing mark belongs to the Rollout and stays.
-    Release {
+    HandBack {
         /// The user's fields; `None` leaves the hold and the saved fields in place.
         restore: Option<Original>,
     },
@@ -69,13 +69,13 @@ pub enum Action {
 }
 
 impl Action {
-    /// One word for logs and metrics.
+    /// The name in logs and metrics. Dashboards match on it, so it stays when a variant is renamed.
     pub fn name(&self) -> &'static str {
         match self {
             Self::AddFinalizer => "add-finalizer",
             Self::RemoveFinalizer => "remove-finalizer",
             Self::Take { .. } => "take",
-            Self::Release { .. } => "release",
+            Self::HandBack { .. } => "release",
             Self::Move(action) => action.name(),
             Self::Size(_) => "size",
             Self::Window(_) => "window",

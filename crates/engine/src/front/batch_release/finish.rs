@@ -45,7 +45,7 @@ pub(super) fn finish(
             return completed(status, world.explain(ReleaseCause::LeftHeld));
         }
 
-        let action = Action::Release { restore: None };
+        let action = Action::HandBack { restore: None };
         return Progress::act(world.explain(ReleaseCause::LeavingHeld), action);
     }
     if !ours && !is_held(body) {
@@ -70,7 +70,7 @@ pub(super) fn finish(
         return progress;
     }
 
-    let action = Action::Release { restore: Some(restore) };
+    let action = Action::HandBack { restore: Some(restore) };
     Progress::act(world.explain(ReleaseCause::HandingBack), action)
 }
 

@@ -123,8 +123,8 @@ impl Status {
             ..self.clone()
         };
         let said = self.conditions.iter().map(Condition::key);
-        let told = said.eq(old.conditions.iter().map(Condition::key));
-        if announces || same != *old || ready(self) != ready(old) || !told {
+        let same_conditions = said.eq(old.conditions.iter().map(Condition::key));
+        if announces || same != *old || ready(self) != ready(old) || !same_conditions {
             return Change::State;
         }
         Change::Numbers

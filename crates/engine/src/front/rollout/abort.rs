@@ -15,7 +15,7 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
     }
     if cx.status.phase != Some(Phase::Progressing) {
         // The release never began: only the annotation is left to remove.
-        return Some(cx.act(Action::Release { freeze: false }));
+        return Some(cx.act(Action::HandBack { freeze: false }));
     }
     let before = cx.status.canary.as_ref().map(|canary| canary.stable_revision.as_str());
     let mut stable = before.into_iter().chain(cx.status.history.stable());

@@ -21,7 +21,7 @@ pub struct Decision {
     /// The checkpoint to store on the Rollout. There is no action then.
     pub checkpoint: Option<Checkpoint>,
     /// Events to emit on the Rollout once the status is written.
-    pub told: Vec<Notice>,
+    pub notices: Vec<Notice>,
     /// When to requeue if no event arrives.
     pub wake: Option<Timestamp>,
 }
@@ -30,12 +30,12 @@ pub struct Decision {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Put our finalizer on the Rollout, and the hash of its plan beside it.
-    Adopt,
+    AddFinalizer,
     /// Bring the hash of the plan on the Rollout up to date.
-    MarkHash,
+    UpdatePlanHash,
     /// Remove our finalizer, once an uncached read confirms that the workload is neither marked nor held and
     /// the BatchRelease is gone. Nothing reconciles them afterwards.
-    Forget,
+    RemoveFinalizer,
     /// Put the label on the workload by which the webhooks select.
     Label,
     /// Hold a change that no webhook held: mark the workload, and stop whatever has not moved, as
@@ -53,19 +53,19 @@ pub enum Action {
     RollBack,
     /// Hand the workload back, under the resourceVersion that was read. Removes any remaining hold, and the
     /// mark in the same write or a later one.
-    Release {
+    HandBack {
         /// Remove only the mark and our own metadata; the hold stays.
         freeze: bool,
     },
 }
 
 impl Action {
-    /// One word for logs and metrics.
+    /// The name in logs and metrics. Dashboards match on it, so it stays when a variant is renamed.
     pub fn name(&self) -> &'static str {
         match self {
-            Self::Adopt => "adopt",
-            Self::MarkHash => "mark-hash",
-            Self::Forget => "forget",
+            Self::AddFinalizer => "adopt",
+            Self::UpdatePlanHash => "mark-hash",
+            Self::RemoveFinalizer => "forget",
             Self::Label => "label",
             Self::Hold => "hold",
             Self::RollBack => "roll-back",
@@ -73,7 +73,7 @@ impl Action {
             Self::Update(_) => "update-release",
             Self::Promote(_) => "promote-release",
             Self::Delete(_) => "delete-release",
-            Self::Release { .. } => "release",
+            Self::HandBack { .. } => "release",
         }
     }
 }

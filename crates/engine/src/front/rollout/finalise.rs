@@ -50,7 +50,7 @@ pub(super) fn hand_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
     {
         warn(cx, why, freeze);
         at(cx, Finalising::ReleaseWorkloadControl);
-        cx.act(Action::Release { freeze });
+        cx.act(Action::HandBack { freeze });
         return false;
     }
     at(cx, Finalising::End);

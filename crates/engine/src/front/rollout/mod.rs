@@ -49,7 +49,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         now,
         status: world.status.clone(),
         action: None,
-        told: Vec::new(),
+        notices: Vec::new(),
         wake: None,
         waits: None,
         unhealthy: None,
@@ -62,7 +62,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
             status: cx.status,
             action: None,
             checkpoint: None,
-            told: cx.told,
+            notices: cx.notices,
             wake: None,
         };
     }
@@ -85,7 +85,13 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     finalise::close_step(&mut cx.status);
     kstatus::report(&mut cx);
     let checkpoint = restore::checkpoint(&cx).filter(|_| cx.action.is_none());
-    Decision { status: cx.status, action: cx.action, checkpoint, told: cx.told, wake: cx.wake }
+    Decision {
+        status: cx.status,
+        action: cx.action,
+        checkpoint,
+        notices: cx.notices,
+        wake: cx.wake,
+    }
 }
 
 /// Whether another state follows at once.
@@ -101,7 +107,7 @@ struct Reconcile<'a> {
     now: Timestamp,
     status: Status,
     action: Option<Action>,
-    told: Vec<Notice>,
+    notices: Vec<Notice>,
     wake: Option<Timestamp>,
     /// The progress being awaited, which should need no intervention.
     waits: Option<Awaited>,
@@ -131,7 +137,7 @@ impl<'a> Reconcile<'a> {
 
     fn notify(&mut self, reason: &str, warning: bool, text: impl Into<String>) {
         let (reason, text) = (reason.to_owned(), text.into());
-        self.told.push(Notice { reason, warning, text });
+        self.notices.push(Notice { reason, warning, text });
     }
 
     /// Enters a phase.

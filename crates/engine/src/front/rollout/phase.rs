@@ -33,7 +33,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     }
     if !rollout.finalizer {
         // The finalizer comes first, because everything after it needs cleanup.
-        return cx.act(Action::Adopt);
+        return cx.act(Action::AddFinalizer);
     }
     let phase = cx.status.phase.unwrap_or(Phase::Initial);
     cx.status.phase = Some(phase);
@@ -244,7 +244,7 @@ fn terminate(cx: &mut Reconcile<'_>) -> Flow {
     let done = finalise::hand_back(cx, finalise::FinaliseCause::Deleted);
     let reason = if done { Reason::Completed } else { Reason::InTerminating };
     cx.status.set_condition(ConditionKind::Terminating, !done, reason, message, cx.now);
-    if done { cx.act(Action::Forget) } else { Flow::Rest }
+    if done { cx.act(Action::RemoveFinalizer) } else { Flow::Rest }
 }
 
 /// Housekeeping that can wait until the Rollout is idle.
@@ -253,6 +253,6 @@ pub(super) fn upkeep(cx: &mut Reconcile<'_>) {
     let stale = rollout.marked_hash.as_ref() != Some(&rollout.hash);
     let ours = rollout.finalizer && !rollout.deleted && rollout.steps.is_ok();
     if cx.action.is_none() && ours && stale {
-        cx.action = Some(Action::MarkHash);
+        cx.action = Some(Action::UpdatePlanHash);
     }
 }

@@ -175,10 +175,10 @@ impl Status {
         if self == old {
             return Change::None;
         }
-        let told = |status: &Self| -> Vec<(ConditionKind, bool, Reason)> {
+        let keys = |status: &Self| -> Vec<(ConditionKind, bool, Reason)> {
             let waits = |it: &&Condition| it.kind == ConditionKind::Stuck && !it.holds;
-            let told = status.conditions.iter().filter(|it| !waits(it));
-            told.map(|it| (it.kind, it.holds, it.reason)).collect()
+            let counted = status.conditions.iter().filter(|it| !waits(it));
+            counted.map(|it| (it.kind, it.holds, it.reason)).collect()
         };
         let mut same = Self { conditions: old.conditions.clone(), ..self.clone() };
         if let (Some(canary), Some(old)) = (&mut same.canary, &old.canary) {
@@ -187,7 +187,7 @@ impl Status {
             canary.message.clone_from(&old.message);
             canary.observed_workload_generation = old.observed_workload_generation;
         }
-        if same != *old || told(self) != told(old) { Change::State } else { Change::Numbers }
+        if same != *old || keys(self) != keys(old) { Change::State } else { Change::Numbers }
     }
 
     /// The condition of this kind.

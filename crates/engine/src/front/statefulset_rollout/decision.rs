@@ -19,7 +19,7 @@ pub struct Decision {
     /// The checkpoint to store on the rollout.
     pub checkpoint: Option<Checkpoint>,
     /// Whether to remove the rollout's [`Rollback`](super::Rollback), after the action.
-    pub forget_rollback: bool,
+    pub clear_rollback: bool,
     /// When to requeue if no event arrives; `None` for no timer.
     pub wake: Option<Timestamp>,
 }

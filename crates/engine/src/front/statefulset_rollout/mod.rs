@@ -126,8 +126,8 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.last_updated = Some(now);
     let checkpoint = restore::checkpoint(world, &status).filter(|_| !roll_back);
     // Each of the three writes the rollout at the version that was read.
-    let forget_rollback = !roll_back && checkpoint.is_none() && rollback::is_superseded(world);
-    Decision { status, action: assessment.action, roll_back, checkpoint, forget_rollback, wake }
+    let clear_rollback = !roll_back && checkpoint.is_none() && rollback::is_superseded(world);
+    Decision { status, action: assessment.action, roll_back, checkpoint, clear_rollback, wake }
 }
 
 fn assess(

@@ -112,10 +112,10 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
         Topic::NotGated => ungated(old) == ungated(new),
         Topic::RolledBack => true,
     };
-    let told = |notice: &TopicNotice| {
+    let already_sent = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
-    levels(new).into_iter().filter(|notice| !told(notice)).collect()
+    levels(new).into_iter().filter(|notice| !already_sent(notice)).collect()
 }
 
 #[cfg(test)]
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_is_told_once_its_revision_is_known() {
+    fn a_rollout_is_announced_once_its_revision_is_known() {
         let at = |reason: Reason, revision: &str| Status {
             reason_code: Some(reason),
             update_revision: revision.to_owned(),
@@ -149,14 +149,14 @@ mod tests {
         let moving = at(Reason::WaitingForPods, "new");
         assert_eq!(notices_between(&Status::default(), &applying), []);
         assert_eq!(notices_between(&applying, &seen), []);
-        let told = notices_between(&seen, &moving);
-        assert_eq!(told.len(), 1);
-        assert_eq!(told[0].text, "rolling out new to 2 of 4 Pods");
+        let notices = notices_between(&seen, &moving);
+        assert_eq!(notices.len(), 1);
+        assert_eq!(notices[0].text, "rolling out new to 2 of 4 Pods");
         assert_eq!(notices_between(&moving, &at(Reason::BudgetExhausted, "new")), []);
     }
 
     #[test]
-    fn a_phase_is_told_once_for_each_rollout() {
+    fn a_phase_has_one_notice_for_each_rollout() {
         let (half, all) = (status(Phase::Done, 50), status(Phase::Done, 100));
         assert_eq!(notices_between(&Status::default(), &half)[0].reason, "RolloutDone");
         assert_eq!(notices_between(&half, &half), []);

@@ -25,7 +25,7 @@ impl Cluster {
             Action::AddFinalizer => self.release.finalizer = true,
             Action::RemoveFinalizer => self.release.finalizer = false,
             Action::Take { keep, held } => self.take(*keep, *held),
-            Action::Release { restore } => self.give_back(*restore),
+            Action::HandBack { restore } => self.give_back(*restore),
             Action::Move(PodAction::SetStrategy { strategy }) => {
                 self.write(|body| body.workload.strategy = *strategy);
             }
