@@ -29,6 +29,8 @@ pub(crate) fn judge(cluster: &Cluster, world: &World, decision: &Decision) {
         }
         _ => {}
     }
+    let cycles = decision.notices.iter().any(|notice| notice.reason == "TooManyTransitions");
+    assert!(!cycles, "the states form a cycle: {decision:#?}");
     let said = |kind| decision.status.condition(kind);
     let done =
         said(ConditionKind::Succeeded).is_some_and(|it| it.holds && it.updated == cluster.now);

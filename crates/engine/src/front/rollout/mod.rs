@@ -8,6 +8,7 @@ mod world;
 mod status;
 mod decision;
 mod cause;
+mod transitions;
 mod phase;
 mod protection;
 mod progress;
@@ -44,16 +45,7 @@ use cause::{Awaited, Stage};
 
 /// Decides about one Rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
-    let mut cx = Reconcile {
-        world,
-        now,
-        status: world.status.clone(),
-        action: None,
-        notices: Vec::new(),
-        wake: None,
-        waits: None,
-        unhealthy: None,
-    };
+    let mut cx = Reconcile::new(world, now);
     if let Some(manager) = &world.other_manager {
         phase::stand_aside(&mut cx, manager);
         kstatus::remove(&mut cx.status);
@@ -67,12 +59,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         };
     }
     cx.status.observed_generation = world.rollout.generation;
-    // Each state is entered once or twice at most.
-    for _ in 0..40 {
-        if phase::next(&mut cx) == Flow::Rest {
-            break;
-        }
-    }
+    transitions::follow(&mut cx, phase::next);
     history::record(&mut cx);
     restore::note(&mut cx);
     stuck::note(&mut cx);
@@ -116,6 +103,19 @@ struct Reconcile<'a> {
 }
 
 impl<'a> Reconcile<'a> {
+    fn new(world: &'a World, now: Timestamp) -> Self {
+        Self {
+            world,
+            now,
+            status: world.status.clone(),
+            action: None,
+            notices: Vec::new(),
+            wake: None,
+            waits: None,
+            unhealthy: None,
+        }
+    }
+
     fn act(&mut self, action: Action) -> Flow {
         self.action = Some(action);
         Flow::Rest
