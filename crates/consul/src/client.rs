@@ -129,7 +129,9 @@ impl Consul {
             .map_err(|error| outbound::Error::Invalid(error.to_string()))?;
         let (head, mut body) = self.client.send(request, timeout).await?.into_parts();
         if head.headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding == "gzip") {
-            body = gzip::decompress(&body).ok_or(QueryError::Unreadable("invalid gzip"))?.into();
+            body = gzip::decompress(&body, gzip::LIMIT)
+                .ok_or(QueryError::Unreadable("invalid gzip"))?
+                .into();
         }
         if !head.status.is_success() {
             return Err(QueryError::Status(head.status.as_u16(), self.redacted(&body)));
