@@ -1,4 +1,4 @@
-# A Kruise Advanced DaemonSet, released in three steps. See docs/reference/rollout.md and docs/workloads/advanced-daemonset.md.
+# A Kruise Advanced DaemonSet, released in three steps. See docs/guides/steps.md and docs/workloads/kruise.md.
 apiVersion: apps.kruise.io/v1alpha1
 kind: DaemonSet
 metadata:

@@ -1,4 +1,4 @@
-# A Kruise Advanced StatefulSet, released in three steps. See docs/reference/rollout.md and docs/workloads/advanced-statefulset.md.
+# A Kruise Advanced StatefulSet, released in three steps. See docs/guides/steps.md and docs/workloads/kruise.md.
 apiVersion: apps.kruise.io/v1beta1
 kind: StatefulSet
 metadata:

@@ -1,4 +1,4 @@
-# A Kruise CloneSet, updated in place and released in three steps. See docs/reference/rollout.md and docs/workloads/kruise.md.
+# A Kruise CloneSet, updated in place and released in three steps. See docs/guides/steps.md and docs/workloads/kruise.md.
 apiVersion: apps.kruise.io/v1alpha1
 kind: CloneSet
 metadata:

@@ -1,4 +1,4 @@
-# A DaemonSet, released in three steps. See docs/reference/rollout.md and docs/workloads/daemonset.md.
+# A DaemonSet, released in three steps. See docs/guides/steps.md and docs/workloads/daemonset.md.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

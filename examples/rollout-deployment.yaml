@@ -1,4 +1,4 @@
-# A Deployment, released in three steps. See docs/reference/rollout.md and docs/workloads/deployment.md.
+# A Deployment, released in three steps. See docs/guides/steps.md and docs/workloads/deployment.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# A StatefulSet, released in three steps. See docs/reference/rollout.md and docs/workloads/statefulset.md.
+# A StatefulSet, released in three steps. See docs/guides/steps.md and docs/workloads/statefulset.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

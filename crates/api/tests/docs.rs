@@ -54,9 +54,10 @@ fn fields(schema: &Value) -> Vec<String> {
     names
 }
 
-/// Fields of the CRDs of a group of kinds that no piece of code on the page names.
-fn untold(page: &str, kinds: &[&str], at_least: usize) -> Vec<String> {
-    let page = fs::read_to_string(root().join("docs").join(page)).expect("the page");
+/// Fields of a kind's CRD that no piece of code on the pages names.
+fn undocumented_fields(kind: &str, pages: &[&str], at_least: usize) -> Vec<String> {
+    let read = |page| fs::read_to_string(root().join(format!("docs/reference/{page}.md")));
+    let page: String = pages.iter().map(|page| read(page).expect("the page")).collect();
     let code: Vec<&str> = page.split('`').skip(1).step_by(2).collect();
     let told = |name: &String| {
         code.iter().any(|words| words.split(|c: char| !c.is_alphanumeric()).any(|w| w == name))
@@ -64,8 +65,7 @@ fn untold(page: &str, kinds: &[&str], at_least: usize) -> Vec<String> {
     let mut all = Vec::new();
     for crd in crds() {
         let crd = serde_json::to_value(&crd).expect("a CRD is JSON");
-        let kind = crd["spec"]["names"]["kind"].as_str().expect("a kind").to_owned();
-        if kinds.contains(&kind.as_str()) {
+        if crd["spec"]["names"]["kind"] == kind {
             for version in crd["spec"]["versions"].as_array().expect("versions") {
                 let properties = &version["schema"]["openAPIV3Schema"]["properties"];
                 all.extend(fields(&properties["spec"]));
@@ -82,8 +82,10 @@ fn untold(page: &str, kinds: &[&str], at_least: usize) -> Vec<String> {
 #[test]
 fn every_field_of_the_resources_is_in_the_docs() {
     let none = Vec::<String>::new();
-    assert_eq!(untold("reference/statefulsetrollout.md", &["StatefulsetRollout"], 50), none);
-    assert_eq!(untold("reference/rollout.md", &["Rollout", "BatchRelease"], 100), none);
+    assert_eq!(undocumented_fields("Rollout", &["rollout"], 70), none);
+    // A BatchRelease's page refers to the Rollout's for the fields that they share.
+    assert_eq!(undocumented_fields("BatchRelease", &["batchrelease", "rollout"], 30), none);
+    assert_eq!(undocumented_fields("StatefulsetRollout", &["statefulsetrollout"], 50), none);
 }
 
 #[test]

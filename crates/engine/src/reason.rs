@@ -4,7 +4,7 @@ use crate::names::names;
 
 names!(
     /// The `reason` of a condition, also used by events and metrics. Programs read these codes, so they
-    /// never change. `docs/operate/monitoring.md` and `docs/reference/rollout.md` explain each one.
+    /// never change. `docs/reference/reasons.md` and the resources' pages explain each one.
     Reason {
         /// The StatefulSet is being created, or its first Pods come up.
         Creating,

@@ -82,7 +82,7 @@ fn a_release_survives_upgrade_uninstall_and_migration_in_both_directions() {
     let (rollout, canary) = (identity(), updated(shell));
     assert_eq!(canary.len(), 1);
     shell.eventually("curl -sS $METRICS/metrics | grep 'sluice_steps_awaiting_approval 1'");
-    shell.follow("install/helm", "Upgrading");
+    shell.follow("install/upgrade", "With Helm");
 
     shell.run("helm uninstall sluice -n sluice-system");
     shell.eventually(NO_WEBHOOKS);
@@ -126,7 +126,7 @@ fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
     );
     begin_release(shell);
     let canary = updated(shell);
-    shell.follow_twice("install/helm", "From manifests to Helm");
+    shell.follow_twice("install/manifests", "From manifests to Helm");
     operator_leads(shell);
     assert_eq!(updated(shell), canary);
     shell.run("kubectl get crd rollouts.rollouts.kruise.io -o jsonpath={.spec} | grep notices");
@@ -136,15 +136,15 @@ fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
     shell.follow("install/helm", "Uninstalling");
     shell.eventually(NO_WEBHOOKS);
 
-    shell.follow_twice("install/helm", "Without Helm");
+    shell.follow_twice("install/manifests", "The whole cluster");
     operator_leads(shell);
     follow_uninstall_plan(shell);
-    shell.follow("install/helm", "Without Helm");
+    shell.follow("install/manifests", "The whole cluster");
     operator_leads(shell);
-    shell.follow_twice("install/helm", "Removing the manifests");
+    shell.follow_twice("install/manifests", "Removing the manifests");
     shell.run(NAMESPACE_STAYS);
     shell.run("kubectl create namespace shop");
-    shell.follow_twice("install/helm", "One namespace, without an administrator");
+    shell.follow_twice("install/manifests", "One namespace, without an administrator");
     operator_leads(shell);
 }
 
@@ -154,7 +154,7 @@ const USES_MIN_READY: &str = "kubectl get deployment web -o yaml | grep original
 fn the_published_patch_turns_the_gate_on() {
     let Some(cluster) = Cluster::start() else { return };
     let shell = &cluster.shell;
-    shell.follow_twice("install/helm", "Under the names of OpenKruise Rollouts");
+    shell.follow_twice("install/migration", "Under the names of OpenKruise Rollouts");
     begin_release(shell);
     shell.run(USES_MIN_READY);
 }
@@ -168,7 +168,7 @@ fn gates_integrations_and_the_release_api_work_under_the_charts_roles() {
     env.insert("SLUICE_TOKEN", "not-a-secret-".repeat(3));
     env.insert("SLUICE_SERVER", format!("http://{}", env["API"]));
     let shell = &cluster.shell;
-    for heading in ["With Helm", "Feature gates", "Slack and Consul", "The release API"] {
+    for heading in ["With Helm", "Feature gates", "Slack and Consul", "The release server"] {
         shell.follow_twice("install/helm", heading);
     }
     // The first command keeps what the later ones have set.
@@ -244,9 +244,9 @@ fn the_crds_can_be_applied_again_under_an_operator_outside_the_cluster() {
     // The operator moves into the cluster. kubectl and Helm can then both apply the CRDs.
     drop(operator);
     shell.run("kubectl create namespace sluice-system");
-    shell.follow("install/helm", "From manifests to Helm");
+    shell.follow("install/manifests", "From manifests to Helm");
     shell.run("sluice crds | kubectl apply --server-side --force-conflicts -f -");
-    shell.follow("install/helm", "Upgrading");
+    shell.follow("install/upgrade", "With Helm");
 }
 
 #[test]

@@ -98,7 +98,7 @@ impl RolloutView {
 /// Why a rollout is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Blocked {
-    /// A reason code; see `docs/operate/monitoring.md`.
+    /// A reason code; see `docs/reference/reasons.md`.
     pub reason: String,
     pub message: String,
 }

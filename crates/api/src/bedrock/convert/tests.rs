@@ -259,12 +259,10 @@ fn a_thousand_pods_with_the_longest_names_fit_and_come_back() {
 }
 
 #[test]
-fn every_reason_has_its_heading_in_the_docs_and_no_other_has() {
-    let page = include_str!("../../../../../docs/operate/monitoring.md");
-    let (_, rest) = page.split_once("\n## Reasons\n").expect("a chapter of reasons");
-    let (chapter, _) = rest.split_once("\n## ").expect("a chapter after it");
+fn the_manual_explains_every_reason_and_says_which_ones_block() {
+    let page = include_str!("../../../../../docs/reference/reasons.md");
     let heading = |line: &str| Some(line.strip_prefix("### `")?.strip_suffix('`')?.to_owned());
-    let told: BTreeMap<String, bool> = chapter
+    let told: BTreeMap<String, bool> = page
         .split("\n### ")
         .skip(1)
         .filter_map(|part| Some((heading(&format!("### {}", part.lines().next()?))?, part)))
@@ -272,7 +270,8 @@ fn every_reason_has_its_heading_in_the_docs_and_no_other_has() {
         .collect();
     // A code that never blocks may be explained in a table of conditions instead.
     let pages = [
-        include_str!("../../../../../docs/operate/monitoring.md"),
+        include_str!("../../../../../docs/reference/batchrelease.md"),
+        include_str!("../../../../../docs/reference/statefulsetrollout.md"),
         include_str!("../../../../../docs/reference/rollout.md"),
     ];
     let rows = || pages.iter().flat_map(|page| page.lines()).filter(|line| line.starts_with('|'));

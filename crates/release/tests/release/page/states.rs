@@ -44,7 +44,7 @@ pub(super) async fn stuck(browser: &Browser, site: &Site) -> String {
         assert_eq!(browser.eval(fits).await, true, "1,000 Pods at {width} px");
     }
 
-    // A lost Pod comes back on the broken image. docs/reference/performance.md quotes the time.
+    // A lost Pod comes back on the broken image.
     let start = Instant::now();
     site.rig.cluster("eu-1").send("DELETE", "pods/user-cache-dev-0", Value::Null).await;
     browser
