@@ -1,7 +1,7 @@
 //! What the operator's own caches hold in memory, by the number of rollouts.
 //!
 //! `cargo run --release -p simulation --example caches -- 10000 10`: 10,000 rollouts of 10 Pods each.
-//! One rollout is played to its end on the embedded cluster; what it has left there is listed again
+//! One rollout is run to its end on the embedded cluster; what it has left there is listed again
 //! and again under other names, by a router that makes each page when it is asked for, so that next
 //! to nothing but the caches is held. Memory is read from `/proc`, so on Linux alone.
 
@@ -17,8 +17,8 @@ use controller::ControllerSettings;
 use futures::future::join_all;
 use kube::Client;
 use simcluster::json::json;
-use simulation::bedrock::facts::Facts;
 use simulation::bedrock::script::{self, Start};
+use simulation::bedrock::snapshot::Snapshot;
 use simulation::harness::{Harness, in_virtual_time, send, wait_for};
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
@@ -29,9 +29,9 @@ const NAMESPACES: usize = 100;
 fn main() {
     let mut numbers = std::env::args().skip(1).filter_map(|argument| argument.parse::<u32>().ok());
     let (rollouts, pods) = (numbers.next().unwrap_or(10_000), numbers.next().unwrap_or(10));
-    let left = Arc::new(in_virtual_time(play(pods)));
+    let left = Arc::new(in_virtual_time(run(pods)));
     let before = memory("VmRSS");
-    // What was played had its own peak.
+    // What was run had its own peak.
     let _ = std::fs::write("/proc/self/clear_refs", "5");
     let rollouts = rollouts as usize;
     let router = Router::new().fallback(move |request: Request| {
@@ -75,7 +75,7 @@ struct Left {
 }
 
 /// Rolls one set to its end.
-async fn play(pods: u32) -> Left {
+async fn run(pods: u32) -> Left {
     let harness = Harness::with(1, |options| options.nodes = 10).await;
     let operator = harness.operator(harness.router(), "caches", ControllerSettings::default());
     let client = harness.client();
@@ -100,17 +100,18 @@ async fn play(pods: u32) -> Left {
     send(&client, "POST", ROLLOUTS, &rollout).await.expect("the cluster takes it");
     let budget = script::budget(&json!(1));
     send(&client, "POST", BUDGETS, &budget).await.expect("the cluster takes it");
-    let done = || async { Facts::rollout(harness.cluster.server()).is_done() };
+    let done = || async { Snapshot::rollout(harness.cluster.server()).is_done() };
     wait_for(Duration::from_secs(3600), done).await.expect("it comes up");
-    let facts = Facts::read(harness.cluster.server());
+    let snapshot = Snapshot::read(harness.cluster.server());
     operator.kill().await;
-    let all = [&facts.rollout, &facts.set, &facts.budget].into_iter().chain(&facts.pods);
+    let all =
+        [&snapshot.rollout, &snapshot.set, &snapshot.budget].into_iter().chain(&snapshot.pods);
     let uids = all.filter_map(|one| one["metadata"]["uid"].as_str().map(str::to_owned)).collect();
     Left {
-        rollout: facts.rollout.to_string(),
-        set: facts.set.to_string(),
-        budget: facts.budget.to_string(),
-        pods: facts.pods.iter().map(|pod| pod.to_string()).collect(),
+        rollout: snapshot.rollout.to_string(),
+        set: snapshot.set.to_string(),
+        budget: snapshot.budget.to_string(),
+        pods: snapshot.pods.iter().map(|pod| pod.to_string()).collect(),
         uids,
     }
 }

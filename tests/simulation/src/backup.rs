@@ -7,10 +7,10 @@ use simcluster::behaviour::kruise::CLONESETS;
 use simcluster::json::{Value, json};
 use simcluster::object::{CONTROLLER_REVISIONS, Collection, PODS, REPLICASETS};
 
-use crate::pods::{NAME, NAMESPACE, RELEASES, ROLLOUTS, STATEFULSET_ROLLOUTS, is_standing};
-use crate::stage::Stage;
+use crate::pods::{NAME, NAMESPACE, RELEASES, ROLLOUTS, STATEFULSET_ROLLOUTS, is_live};
+use crate::testbed::Testbed;
 
-impl Stage {
+impl Testbed {
     /// Backs up the rollout and its workload, and destroys them while no operator runs.
     pub(crate) async fn lose_everything(&mut self, workloads: &Collection) -> Vec<(String, Value)> {
         let mut owners =
@@ -22,37 +22,37 @@ impl Stage {
         let all = pods.into_iter().chain([REPLICASETS]).chain(owners);
         let backup: Vec<_> = all.flat_map(|collection| self.saved(&collection)).collect();
 
-        self.witness.chaos();
-        self.halt().await;
+        self.recorder.note_disruption();
+        self.kill_operators().await;
         for (path, _) in backup.iter().rev().filter(|(_, it)| it["metadata"]["name"] == NAME) {
             let path = format!("{path}/{NAME}");
-            self.user("DELETE", &path, json!({})).await;
-            self.user("PATCH", &path, json!({"metadata": {"finalizers": null}})).await;
+            self.send_as_user("DELETE", &path, json!({})).await;
+            self.send_as_user("PATCH", &path, json!({"metadata": {"finalizers": null}})).await;
         }
         while self.harness.cluster.server().view().list(&PODS, Some(NAMESPACE)).count() > 0 {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        self.begin();
+        self.start_operator();
         backup
     }
 
     /// Creates the objects of a backup, each at its collection's path.
     pub(crate) async fn restore(&mut self, backup: Vec<(String, Value)>) {
-        self.witness.chaos();
+        self.recorder.note_disruption();
         for (path, object) in backup {
             let metadata = object["metadata"].clone();
-            self.user("POST", &path, object).await;
+            self.send_as_user("POST", &path, object).await;
             // The creator owns every field until Velero puts the old owners back.
             if metadata["name"] == NAME {
                 let owners = json!({"metadata": {"managedFields": metadata["managedFields"]}});
-                self.user("PATCH", &format!("{path}/{NAME}"), owners).await;
+                self.send_as_user("PATCH", &format!("{path}/{NAME}"), owners).await;
             }
         }
     }
 
     fn saved(&self, collection: &Collection) -> Vec<(String, Value)> {
         let view = self.harness.cluster.server().view();
-        let standing = view.list(collection, Some(NAMESPACE)).filter(|it| is_standing(it));
+        let live = view.list(collection, Some(NAMESPACE)).filter(|it| is_live(it));
         let save = |object: &Value| {
             let mut object = object.clone();
             if let Some(fields) = object.as_object_mut() {
@@ -66,6 +66,6 @@ impl Stage {
             let root = if version == "v1" { "api" } else { "apis" };
             (format!("/{root}/{version}/namespaces/{NAMESPACE}/{}", collection.plural), object)
         };
-        standing.map(|object| save(object)).collect()
+        live.map(|object| save(object)).collect()
     }
 }

@@ -22,8 +22,8 @@ use tokio::task::JoinHandle;
 /// When every simulation begins.
 pub const EPOCH: &str = "2026-01-01T00:00:00Z";
 
-/// Where the webhooks are said to be; nothing is ever sent there.
-const DOOR: &str = "https://sluice.invalid";
+/// The webhooks' configured address; nothing is ever sent there.
+pub(crate) const WEBHOOK_URL: &str = "https://sluice.invalid";
 
 /// A cluster whose controllers and kubelets run, with our resources installed.
 pub struct Harness {
@@ -150,7 +150,7 @@ impl Harness {
         prepare(&mut controller);
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
-        let loop_ = tokio::spawn(async move {
+        let task = tokio::spawn(async move {
             let ended = Arc::new(Notify::new());
             let release = Arc::clone(&ended);
             let election = elector.run(async move { release.notified().await }).fuse();
@@ -167,19 +167,19 @@ impl Harness {
             }
             out
         });
-        Operator { loop_, stop, admission }
+        Operator { task, stop, admission }
     }
 
-    /// Lets an operator's admission service judge what clients write, and convert what they read, in
+    /// Lets an operator's admission service review what clients write, and convert what they read, in
     /// process.
     pub async fn admit_by(&self, admission: Webhook) {
         self.cluster.register_webhook_service(Arc::new(move |call| {
-            let path = call.url.as_deref().and_then(|url| url.strip_prefix(DOOR));
+            let path = call.url.as_deref().and_then(|url| url.strip_prefix(WEBHOOK_URL));
             let answer = admission.answer(path.unwrap_or(&call.path), &(&call.review).into());
             let answer = answer.map(Into::into).ok_or_else(|| "nothing is served there".to_owned());
             async move { answer }.boxed()
         }));
-        let client_config = |path: &str| json!({"url": format!("{DOOR}{path}")});
+        let client_config = |path: &str| json!({"url": format!("{WEBHOOK_URL}{path}")});
         for (plural, hooks) in [
             ("validatingwebhookconfigurations", hooks::validating(&client_config, None)),
             ("mutatingwebhookconfigurations", hooks::mutating(&client_config, None)),
@@ -198,7 +198,7 @@ impl Drop for Harness {
 
 /// A running operator.
 pub struct Operator {
-    loop_: JoinHandle<Result<(), LeaseLost>>,
+    task: JoinHandle<Result<(), LeaseLost>>,
     stop: Arc<Notify>,
     /// Its admission service.
     pub admission: Webhook,
@@ -207,19 +207,19 @@ pub struct Operator {
 impl Operator {
     /// Kills it where it stands, as signal 9 does.
     pub async fn kill(self) {
-        self.loop_.abort();
-        let _ = self.loop_.await;
+        self.task.abort();
+        let _ = self.task.await;
     }
 
     /// Asks it to stop, and waits until it has.
     pub async fn stop(self) -> Result<(), LeaseLost> {
         self.stop.notify_one();
-        self.loop_.await.unwrap_or(Err(LeaseLost))
+        self.task.await.unwrap_or(Err(LeaseLost))
     }
 
     /// Whether it has ended by itself: it lost its lease.
     pub fn has_ended(&self) -> bool {
-        self.loop_.is_finished()
+        self.task.is_finished()
     }
 }
 
@@ -251,12 +251,12 @@ pub async fn send(
     client.request::<Value>(request).await.map_err(Box::new)
 }
 
-/// It did not come about in time.
+/// The condition did not hold in time.
 #[derive(Debug)]
-pub struct TimeOut;
+pub struct Timeout;
 
 /// Waits until `what` holds, looking every quarter of a (virtual) second.
-pub async fn wait_for<F, W>(limit: Duration, what: F) -> Result<(), TimeOut>
+pub async fn wait_for<F, W>(limit: Duration, what: F) -> Result<(), Timeout>
 where
     F: Fn() -> W,
     W: Future<Output = bool>,
@@ -264,7 +264,7 @@ where
     let end = tokio::time::Instant::now() + limit;
     while !what().await {
         if tokio::time::Instant::now() >= end {
-            return Err(TimeOut);
+            return Err(Timeout);
         }
         tokio::time::sleep(Duration::from_millis(250)).await;
     }

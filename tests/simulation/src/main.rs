@@ -1,11 +1,11 @@
-//! Plays seeds by hand: `cargo xtask simulate --seed 17`.
+//! Runs seeds by hand: `cargo xtask simulate --seed 17`.
 
 use clap::Parser;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
 use simulation::batches::script::Script;
-use simulation::{Report, Trouble, batches, bedrock, in_virtual_time};
+use simulation::{FaultMode, Report, batches, bedrock, in_virtual_time};
 
-/// Plays simulations of the whole operator and says which promises were broken.
+/// Runs simulations of the whole operator and says which promises were broken.
 #[derive(Parser)]
 struct Flags {
     /// The first seed.
@@ -17,7 +17,7 @@ struct Flags {
     /// The rate of each kind of fault.
     #[arg(long, default_value_t = 0.02)]
     rate: f64,
-    /// Play a Rollout in batches, instead of a StatefulsetRollout.
+    /// Run a Rollout in batches, instead of a StatefulsetRollout.
     #[arg(long)]
     batches: bool,
     /// In batches: of a workload of Kruise, instead of one of Kubernetes.
@@ -29,7 +29,7 @@ struct Flags {
     /// In batches: of a Deployment under the MinReadySeconds strategy.
     #[arg(long, conflicts_with_all = ["kruise", "pods"])]
     min_ready: bool,
-    /// Play among Helm, scaling to zero, restores from a backup and automatic rollbacks.
+    /// Run among Helm, scaling to zero, restores from a backup and automatic rollbacks.
     #[arg(long, conflicts_with_all = ["services", "min_ready", "pods"])]
     neighbours: bool,
     /// Print every request of the operator.
@@ -53,25 +53,25 @@ fn main() -> std::process::ExitCode {
     let kinds = if flags.kruise { &KRUISE } else { &NATIVE };
     let mut failed = 0;
     for seed in flags.seed..flags.seed + flags.seeds {
-        let trouble = Trouble::Rate(seed, flags.rate);
+        let fault_mode = FaultMode::Rate(seed, flags.rate);
         let script = match (flags.neighbours, flags.min_ready) {
             (true, _) => batches::neighbours::script(seed, kinds),
             (false, true) => Script::min_ready(seed),
             (false, false) => Script::of(seed, kinds),
         };
         let report = match flags.batches {
-            true => in_virtual_time(batches::play_script(seed, &script, trouble)),
-            false if flags.neighbours => in_virtual_time(bedrock::play_script(
+            true => in_virtual_time(batches::run_script(seed, &script, fault_mode)),
+            false if flags.neighbours => in_virtual_time(bedrock::run_script(
                 seed,
                 &bedrock::neighbours::script(seed),
-                trouble,
+                fault_mode,
             )),
-            false if flags.services => in_virtual_time(bedrock::play_script(
+            false if flags.services => in_virtual_time(bedrock::run_script(
                 seed,
                 &bedrock::outages::script(seed),
-                trouble,
+                fault_mode,
             )),
-            false => in_virtual_time(bedrock::play(seed, trouble)),
+            false => in_virtual_time(bedrock::run_seed(seed, fault_mode)),
         };
         if flags.log && flags.batches {
             println!("{script:#?}");
@@ -138,7 +138,7 @@ fn show(seed: u64, report: &Report, log: bool) {
         report.log.len(),
         report.writes
     );
-    for words in &report.broken {
-        println!("  BROKEN {words}");
+    for message in &report.broken {
+        println!("  BROKEN {message}");
     }
 }

@@ -1,12 +1,12 @@
-//! What Pods and their budget say in the cluster's store, and what both judges hold against an eviction.
+//! What Pods and their budget say in the cluster's store, and the check of an eviction that both simulations share.
 
 use simcluster::behaviour::View;
 use simcluster::json::Value;
 use simcluster::object::{Collection, Key, Object};
 
-use crate::witness::Witness;
+use crate::recorder::RequestRecorder;
 
-/// The namespace that simulations play in.
+/// The namespace that simulations run in.
 pub const NAMESPACE: &str = "default";
 /// The name of the rollout, its workload and its budget.
 pub const NAME: &str = "web";
@@ -18,21 +18,21 @@ pub const RELEASES: Collection = Collection::known("rollouts.kruise.io", "batchr
 pub const STATEFULSET_ROLLOUTS: Collection =
     Collection::known("bedrock.operator.slack.com", "statefulsetrollouts");
 
-/// The Rollout or StatefulsetRollout of the play.
+/// The Rollout or StatefulsetRollout of the run.
 pub(crate) fn rollout(view: &impl View) -> Option<&Object> {
     let mut collections = [ROLLOUTS, STATEFULSET_ROLLOUTS].into_iter();
     collections.find_map(|it| view.get(&Key::new(it, NAMESPACE, NAME)))
 }
 
-/// Ready, and not on its way out.
+/// Ready and not terminating.
 pub fn is_ready(pod: &Value) -> bool {
     let conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
     let mut ready = conditions.filter(|it| it["type"] == "Ready" && it["status"] == "True");
-    ready.next().is_some() && is_standing(pod)
+    ready.next().is_some() && is_live(pod)
 }
 
-/// Not on its way out.
-pub fn is_standing(pod: &Value) -> bool {
+/// Not terminating.
+pub fn is_live(pod: &Value) -> bool {
     pod["metadata"]["deletionTimestamp"].is_null()
 }
 
@@ -71,7 +71,7 @@ pub fn named<'a>(pods: &'a [Object], name: &str) -> Option<&'a Value> {
 }
 
 /// The name of the Pod that a request takes away, if it does.
-pub fn victim<'a>(method: &str, path: &[&'a str]) -> Option<&'a str> {
+pub fn removed_pod<'a>(method: &str, path: &[&'a str]) -> Option<&'a str> {
     match (method, path) {
         ("POST", [.., "pods", name, "eviction"]) | ("DELETE", [.., "pods", name]) => Some(*name),
         _ => None,
@@ -81,14 +81,14 @@ pub fn victim<'a>(method: &str, path: &[&'a str]) -> Option<&'a str> {
 /// Notes that a Pod was taken away by the operator. What promises that broke, or `None` where it was going
 /// already.
 pub fn evicted(
-    witness: &Witness,
+    recorder: &RequestRecorder,
     victim: Option<&Value>,
     name: &str,
     (healthy, desired): (u32, Option<u32>),
 ) -> Option<Vec<String>> {
-    let victim = victim.filter(|pod| is_standing(pod))?;
+    let victim = victim.filter(|pod| is_live(pod))?;
     let uid = victim["metadata"]["uid"].to_string();
-    *witness.seen().evicted.entry(uid).or_default() += 1;
+    *recorder.recording().evicted.entry(uid).or_default() += 1;
     let short = desired.filter(|desired| is_ready(victim) && healthy < *desired);
     let broken = short.map(|desired| {
         format!("budget: {healthy} healthy after evicting {name}, {desired} wanted")

@@ -13,7 +13,7 @@ use slack::Workspace;
 use tokio::task::JoinHandle;
 
 use crate::Harness;
-use crate::bedrock::facts::Facts;
+use crate::bedrock::snapshot::Snapshot;
 use crate::pods::{NAME, is_ready};
 
 /// An operator's clients for `services`.
@@ -46,7 +46,7 @@ pub fn spawn_registrar(harness: &Harness, services: &Services) -> JoinHandle<()>
             let mut events = events.into_body().ready_chunks(10_000);
             while events.next().await.is_some() {
                 tokio::time::sleep(Duration::from_millis(100)).await;
-                let pods = Facts::read(&server).pods;
+                let pods = Snapshot::read(&server).pods;
                 let uid = |pod: &Value| pod["metadata"]["uid"].as_str().expect("a UID").to_owned();
                 consul.register(NAME, pods.iter().map(|pod| (uid(pod), is_ready(pod))));
             }

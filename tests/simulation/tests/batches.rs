@@ -1,4 +1,4 @@
-//! Seeds of whole releases in batches: every promise is kept, and a seed is the same play every time.
+//! Seeds of whole releases in batches: every promise is kept, and a seed is the same run every time.
 //!
 //! Replay one by hand: `cargo xtask simulate --batches --seed N --log`.
 
@@ -6,8 +6,8 @@ use simcluster::fault::When;
 use simcluster::json::json;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
 use simulation::batches::script::{Script, Start, Step};
-use simulation::batches::{neighbours, play, play_script};
-use simulation::{Report, Trouble, in_virtual_time};
+use simulation::batches::{neighbours, run_script, run_seed};
+use simulation::{FaultMode, Report, in_virtual_time};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -17,7 +17,7 @@ const RATE: f64 = 0.02;
 
 fn check(seeds: std::ops::Range<u64>, kinds: &'static [Kind]) {
     for seed in seeds {
-        let report = in_virtual_time(play(seed, kinds, Trouble::Rate(seed, RATE)));
+        let report = in_virtual_time(run_seed(seed, kinds, FaultMode::Rate(seed, RATE)));
         assert!(
             report.broken.is_empty(),
             "seed {seed} broke a promise: {:#?}\nreplay: cargo xtask simulate --batches --seed {seed} --log{}",
@@ -50,9 +50,9 @@ shards! {
 }
 
 #[test]
-fn the_same_seed_is_the_same_play_to_the_byte() {
+fn a_seed_replays_byte_for_byte() {
     for (seed, kinds) in [(3, &NATIVE), (17, &NATIVE), (41, &NATIVE), (3, &KRUISE), (17, &KRUISE)] {
-        let run = || in_virtual_time(play(seed, kinds, Trouble::Rate(seed, RATE)));
+        let run = || in_virtual_time(run_seed(seed, kinds, FaultMode::Rate(seed, RATE)));
         assert_eq!(run().log, run().log, "seed {seed}");
     }
 }
@@ -90,22 +90,23 @@ fn short(kind: &'static str) -> Script {
     Script { start, steps, last_image: "app:v2".to_owned(), last_replicas: 3 }
 }
 
-/// Crashes the operator before and after each of its writes, one play each.
+/// Crashes the operator before and after each of its writes, one run each.
 fn check_crashes(script: &Script) {
-    let run = |trouble: Trouble| -> Report { in_virtual_time(play_script(1, script, trouble)) };
-    let calm = run(Trouble::None);
-    assert!(calm.broken.is_empty(), "{:#?}", calm.broken);
-    let writes = calm.writes_until_done();
+    let run =
+        |fault_mode: FaultMode| -> Report { in_virtual_time(run_script(1, script, fault_mode)) };
+    let undisturbed = run(FaultMode::None);
+    assert!(undisturbed.broken.is_empty(), "{:#?}", undisturbed.broken);
+    let writes = undisturbed.writes_until_done();
     assert!(writes > 10, "a release takes more than {writes} writes");
     for number in 1..=writes {
         for when in [When::Before, When::After] {
-            let report = run(Trouble::Crash(number, when));
+            let report = run(FaultMode::Crash(number, when));
             assert!(
                 report.broken.is_empty(),
                 "a crash {when:?} write {number} broke a promise: {:#?}",
                 report.broken
             );
-            assert_eq!(report.end, calm.end, "a crash {when:?} write {number}");
+            assert_eq!(report.end, undisturbed.end, "a crash {when:?} write {number}");
         }
     }
 }
@@ -151,8 +152,11 @@ fn a_crash_at_any_write_loses_nothing_under_min_ready_seconds() {
 fn seeds_keep_every_promise_under_min_ready_seconds() {
     let seeds = if std::env::var_os("SLUICE_TEST_ALL").is_some() { 64 } else { 12 };
     for seed in 0..seeds {
-        let report =
-            in_virtual_time(play_script(seed, &Script::min_ready(seed), Trouble::Rate(seed, RATE)));
+        let report = in_virtual_time(run_script(
+            seed,
+            &Script::min_ready(seed),
+            FaultMode::Rate(seed, RATE),
+        ));
         assert!(
             report.broken.is_empty(),
             "{:#?}\nreplay: cargo xtask simulate --batches --min-ready --seed {seed} --log",
@@ -167,14 +171,14 @@ fn a_thousand_replicas_keep_every_promise_under_min_ready_seconds() {
     script.start.min_ready_gate = true;
     script.start.strategy["rollingUpdate"] = json!({"maxSurge": "25%", "maxUnavailable": 0});
     (script.start.replicas, script.last_replicas) = (1000, 1000);
-    let report = in_virtual_time(play_script(1, &script, Trouble::None));
+    let report = in_virtual_time(run_script(1, &script, FaultMode::None));
     assert!(report.broken.is_empty(), "{:#?}", report.broken);
 }
 
 fn check_among_neighbours(seeds: std::ops::Range<u64>, kinds: &'static [Kind]) {
     for seed in seeds {
         let script = neighbours::script(seed, kinds);
-        let report = in_virtual_time(play_script(seed, &script, Trouble::Rate(seed, RATE)));
+        let report = in_virtual_time(run_script(seed, &script, FaultMode::Rate(seed, RATE)));
         assert!(
             report.broken.is_empty(),
             "{:#?}\nreplay: cargo xtask simulate --batches --neighbours --seed {seed} --log{}",

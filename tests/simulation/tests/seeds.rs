@@ -1,11 +1,11 @@
-//! Seeds of whole plays: every promise is kept, and a seed is the same play every time.
+//! Seeds of whole runs: every promise is kept, and a seed is the same run every time.
 //!
 //! Replay one by hand: `cargo xtask simulate --seed N --log`.
 
 use simcluster::fault::When;
 use simulation::bedrock::script::{Script, Start, Step};
-use simulation::bedrock::{neighbours, play, play_script};
-use simulation::{Report, Trouble, in_virtual_time};
+use simulation::bedrock::{neighbours, run_script, run_seed};
+use simulation::{FaultMode, Report, in_virtual_time};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -15,7 +15,7 @@ const RATE: f64 = 0.02;
 
 fn check(seeds: std::ops::Range<u64>) {
     for seed in seeds {
-        let report = in_virtual_time(play(seed, Trouble::Rate(seed, RATE)));
+        let report = in_virtual_time(run_seed(seed, FaultMode::Rate(seed, RATE)));
         assert!(
             report.broken.is_empty(),
             "seed {seed} broke a promise: {:#?}\nreplay: cargo xtask simulate --seed {seed} --log",
@@ -44,7 +44,7 @@ shards! {
 fn seeds_keep_every_promise_among_neighbours() {
     for seed in 0..40 {
         let script = neighbours::script(seed);
-        let report = in_virtual_time(play_script(seed, &script, Trouble::Rate(seed, RATE)));
+        let report = in_virtual_time(run_script(seed, &script, FaultMode::Rate(seed, RATE)));
         assert!(
             report.broken.is_empty(),
             "{:#?}\nreplay: cargo xtask simulate --neighbours --seed {seed} --log",
@@ -54,10 +54,10 @@ fn seeds_keep_every_promise_among_neighbours() {
 }
 
 #[test]
-fn the_same_seed_is_the_same_play_to_the_byte() {
+fn a_seed_replays_byte_for_byte() {
     for seed in [3, 17, 41] {
-        let once = in_virtual_time(play(seed, Trouble::Rate(seed, RATE)));
-        let again = in_virtual_time(play(seed, Trouble::Rate(seed, RATE)));
+        let once = in_virtual_time(run_seed(seed, FaultMode::Rate(seed, RATE)));
+        let again = in_virtual_time(run_seed(seed, FaultMode::Rate(seed, RATE)));
         assert_eq!(once.log, again.log, "seed {seed}");
     }
 }
@@ -85,26 +85,27 @@ fn short(leak: &'static str) -> Script {
     Script { start, steps, last_image: "app:v2".to_owned(), last_replicas: 4 }
 }
 
-/// Crashes the operator before and after each of its writes, one play each.
+/// Crashes the operator before and after each of its writes, one run each.
 fn check_crashes(leak: &'static str) {
-    let run =
-        |trouble: Trouble| -> Report { in_virtual_time(play_script(1, &short(leak), trouble)) };
-    let calm = run(Trouble::None);
-    assert!(calm.broken.is_empty(), "{:#?}", calm.broken);
+    let run = |fault_mode: FaultMode| -> Report {
+        in_virtual_time(run_script(1, &short(leak), fault_mode))
+    };
+    let undisturbed = run(FaultMode::None);
+    assert!(undisturbed.broken.is_empty(), "{:#?}", undisturbed.broken);
     // The last quarter of an hour is the lease being renewed.
     let lease = |line: &&String| line.contains("/leases");
-    let told = calm.log.iter().filter(|line| !lease(line)).count();
+    let told = undisturbed.log.iter().filter(|line| !lease(line)).count();
     assert!(told > 20, "a rollout takes more than {told} requests");
-    let writes = calm.writes_until_done();
+    let writes = undisturbed.writes_until_done();
     for number in 1..=writes {
         for when in [When::Before, When::After] {
-            let report = run(Trouble::Crash(number, when));
+            let report = run(FaultMode::Crash(number, when));
             assert!(
                 report.broken.is_empty(),
                 "a crash {when:?} write {number} broke a promise: {:#?}",
                 report.broken
             );
-            assert_eq!(report.end, calm.end, "a crash {when:?} write {number}");
+            assert_eq!(report.end, undisturbed.end, "a crash {when:?} write {number}");
         }
     }
 }

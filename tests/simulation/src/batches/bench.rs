@@ -8,11 +8,11 @@ use controller::ControllerSettings;
 use jiff::SignedDuration;
 use simcluster::json::{Value, json};
 
-use super::facts::Facts;
 use super::kind::Kind;
 use super::script::{self, Start};
+use super::snapshot::Snapshot;
 use crate::harness::{Harness, send, wait_for};
-use crate::witness::Witness;
+use crate::recorder::RequestRecorder;
 
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
@@ -36,10 +36,10 @@ pub async fn release(kind: &'static Kind, pods: u32, start_up: i64) -> Vec<Batch
     })
     .await;
     let server = Arc::clone(harness.cluster.server());
-    let witness = Witness::new(Arc::clone(&server), harness.clock.clone(), None);
+    let recorder = RequestRecorder::new(Arc::clone(&server), harness.clock.clone(), None);
     let operator =
-        harness.operator(witness.before(harness.router()), "bench", ControllerSettings::default());
-    super::play::answer_webhooks(
+        harness.operator(recorder.wrap(harness.router()), "bench", ControllerSettings::default());
+    super::run::register_webhooks(
         &harness,
         &Arc::new(std::sync::Mutex::new(Some(operator.admission.clone()))),
     )
@@ -80,36 +80,38 @@ pub async fn release(kind: &'static Kind, pods: u32, start_up: i64) -> Vec<Batch
         post(BUDGETS, script::budget(&start, limit)).await;
     }
     post(ROLLOUTS, script::rollout(&start)).await;
-    let look = || Facts::read(&server);
-    let healthy = |facts: &Facts| {
-        facts.phase() == "Healthy" && facts.updated() == facts.replicas() && facts.ready() == pods
+    let snapshot = || Snapshot::read(&server);
+    let healthy = |snapshot: &Snapshot| {
+        snapshot.phase() == "Healthy"
+            && snapshot.updated() == snapshot.replicas()
+            && snapshot.ready() == pods
     };
-    let first = || async { healthy(&look()) };
+    let first = || async { healthy(&snapshot()) };
     wait_for(Duration::from_secs(3600), first).await.expect("the first version comes up");
-    *witness.seen() = Default::default();
+    *recorder.recording() = Default::default();
     let mut batches = Vec::new();
     let mut began = tokio::time::Instant::now();
     let patch = script::image(&start, "app:v2");
     send(&client, "PATCH", &format!("{collection}/web"), &patch).await.expect("it takes the image");
     for step in 1..=3_u64 {
         let done = || async {
-            let status = look().rollout["status"].clone();
+            let status = snapshot().rollout["status"].clone();
             let state = status["currentStepState"].as_str().unwrap_or_default();
             let done = ["StepPaused", "StepReady", "Completed"].contains(&state);
             let index = status["currentStepIndex"].as_u64().unwrap_or(0);
             status["phase"] == "Progressing" && (index > step || (index == step && done))
         };
         wait_for(Duration::from_secs(86_400), done).await.expect("the step is done");
-        batches.push(Batch { took: began.elapsed(), requests: taken(&witness) });
+        batches.push(Batch { took: began.elapsed(), requests: taken(&recorder) });
         began = tokio::time::Instant::now();
     }
-    let last = || async { healthy(&look()) };
+    let last = || async { healthy(&snapshot()) };
     wait_for(Duration::from_secs(86_400), last).await.expect("the second version comes up");
-    batches.push(Batch { took: began.elapsed(), requests: taken(&witness) });
+    batches.push(Batch { took: began.elapsed(), requests: taken(&recorder) });
     operator.stop().await.expect("the lease is still held");
     batches
 }
 
-fn taken(witness: &Witness) -> BTreeMap<String, u64> {
-    std::mem::take(&mut witness.seen().kinds)
+fn taken(recorder: &RequestRecorder) -> BTreeMap<String, u64> {
+    std::mem::take(&mut recorder.recording().kinds)
 }

@@ -2,9 +2,9 @@
 //!
 //! A write of ours can break it much later, by what it lets the Deployment controller do.
 
-use super::facts::{Facts, image, size};
 use super::kind::HeldBy;
 use super::script::Start;
+use super::snapshot::{Snapshot, image, size};
 
 /// Whether the Deployment was at or above its floor a second ago.
 #[derive(Default)]
@@ -13,15 +13,20 @@ pub(super) struct Floor {
 }
 
 impl Floor {
-    /// Says so if the ready Pods have just fallen below it. `calm` is false while others remove Pods.
-    pub(super) fn violation(&mut self, start: &Start, facts: &Facts, calm: bool) -> Option<String> {
-        let (bounds, replicas) = (&start.strategy["rollingUpdate"], facts.replicas());
+    /// Says so if the ready Pods have just fallen below it. `undisturbed` is false while others remove Pods.
+    pub(super) fn violation(
+        &mut self,
+        start: &Start,
+        snapshot: &Snapshot,
+        undisturbed: bool,
+    ) -> Option<String> {
+        let (bounds, replicas) = (&start.strategy["rollingUpdate"], snapshot.replicas());
         let unavailable = size(&bounds["maxUnavailable"]).of_rounded_down(replicas);
         // With neither a surge nor a Pod to spare, Kubernetes takes one.
         let unavailable = unavailable.max((size(&bounds["maxSurge"]).of(replicas) == 0).into());
-        let (ready, floor) = (facts.healthy(), replicas.saturating_sub(unavailable));
-        let crashes = facts.pods.iter().any(|pod| image(&pod["spec"]).contains("flaky"));
-        let applies = start.kind.held == HeldBy::Sizes && calm && !crashes;
+        let (ready, floor) = (snapshot.healthy(), replicas.saturating_sub(unavailable));
+        let crashes = snapshot.pods.iter().any(|pod| image(&pod["spec"]).contains("flaky"));
+        let applies = start.kind.held == HeldBy::Sizes && undisturbed && !crashes;
         let was_kept = std::mem::replace(&mut self.was_kept, applies && ready >= floor);
         (applies && was_kept && ready < floor)
             .then(|| format!("floor: {ready} Pods are ready, {floor} have to be"))

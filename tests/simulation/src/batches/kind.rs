@@ -6,7 +6,7 @@ use simcluster::behaviour::kruise::{ADVANCED_DAEMONSETS, ADVANCED_STATEFULSETS, 
 use simcluster::json::{Value, json};
 use simcluster::object::{Collection, DAEMONSETS, DEPLOYMENTS, STATEFULSETS};
 
-use super::facts::size;
+use super::snapshot::size;
 
 /// One kind.
 #[derive(Debug)]
@@ -32,9 +32,9 @@ pub struct Kind {
 pub enum HeldBy {
     /// The sizes of ReplicaSets.
     Sizes,
-    /// A partition, or whoever evicts under `OnDelete`; who is lost below the partition comes back as it was.
+    /// A partition, or whoever evicts under `OnDelete`; a Pod lost below the partition comes back as it was.
     Partition,
-    /// The same, but who is lost comes back at the template.
+    /// The same, but a lost Pod comes back at the template.
     Living,
     /// Whoever evicts under `OnDelete`.
     OnDelete,
@@ -120,7 +120,7 @@ impl Kind {
         NATIVE.iter().chain(&KRUISE)
     }
 
-    /// The one of this name, whatever its letters' case.
+    /// The one of this name, ignoring case.
     pub fn named(name: &str) -> Option<&'static Self> {
         Self::all().find(|kind| kind.name.eq_ignore_ascii_case(name))
     }

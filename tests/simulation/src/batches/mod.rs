@@ -1,13 +1,13 @@
 //! Simulations of a `Rollout` and its `BatchRelease`.
 
 pub mod kind;
-pub mod facts;
+pub mod snapshot;
 pub mod script;
-pub mod judge;
-pub mod play;
+pub mod writes;
+pub mod run;
 pub mod neighbours;
 mod floor;
 mod share;
 pub mod bench;
 
-pub use play::{play, play_script};
+pub use run::{run_script, run_seed};

@@ -1,9 +1,9 @@
-//! Seeded plays among a Rollout's neighbours: Helm, an autoscaler that goes to zero, and backups.
+//! Seeded scripts among a Rollout's neighbours: Helm, an autoscaler that goes to zero, and backups.
 
 use super::kind::{HeldBy, Kind};
 use super::script::{Script, Start, Step, start};
 
-/// The play of a seed, with one of these kinds.
+/// The script of a seed, with one of these kinds.
 pub fn script(seed: u64, kinds: &'static [Kind]) -> Script {
     let mut rng = fastrand::Rng::with_seed(seed ^ 0x00ba_c0ff);
     let start = start(&mut rng, kinds);

@@ -36,7 +36,7 @@ pub struct Start {
     pub rolls_back: bool,
 }
 
-/// One thing that the user does, or that befalls the Pods.
+/// One thing that the user does, or that happens to the Pods.
 #[derive(Clone, Debug)]
 pub enum Step {
     /// A new image.
@@ -83,7 +83,7 @@ pub enum Step {
     LoseLease(u32),
 }
 
-/// A whole play.
+/// Everything that happens in one run.
 #[derive(Clone, Debug)]
 pub struct Script {
     /// How it begins.
@@ -97,14 +97,14 @@ pub struct Script {
 }
 
 impl Script {
-    /// The play of a seed, with a Deployment under the MinReadySeconds strategy.
+    /// The script of a seed, with a Deployment under the MinReadySeconds strategy.
     pub fn min_ready(seed: u64) -> Self {
         let mut script = Self::of(seed, &NATIVE[..1]);
         script.start.min_ready_gate = true;
         script
     }
 
-    /// The play of a seed, with one of these kinds.
+    /// The script of a seed, with one of these kinds.
     pub fn of(seed: u64, kinds: &'static [Kind]) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed ^ 0x5eed_ba7c);
         let start = start(&mut rng, kinds);
@@ -167,7 +167,7 @@ impl Script {
 }
 
 pub(super) fn start(rng: &mut fastrand::Rng, kinds: &'static [Kind]) -> Start {
-    // Those that are most used have two tickets.
+    // The most common kinds are twice as likely.
     let tickets = [0, 0, 1, 1, 2];
     let kind = &kinds[tickets[rng.usize(..tickets.len())] % kinds.len()];
     let strategy = strategy(kind, rng);

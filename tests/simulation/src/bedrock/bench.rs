@@ -8,11 +8,11 @@ use fakeservices::Services;
 use jiff::SignedDuration;
 use simcluster::json::{Value, json};
 
-use super::facts::Facts;
 use super::script::{self, Start};
+use super::snapshot::Snapshot;
 use crate::harness::{Harness, send, wait_for};
+use crate::recorder::RequestRecorder;
 use crate::services::{connect, integrations, spawn_registrar};
-use crate::witness::Witness;
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
@@ -41,13 +41,13 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64, connected: bool) -> Co
     })
     .await;
     let server = std::sync::Arc::clone(harness.cluster.server());
-    let witness = Witness::new(server, harness.clock.clone(), None);
+    let recorder = RequestRecorder::new(server, harness.clock.clone(), None);
     let settings = ControllerSettings::default();
     let interval = settings.engine.interval;
-    let (router, services) = (witness.before(harness.router()), Services::default());
+    let (router, services) = (recorder.wrap(harness.router()), Services::default());
     let operator = harness.operator_integrated(router, "bench", settings, integrations(&services));
     let take_requests = || {
-        let mut requests = std::mem::take(&mut *witness.seen()).kinds;
+        let mut requests = std::mem::take(&mut *recorder.recording()).kinds;
         let outside = services.take_requests().into_iter();
         requests.extend(outside.map(|(service, count)| (format!("to {service:?}"), count)));
         requests
@@ -74,7 +74,7 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64, connected: bool) -> Co
     }
     post(ROLLOUTS, rollout).await;
     post(BUDGETS, script::budget(&json!(at_once))).await;
-    let done = || async { Facts::rollout(harness.cluster.server()).is_done() };
+    let done = || async { Snapshot::rollout(harness.cluster.server()).is_done() };
     wait_for(Duration::from_secs(3600), done).await.expect("the first version comes up");
     take_requests();
     let began = tokio::time::Instant::now();

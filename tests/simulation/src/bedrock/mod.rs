@@ -1,11 +1,11 @@
 //! Simulations of a `StatefulsetRollout`.
 
-pub mod facts;
+pub mod snapshot;
 pub mod script;
-pub mod judge;
+pub mod writes;
 pub mod neighbours;
 pub mod outages;
-pub mod play;
+pub mod run;
 pub mod bench;
 
-pub use play::{play, play_script};
+pub use run::{run_script, run_seed};

@@ -1,8 +1,8 @@
-//! Seeded plays among a StatefulsetRollout's neighbours: Helm, scaling to zero, and backups.
+//! Seeded scripts among a StatefulsetRollout's neighbours: Helm, scaling to zero, and backups.
 
 use super::script::{Script, Start, Step};
 
-/// The play of a seed.
+/// The script of a seed.
 pub fn script(seed: u64) -> Script {
     let mut rng = fastrand::Rng::with_seed(seed ^ 0x00ba_c0ff);
     let start =

@@ -8,10 +8,10 @@ use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 use serde_json::json;
 
-use super::facts::Facts;
 use super::script::{Script, Step};
+use super::snapshot::Snapshot;
 use crate::pods::NAME;
-use crate::stage::Stage;
+use crate::testbed::Testbed;
 
 /// A blocking query that gets no response times out within this time.
 const DETECTION: SignedDuration = SignedDuration::from_secs(45);
@@ -40,39 +40,40 @@ pub(super) fn result(source: &impl Serialize) -> Option<String> {
 }
 
 /// No Pod is evicted while Consul is down.
-pub(super) fn check_gate(stage: &mut Stage, outage: Range<Timestamp>) {
+pub(super) fn check_gate(testbed: &mut Testbed, outage: Range<Timestamp>) {
     let known = outage.start + DETECTION..outage.end;
-    for line in stage.witness.seen().log.iter().filter(|line| line.contains("/eviction")) {
+    for line in testbed.recorder.recording().log.iter().filter(|line| line.contains("/eviction")) {
         let at: Timestamp = line.split(' ').next().and_then(|at| at.parse().ok()).expect("a time");
         if known.contains(&at) {
-            stage.broken.push(format!("gate: Consul was down at {line}"));
+            testbed.broken.push(format!("gate: Consul was down at {line}"));
         }
     }
 }
 
 /// Every result was called back, and nothing else.
-pub(super) fn check_callbacks(stage: &mut Stage) {
-    let received = stage.services.releases.received(NAME);
+pub(super) fn check_callbacks(testbed: &mut Testbed) {
+    let received = testbed.services.releases.received(NAME);
     let received: BTreeSet<String> =
         received.iter().map(|callback| result(&callback.body).unwrap_or_default()).collect();
-    let results = &stage.witness.seen().results;
+    let results = &testbed.recorder.recording().results;
     if received != *results {
-        stage.broken.push(format!("callbacks: {received:?} for the results {results:?}"));
+        testbed.broken.push(format!("callbacks: {received:?} for the results {results:?}"));
     }
 }
 
 /// No Slack message is there twice or still open, and the last rollout's says that it is done.
-pub(super) fn check_messages(stage: &mut Stage) {
-    let messages = stage.services.slack.messages(NAME);
+pub(super) fn check_messages(testbed: &mut Testbed) {
+    let messages = testbed.services.slack.messages(NAME);
     let ids: BTreeSet<String> = messages.iter().map(|it| it["metadata"].to_string()).collect();
     let texts: Vec<String> = messages.iter().map(|it| it["text"].to_string()).collect();
     let ended =
         |text: &String| [": done", ": failed", ": no longer"].iter().any(|it| text.contains(it));
-    let facts = Facts::rollout(stage.harness.cluster.server());
-    let last =
-        messages.iter().find(|it| it["ts"] == json!(facts.rollout["status"]["slackMessage"]["ts"]));
+    let snapshot = Snapshot::rollout(testbed.harness.cluster.server());
+    let last = messages
+        .iter()
+        .find(|it| it["ts"] == json!(snapshot.rollout["status"]["slackMessage"]["ts"]));
     let done = last.is_some_and(|it| it["text"].to_string().contains(": done"));
     if ids.len() < messages.len() || !texts.iter().all(ended) || !done {
-        stage.broken.push(format!("Slack: {} distinct messages in {texts:?}", ids.len()));
+        testbed.broken.push(format!("Slack: {} distinct messages in {texts:?}", ids.len()));
     }
 }

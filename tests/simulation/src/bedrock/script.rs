@@ -26,7 +26,7 @@ pub struct Start {
     pub rolls_back: bool,
 }
 
-/// One thing that the user does, or that befalls the Pods.
+/// One thing that the user does, or that happens to the Pods.
 #[derive(Clone, Debug)]
 pub enum Step {
     /// A new image, to this percentage.
@@ -64,7 +64,7 @@ pub enum Step {
     Outage(Service, Option<Outage>),
 }
 
-/// A whole play.
+/// Everything that happens in one run.
 #[derive(Clone, Debug)]
 pub struct Script {
     /// How it begins.
@@ -83,7 +83,7 @@ impl Script {
         self.steps.iter().any(|step| matches!(step, Step::Outage(..)))
     }
 
-    /// The play of a seed.
+    /// The script of a seed.
     pub fn of(seed: u64) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed);
         let pick = |rng: &mut fastrand::Rng, of: &[&'static str]| of[rng.usize(..of.len())];
@@ -111,7 +111,7 @@ impl Script {
                 last_image.clone_from(&image);
             }
             steps.push(Step::Roll { image, percent });
-            // Half of the time the next thing happens in the thick of it.
+            // Half of the time the next thing happens in mid-rollout.
             steps.push(Step::Wait(if rng.bool() { rng.u32(..20) } else { rng.u32(20..150) }));
             for _ in 0..rng.u32(1..5) {
                 steps.push(match rng.u8(..12) {

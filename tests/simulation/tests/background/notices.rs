@@ -8,8 +8,8 @@ use axum::middleware::{Next, from_fn};
 use controller::ControllerSettings;
 use serde_json::json;
 use simcluster::fault::When;
-use simulation::stage::Stage;
-use simulation::{Harness, Trouble, in_virtual_time};
+use simulation::testbed::Testbed;
+use simulation::{FaultMode, Harness, in_virtual_time};
 
 use crate::{PERCENT, by_percent, list, request, statefulset, wait};
 
@@ -24,32 +24,32 @@ const A_WHILE: Duration = Duration::from_secs(60);
 async fn reported(harness: &Harness) -> BTreeMap<String, u64> {
     let mut counts = BTreeMap::new();
     for event in list(harness, EVENTS).await {
-        let words = [&event["regarding"]["kind"], &event["reason"]]
+        let message = [&event["regarding"]["kind"], &event["reason"]]
             .map(|it| it.as_str().unwrap_or_default());
-        *counts.entry(words.join(" ")).or_default() +=
+        *counts.entry(message.join(" ")).or_default() +=
             event["series"]["count"].as_u64().unwrap_or(1);
     }
     counts
 }
 
-async fn stage(trouble: &Trouble) -> Stage {
-    let mut stage = Stage::set(1, false, trouble, |_, _, _| None).await;
-    stage.begin();
-    stage
+async fn testbed(fault_mode: &FaultMode) -> Testbed {
+    let mut testbed = Testbed::new(1, false, fault_mode, |_, _, _| None).await;
+    testbed.start_operator();
+    testbed
 }
 
-async fn roll_out_by_percent(stage: &mut Stage) {
-    request(&stage.harness, "POST", PERCENT, by_percent("app:v1")).await;
-    stage.pass(A_WHILE).await;
-    request(&stage.harness, "PATCH", &format!("{PERCENT}/web"), by_percent("app:v2")).await;
-    stage.pass(A_WHILE).await;
+async fn roll_out_by_percent(testbed: &mut Testbed) {
+    request(&testbed.harness, "POST", PERCENT, by_percent("app:v1")).await;
+    testbed.advance(A_WHILE).await;
+    request(&testbed.harness, "PATCH", &format!("{PERCENT}/web"), by_percent("app:v2")).await;
+    testbed.advance(A_WHILE).await;
 }
 
 /// One step, after which the Rollout is deleted: the last notices belong to objects that disappear.
-async fn release_one_step_and_delete(stage: &mut Stage) {
+async fn release_one_step_and_delete(testbed: &mut Testbed) {
     let mut set = statefulset("app:v1");
     set["spec"]["updateStrategy"] = json!({"type": "OnDelete"});
-    request(&stage.harness, "POST", SETS, set).await;
+    request(&testbed.harness, "POST", SETS, set).await;
     let rollout = json!({
         "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout", "metadata": {"name": "web"},
         "spec": {
@@ -57,37 +57,41 @@ async fn release_one_step_and_delete(stage: &mut Stage) {
             "strategy": {"canary": {"steps": [{"replicas": 1}, {"replicas": "100%"}]}},
         },
     });
-    request(&stage.harness, "POST", ROLLOUTS, rollout).await;
-    stage.pass(A_WHILE).await;
-    request(&stage.harness, "PATCH", &format!("{SETS}/web"), statefulset("app:v2")).await;
-    stage.pass(A_WHILE).await;
-    request(&stage.harness, "DELETE", &format!("{ROLLOUTS}/web"), json!({})).await;
-    stage.pass(A_WHILE).await;
+    request(&testbed.harness, "POST", ROLLOUTS, rollout).await;
+    testbed.advance(A_WHILE).await;
+    request(&testbed.harness, "PATCH", &format!("{SETS}/web"), statefulset("app:v2")).await;
+    testbed.advance(A_WHILE).await;
+    request(&testbed.harness, "DELETE", &format!("{ROLLOUTS}/web"), json!({})).await;
+    testbed.advance(A_WHILE).await;
 }
 
-/// Plays `story` with a crash before and after each write of the operator, except those of its lease.
-fn check_crashes(story: &impl AsyncFn(&mut Stage), expect: &[(&str, u64)]) {
-    let play = |trouble: Trouble| {
+/// Runs `scenario` with a crash before and after each write of the operator, except those of its lease.
+fn check_crashes(scenario: &impl AsyncFn(&mut Testbed), expect: &[(&str, u64)]) {
+    let run = |fault_mode: FaultMode| {
         in_virtual_time(async {
-            let mut stage = stage(&trouble).await;
-            story(&mut stage).await;
-            let reported = reported(&stage.harness).await;
+            let mut testbed = testbed(&fault_mode).await;
+            scenario(&mut testbed).await;
+            let reported = reported(&testbed.harness).await;
             for (event, times) in expect {
                 assert_eq!(
                     reported.get(*event),
                     Some(times),
-                    "{event}, {trouble:?}: {reported:#?}"
+                    "{event}, {fault_mode:?}: {reported:#?}"
                 );
             }
-            assert_eq!(stage.lives() > 1, matches!(trouble, Trouble::Crash(..)), "{trouble:?}");
-            stage.witness.seen().log.clone()
+            assert_eq!(
+                testbed.starts() > 1,
+                matches!(fault_mode, FaultMode::Crash(..)),
+                "{fault_mode:?}"
+            );
+            testbed.recorder.recording().log.clone()
         })
     };
-    let log = play(Trouble::None);
+    let log = run(FaultMode::None);
     let writes = (1..).zip(log.iter().filter(|line| !line.contains(" GET ")));
     for (number, _) in writes.filter(|(_, line)| !line.contains("/leases")) {
         for when in [When::Before, When::After] {
-            play(Trouble::Crash(number, when));
+            run(FaultMode::Crash(number, when));
         }
     }
 }
@@ -113,16 +117,16 @@ fn no_crash_loses_or_repeats_a_notice_of_a_rollout_or_its_batch_release() {
 fn notices_outlast_an_outage_of_events_with_or_without_a_restart() {
     for restart in [false, true] {
         in_virtual_time(async {
-            let mut stage = stage(&Trouble::None).await;
-            stage.faults.refuse(|_, path| path.contains("/events"));
-            roll_out_by_percent(&mut stage).await;
-            assert_eq!(reported(&stage.harness).await.get(DONE), None);
+            let mut testbed = testbed(&FaultMode::None).await;
+            testbed.faults.refuse(|_, path| path.contains("/events"));
+            roll_out_by_percent(&mut testbed).await;
+            assert_eq!(reported(&testbed.harness).await.get(DONE), None);
             if restart {
-                stage.again().await;
+                testbed.restart_operator().await;
             }
-            stage.faults.accept();
-            stage.pass(A_WHILE).await;
-            assert_eq!(reported(&stage.harness).await.get(DONE), Some(&2), "restart: {restart}");
+            testbed.faults.accept();
+            testbed.advance(A_WHILE).await;
+            assert_eq!(reported(&testbed.harness).await.get(DONE), Some(&2), "restart: {restart}");
         });
     }
 }
@@ -130,13 +134,13 @@ fn notices_outlast_an_outage_of_events_with_or_without_a_restart() {
 #[test]
 fn a_restart_does_not_bring_expired_events_back() {
     in_virtual_time(async {
-        let mut stage = stage(&Trouble::None).await;
-        roll_out_by_percent(&mut stage).await;
-        stage.pass(Duration::from_secs(3600)).await;
-        stage.witness.seen().log.clear();
-        stage.again().await;
-        stage.pass(A_WHILE).await;
-        assert!(!stage.witness.seen().log.iter().any(|line| line.contains(EVENTS)));
+        let mut testbed = testbed(&FaultMode::None).await;
+        roll_out_by_percent(&mut testbed).await;
+        testbed.advance(Duration::from_secs(3600)).await;
+        testbed.recorder.recording().log.clear();
+        testbed.restart_operator().await;
+        testbed.advance(A_WHILE).await;
+        assert!(!testbed.recorder.recording().log.iter().any(|line| line.contains(EVENTS)));
     });
 }
 

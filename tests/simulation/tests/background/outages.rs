@@ -1,12 +1,12 @@
 //! Whole runs with all the fake services.
 
-use simulation::bedrock::{bench, outages, play_script};
-use simulation::{Trouble, in_virtual_time};
+use simulation::bedrock::{bench, outages, run_script};
+use simulation::{FaultMode, in_virtual_time};
 
 #[test]
 fn seeds_with_outages_keep_every_guarantee_and_replay_exactly() {
     let run = |seed| {
-        in_virtual_time(play_script(seed, &outages::script(seed), Trouble::Rate(seed, 0.02)))
+        in_virtual_time(run_script(seed, &outages::script(seed), FaultMode::Rate(seed, 0.02)))
     };
     for seed in 0..24 {
         let broken = run(seed).broken;

@@ -69,9 +69,9 @@ async fn release_in_steps(harness: &Harness) {
     wait(60).await;
 }
 
-/// Plays `story` once for each call to Slack, and kills the operator as soon as that call has taken effect.
-fn check_crashes(story: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize) {
-    let play = async |fatal: usize| {
+/// Runs `scenario` once for each call to Slack, and kills the operator as soon as that call has taken effect.
+fn check_crashes(scenario: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize) {
+    let run = async |fatal: usize| {
         let (harness, services) = (Harness::start(1).await, Services::default());
         let sent = Arc::new(Notify::new());
         let (mut calls, notify) = (1.., Arc::clone(&sent));
@@ -80,7 +80,7 @@ fn check_crashes(story: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize)
                 .then_some(Mishap::NoAnswer)
                 .inspect(|_| notify.notify_one())
         });
-        let lives = async {
+        let starts = async {
             let first = operator(&harness, "one", &services);
             sent.notified().await;
             first.kill().await;
@@ -88,8 +88,8 @@ fn check_crashes(story: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize)
             std::future::pending::<()>().await;
         };
         tokio::select! { biased;
-            () = lives => {}
-            () = story(&harness) => {}
+            () = starts => {}
+            () = scenario(&harness) => {}
         }
         assert_channel(&services, expect);
         let (slack, calls) = (&services.slack, services.slack.calls());
@@ -101,8 +101,8 @@ fn check_crashes(story: &impl AsyncFn(&Harness), expect: &[&str], alerts: usize)
         assert_eq!(posts, expect.len() + usize::from(fatal == 1), "killed at call {fatal}");
         calls.len()
     };
-    for fatal in 1..=in_virtual_time(play(0)) {
-        in_virtual_time(play(fatal));
+    for fatal in 1..=in_virtual_time(run(0)) {
+        in_virtual_time(run(fatal));
     }
 }
 
@@ -112,19 +112,19 @@ fn a_crash_between_sending_and_recording_neither_loses_nor_doubles_a_message() {
     check_crashes(&release_in_steps, &["v1 to v2: done. Target 100%. 2 of 2"], 1);
 }
 
-/// Runs `story` beside an operator.
-fn play(story: impl AsyncFnOnce(&Harness, &Services)) {
+/// Runs `scenario` beside an operator.
+fn run(scenario: impl AsyncFnOnce(&Harness, &Services)) {
     in_virtual_time(async {
         let (harness, services) = (Harness::start(1).await, Services::default());
         let _operator = operator(&harness, "one", &services);
-        story(&harness, &services).await;
+        scenario(&harness, &services).await;
     });
 }
 
 #[test]
 fn a_refusal_is_a_condition_until_the_result_gets_through() {
     for collection in [PERCENT, ROLLOUTS] {
-        play(async |harness, services| {
+        run(async |harness, services| {
             services.slack.script(|_, _| Some(Mishap::Error("is_archived")));
             match collection {
                 PERCENT => roll_out_by_percent(harness).await,
@@ -158,14 +158,14 @@ fn a_release_that_ends_early_says_how() {
         ),
     ];
     for (collection, patch, expect) in ends {
-        play(async |harness, services| {
+        run(async |harness, services| {
             release_one_step(harness).await;
             assert_channel(services, &["sluice approve rollout/web -n default"]);
             change(harness, collection, patch).await;
             assert_channel(services, expect);
         });
     }
-    play(async |harness, services| {
+    run(async |harness, services| {
         release_one_step(harness).await;
         request(harness, "DELETE", &format!("{ROLLOUTS}/web"), json!({})).await;
         wait(60).await;
@@ -175,7 +175,7 @@ fn a_release_that_ends_early_says_how() {
 
 #[test]
 fn an_interrupted_rollback_is_not_reported_as_finished() {
-    play(async |harness, services| {
+    run(async |harness, services| {
         release_one_step(harness).await;
         // The budget keeps the updated Pod from going back.
         let budget = json!({"metadata": {"name": "web"},
@@ -191,7 +191,7 @@ fn an_interrupted_rollback_is_not_reported_as_finished() {
 
 #[test]
 fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
-    play(async |harness, services| {
+    run(async |harness, services| {
         request(harness, "POST", PERCENT, by_percent("app:v1")).await;
         wait(700).await;
         change(
@@ -213,7 +213,7 @@ fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
 
 #[test]
 fn an_outdated_crd_that_prunes_the_receipt_causes_no_endless_writes() {
-    play(async |harness, services| {
+    run(async |harness, services| {
         let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\
                     statefulsetrollouts.bedrock.operator.slack.com";
         let mut crd = request(harness, "GET", path, Value::Null).await;

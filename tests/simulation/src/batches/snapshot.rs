@@ -9,12 +9,12 @@ use simcluster::server::Server;
 
 use super::kind::{HeldBy, Kind, NATIVE};
 use crate::pods::{
-    self, NAME, NAMESPACE, RELEASES, ROLLOUTS, count, is_ready, is_standing, number, ordinal,
+    self, NAME, NAMESPACE, RELEASES, ROLLOUTS, count, is_live, is_ready, number, ordinal,
 };
 
-/// A picture of one Rollout and what belongs to it; it is looked at often, and shares the store's objects.
+/// A snapshot of one Rollout and what belongs to it; it is looked at often, and shares the store's objects.
 #[derive(Clone, Debug)]
-pub struct Facts {
+pub struct Snapshot {
     /// The Rollout; null when there is none.
     pub rollout: Object,
     /// Its BatchRelease; null when there is none.
@@ -33,7 +33,7 @@ pub struct Facts {
     nodes: u32,
 }
 
-impl Facts {
+impl Snapshot {
     /// As they stand now.
     pub fn read(server: &Server) -> Self {
         let view = server.view();
@@ -99,7 +99,7 @@ impl Facts {
         self.rollout["status"]["canaryStatus"]["currentStepState"].as_str().unwrap_or_default()
     }
 
-    /// Whether the Rollout's status speaks of its spec.
+    /// Whether the Rollout's status has observed its spec.
     pub fn is_observed(&self) -> bool {
         self.rollout["status"]["observedGeneration"] == self.rollout["metadata"]["generation"]
     }
@@ -158,19 +158,19 @@ impl Facts {
 
     /// Living Pods that run the template.
     pub fn updated(&self) -> u32 {
-        count(self.pods.iter().filter(|pod| self.is_new(pod) && is_standing(pod)))
+        count(self.pods.iter().filter(|pod| self.is_new(pod) && is_live(pod)))
     }
 
     /// Living Pods of other templates.
     pub fn outdated(&self) -> u32 {
-        count(self.pods.iter().filter(|pod| !self.is_new(pod) && is_standing(pod)))
+        count(self.pods.iter().filter(|pod| !self.is_new(pod) && is_live(pod)))
     }
 
     fn partition(&self) -> Option<u32> {
         self.kind.partition(&self.workload, self.replicas())
     }
 
-    /// Pods that run the template, or will without anybody's doing.
+    /// Pods that run the template, or will without another write.
     pub fn moved(&self) -> u32 {
         let replicas = self.replicas();
         if self.kind.held == HeldBy::Sizes {
@@ -185,8 +185,8 @@ impl Facts {
             Some(partition) if self.kind.is_ordered(&self.workload) => {
                 let below = |pod: &&Object| ordinal(pod) < partition;
                 let old = self.pods.iter().filter(below).filter(|pod| !self.is_new(pod));
-                let old = count(old.filter(|pod| is_standing(pod)));
-                let there = self.pods.iter().filter(below).filter(|pod| is_standing(pod));
+                let old = count(old.filter(|pod| is_live(pod)));
+                let there = self.pods.iter().filter(below).filter(|pod| is_live(pod));
                 // What is missing below the partition comes back at the old revision.
                 old + partition.saturating_sub(count(there))
             }
@@ -199,7 +199,7 @@ impl Facts {
     /// Ready Pods of other templates that the workload's own controller may replace as it stands.
     pub fn exposed(&self) -> u32 {
         let Some(partition) = self.partition().filter(|_| self.kind.replaces()) else { return 0 };
-        let old = self.pods.iter().filter(|pod| !self.is_new(pod) && is_standing(pod));
+        let old = self.pods.iter().filter(|pod| !self.is_new(pod) && is_live(pod));
         if self.kind.is_ordered(&self.workload) {
             return count(old.filter(|pod| ordinal(pod) >= partition && is_ready(pod)));
         }
@@ -229,12 +229,12 @@ impl Facts {
     }
 
     /// Pods that the ReplicaSets ask for together.
-    pub fn asked(&self) -> u32 {
+    pub fn requested(&self) -> u32 {
         self.sets.iter().map(|set| number(&set["spec"]["replicas"])).sum()
     }
 
     /// Pods that are sure to stay available: what is still to be removed takes the others first.
-    pub fn sound(&self) -> u32 {
+    pub fn available_when_scaled(&self) -> u32 {
         let sound = |set: &Object| {
             number(&set["spec"]["replicas"]).min(number(&set["status"]["availableReplicas"]))
         };
@@ -247,7 +247,7 @@ impl Facts {
             let owned = self.pods.iter().filter(|pod| {
                 pod["metadata"]["ownerReferences"][0]["uid"] == set["metadata"]["uid"]
             });
-            count(owned.filter(|pod| is_ready(pod) && is_standing(pod)))
+            count(owned.filter(|pod| is_ready(pod) && is_live(pod)))
                 .min(number(&set["spec"]["replicas"]))
         };
         self.sets.iter().map(ready).sum()

@@ -1,29 +1,36 @@
 //! The promises about a `StatefulsetRollout`, for each write of the operator.
 
-use super::facts::Facts;
 use super::outages;
-use crate::pods::{NAME, evicted, victim};
-use crate::witness::{Verdict, Witness};
+use super::snapshot::Snapshot;
+use crate::pods::{NAME, evicted, removed_pod};
+use crate::recorder::{AfterWrite, RequestRecorder};
 
-/// Looks at a write before it is done; what comes back looks after it.
-pub fn judge(witness: &Witness, method: &str, path: &str) -> Option<Verdict> {
-    let deed = Deed::of(method, path)?;
-    let before = Facts::read(&witness.server);
-    Some(Box::new(move |witness| verdict(witness, &deed, &before, &Facts::read(&witness.server))))
+/// Takes a snapshot before a write, and returns the check to run after it.
+pub fn check_write(recorder: &RequestRecorder, method: &str, path: &str) -> Option<AfterWrite> {
+    let write = Write::of(method, path)?;
+    let before = Snapshot::read(&recorder.server);
+    Some(Box::new(move |recorder| {
+        violations(recorder, &write, &before, &Snapshot::read(&recorder.server))
+    }))
 }
 
-fn verdict(witness: &Witness, deed: &Deed, before: &Facts, after: &Facts) -> Vec<String> {
+fn violations(
+    recorder: &RequestRecorder,
+    write: &Write,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Vec<String> {
     let mut broken = Vec::new();
-    match deed {
-        Deed::Evict(name) => {
+    match write {
+        Write::Evict(name) => {
             let counts = (after.healthy(), after.desired_healthy());
-            let Some(short) = evicted(witness, before.pod(name), name, counts) else {
+            let Some(short) = evicted(recorder, before.pod(name), name, counts) else {
                 return broken;
             };
             broken.extend(short);
-            broken.extend(asked_for(witness, name, before, after));
+            broken.extend(check_target(recorder, name, before, after));
         }
-        Deed::WriteSet => {
+        Write::Set => {
             let opened = after.open() > before.open();
             let room =
                 before.desired_healthy().map(|desired| before.healthy().saturating_sub(desired));
@@ -35,31 +42,36 @@ fn verdict(witness: &Witness, deed: &Deed, before: &Facts, after: &Facts) -> Vec
             }
             if after.moved() > before.moved() && after.set["metadata"]["generation"] != 1 {
                 // Scaling is applied in a pause too, and new Pods come as they come.
-                let of = |facts: &Facts, field: &str| facts.set["spec"][field].clone();
+                let of = |snapshot: &Snapshot, field: &str| snapshot.set["spec"][field].clone();
                 let same = ["template", "replicas"].iter().all(|f| of(before, f) == of(after, f));
                 if same {
-                    broken.extend(asked_for(witness, "a partition", before, after));
+                    broken.extend(check_target(recorder, "a partition", before, after));
                 }
             }
         }
-        Deed::WriteStatus => {
-            broken.extend(truth(witness, before, after));
-            witness.seen().results.extend(outages::result(&after.rollout["status"]));
+        Write::Status => {
+            broken.extend(check_done(recorder, before, after));
+            recorder.recording().results.extend(outages::result(&after.rollout["status"]));
         }
     }
     broken
 }
 
 /// The target and the pause.
-fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Vec<String> {
+fn check_target(
+    recorder: &RequestRecorder,
+    what: &str,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Vec<String> {
     let mut broken = Vec::new();
     if !before.is_observed() {
         return broken;
     }
     if before.rollout["spec"]["pauseRequested"] == true {
-        let set = |facts: &Facts| {
-            let spec = &facts.set["spec"];
-            let (moved, all) = (facts.moved(), facts.pods.len());
+        let set = |snapshot: &Snapshot| {
+            let spec = &snapshot.set["spec"];
+            let (moved, all) = (snapshot.moved(), snapshot.pods.len());
             format!("{} of {} {moved}/{all}", spec["updateStrategy"], spec["replicas"])
         };
         broken.push(format!(
@@ -69,38 +81,36 @@ fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Ve
         ));
     }
     let (moved, target) = (after.moved(), after.allowed());
-    if witness.calm() && moved > target && moved > before.moved() {
+    if recorder.is_undisturbed() && moved > target && moved > before.moved() {
         broken.push(format!("target: {moved} Pods moved, {target} asked for, by {what}"));
     }
     broken
 }
 
-fn truth(witness: &Witness, before: &Facts, after: &Facts) -> Option<String> {
+fn check_done(recorder: &RequestRecorder, before: &Snapshot, after: &Snapshot) -> Option<String> {
     let turned = after.phase() == "RolloutDone" && before.phase() != "RolloutDone";
-    if !turned || !after.is_observed() || !witness.calm() {
+    if !turned || !after.is_observed() || !recorder.is_undisturbed() {
         return None;
     }
     let (good, target) = (after.good(), after.target());
     (good < target).then(|| format!("truth: RolloutDone with {good} good Pods of {target}"))
 }
 
-enum Deed {
+enum Write {
     Evict(String),
-    WriteSet,
-    WriteStatus,
+    Set,
+    Status,
 }
 
-impl Deed {
+impl Write {
     fn of(method: &str, path: &str) -> Option<Self> {
         let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-        if let Some(name) = victim(method, &parts) {
+        if let Some(name) = removed_pod(method, &parts) {
             return Some(Self::Evict(name.to_owned()));
         }
         match (method, parts.as_slice()) {
-            ("PATCH", [.., "statefulsets", NAME]) => Some(Self::WriteSet),
-            ("PUT" | "PATCH", [.., "statefulsetrollouts", NAME, "status"]) => {
-                Some(Self::WriteStatus)
-            }
+            ("PATCH", [.., "statefulsets", NAME]) => Some(Self::Set),
+            ("PUT" | "PATCH", [.., "statefulsetrollouts", NAME, "status"]) => Some(Self::Status),
             _ => None,
         }
     }

@@ -6,12 +6,12 @@ use simcluster::object::{BUDGETS, Collection, Key, Object, PODS, STATEFULSETS};
 use simcluster::server::Server;
 
 use crate::pods::{
-    self, NAME, NAMESPACE, STATEFULSET_ROLLOUTS, count, is_ready, is_standing, number, ordinal,
+    self, NAME, NAMESPACE, STATEFULSET_ROLLOUTS, count, is_live, is_ready, number, ordinal,
 };
 
-/// A picture of one rollout and what belongs to it; it is looked at often, and shares the store's objects.
+/// A snapshot of one rollout and what belongs to it; it is looked at often, and shares the store's objects.
 #[derive(Clone, Debug)]
-pub struct Facts {
+pub struct Snapshot {
     /// The rollout; null when there is none.
     pub rollout: Object,
     /// The StatefulSet; null when there is none.
@@ -22,7 +22,7 @@ pub struct Facts {
     pub budget: Object,
 }
 
-impl Facts {
+impl Snapshot {
     /// As they stand now.
     pub fn read(server: &Server) -> Self {
         let view = server.view();
@@ -78,7 +78,7 @@ impl Facts {
         }
     }
 
-    /// Whether the rollout's status speaks of its spec.
+    /// Whether the rollout's status has observed its spec.
     pub fn is_observed(&self) -> bool {
         self.rollout["status"]["observedGeneration"] == self.rollout["metadata"]["generation"]
     }
@@ -103,17 +103,17 @@ impl Facts {
     fn held(&self) -> u32 {
         let open_from = self.partition().unwrap_or(u32::MAX);
         let below = self.replicas().min(open_from);
-        let held = |pod: &&Object| self.is_old(pod) && ordinal(pod) < below && is_standing(pod);
+        let held = |pod: &&Object| self.is_old(pod) && ordinal(pod) < below && is_live(pod);
         count(self.pods.iter().filter(held))
     }
 
-    /// Pods that are, or will be without anybody's doing, at the update revision.
+    /// Pods that are, or will be without another write, at the update revision.
     pub fn moved(&self) -> u32 {
         let returning = match self.partition() {
             Some(partition) => (0..self.replicas().min(partition))
                 .filter(|n| {
                     let pod = self.pods.iter().find(|pod| ordinal(pod) == *n);
-                    pod.is_none_or(|pod| !is_standing(pod) && self.is_old(pod))
+                    pod.is_none_or(|pod| !is_live(pod) && self.is_old(pod))
                 })
                 .count(),
             None => 0,

@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use simcluster::json::{Value, json};
 
-use super::{Play, ROLLOUT, ROLLOUTS, STATUS, WEBHOOKS, answer_webhooks};
-use crate::batches::facts::image;
+use super::{ROLLOUT, ROLLOUTS, Run, STATUS, WEBHOOKS, register_webhooks};
 use crate::batches::kind::HeldBy;
 use crate::batches::script::{self, Script, Start, Step};
+use crate::batches::snapshot::image;
 use crate::pods::number;
 
 const BUDGET: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/web";
 const PODS: &str = "/api/v1/namespaces/default/pods";
 
-impl Play {
+impl Run {
     pub(super) async fn step(&mut self, step: &Step, script: &Script) {
         let seconds = |n: &u32| Duration::from_secs(u64::from(*n));
         let start = &script.start;
@@ -22,18 +22,18 @@ impl Play {
             Step::RollUnlabelled(image) => {
                 let labels = json!({"rollouts.kruise.io/workload-type": null});
                 self.change(&json!({"metadata": {"labels": labels}})).await;
-                self.slip(start, image).await;
+                self.change_unseen(start, image).await;
             }
             Step::RollWithoutWebhook(image) => {
                 for plural in ["validating", "mutating"] {
                     let path = format!("{WEBHOOKS}/{plural}webhookconfigurations/sluice");
-                    self.stage.user("DELETE", &path, json!({})).await;
+                    self.testbed.send_as_user("DELETE", &path, json!({})).await;
                 }
-                self.stage.again().await;
-                self.listen(true);
-                self.slip(start, image).await;
-                self.pass(Duration::from_secs(30)).await;
-                answer_webhooks(&self.stage.harness, &self.answering).await;
+                self.testbed.restart_operator().await;
+                self.serve_webhook(true);
+                self.change_unseen(start, image).await;
+                self.advance(Duration::from_secs(30)).await;
+                register_webhooks(&self.testbed.harness, &self.webhook).await;
             }
             Step::CrashLoop(image) => self.crash_loop(start, image).await,
             Step::RollBack => {
@@ -43,18 +43,18 @@ impl Play {
             Step::Approve => self.approve().await,
             Step::Jump(to) => {
                 let status = json!({"canaryStatus": {"nextStepIndex": to}});
-                if self.facts().is_in_release() {
-                    self.stage.user("PATCH", STATUS, json!({"status": status})).await;
+                if self.snapshot().is_in_release() {
+                    self.testbed.send_as_user("PATCH", STATUS, json!({"status": status})).await;
                 }
             }
             Step::Pause(span) => {
                 self.strategy(json!({"paused": true})).await;
-                self.pass(seconds(span)).await;
+                self.advance(seconds(span)).await;
                 self.strategy(json!({"paused": false})).await;
             }
             Step::Replan(steps) => {
                 // In mid-release there are as many steps as there were.
-                let rollout = self.facts().rollout;
+                let rollout = self.snapshot().rollout;
                 let has = &rollout["spec"]["strategy"]["canary"]["steps"];
                 let length = |steps: &Value| steps.as_array().map(Vec::len);
                 if length(has) == length(steps) {
@@ -62,7 +62,7 @@ impl Play {
                 }
             }
             Step::Scale(replicas) if !start.kind.nodes => {
-                self.stage.witness.chaos();
+                self.testbed.recorder.note_disruption();
                 // Its own controller gives both templates their share at once, whatever a step says in numbers.
                 self.allowed = u32::MAX;
                 self.change(&json!({"spec": {"replicas": replicas}})).await;
@@ -71,47 +71,51 @@ impl Play {
             Step::Disable(span) => {
                 // From here on its own controller goes on with it.
                 self.allowed = u32::MAX;
-                self.stage.user("PATCH", ROLLOUT, json!({"spec": {"disabled": true}})).await;
-                self.pass(seconds(span)).await;
-                self.stage.user("PATCH", ROLLOUT, json!({"spec": {"disabled": false}})).await;
+                self.testbed
+                    .send_as_user("PATCH", ROLLOUT, json!({"spec": {"disabled": true}}))
+                    .await;
+                self.advance(seconds(span)).await;
+                self.testbed
+                    .send_as_user("PATCH", ROLLOUT, json!({"spec": {"disabled": false}}))
+                    .await;
             }
             Step::Delete(span) => {
                 self.allowed = u32::MAX;
-                self.stage.user("DELETE", ROLLOUT, json!({})).await;
-                self.pass(seconds(span)).await;
-                if !self.until(600, |facts| facts.rollout.is_null()).await {
-                    self.stage.broken.push("loss: the Rollout does not go".to_owned());
+                self.testbed.send_as_user("DELETE", ROLLOUT, json!({})).await;
+                self.advance(seconds(span)).await;
+                if !self.until(600, |snapshot| snapshot.rollout.is_null()).await {
+                    self.testbed.broken.push("loss: the Rollout does not go".to_owned());
                 }
-                self.stage.user("POST", ROLLOUTS, script::rollout(start)).await;
+                self.testbed.send_as_user("POST", ROLLOUTS, script::rollout(start)).await;
             }
             Step::Lose(number) => {
                 if let Some(pod) = self.pod(*number) {
-                    self.unheld(start);
-                    self.stage.witness.chaos();
-                    self.stage.user("DELETE", &format!("{PODS}/{pod}"), json!({})).await;
+                    self.note_unheld_loss(start);
+                    self.testbed.recorder.note_disruption();
+                    self.testbed.send_as_user("DELETE", &format!("{PODS}/{pod}"), json!({})).await;
                 }
             }
             Step::Drain(number) => {
                 if let Some(name) = self.pod(*number) {
-                    self.unheld(start);
-                    self.stage.witness.chaos();
-                    self.stage.evict(&name).await;
+                    self.note_unheld_loss(start);
+                    self.testbed.recorder.note_disruption();
+                    self.testbed.evict(&name).await;
                 }
             }
             Step::Close(span) => {
                 if start.budget.is_some() {
-                    self.stage.user("PATCH", BUDGET, script::limit(start, false)).await;
-                    self.pass(seconds(span)).await;
-                    self.stage.user("PATCH", BUDGET, script::limit(start, true)).await;
+                    self.testbed.send_as_user("PATCH", BUDGET, script::limit(start, false)).await;
+                    self.advance(seconds(span)).await;
+                    self.testbed.send_as_user("PATCH", BUDGET, script::limit(start, true)).await;
                 }
             }
             Step::Restore => {
                 self.allowed = u32::MAX;
-                let backup = self.stage.lose_everything(&start.kind.collection).await;
-                self.listen(true);
+                let backup = self.testbed.lose_everything(&start.kind.collection).await;
+                self.serve_webhook(true);
                 // Until the new operator leads, and so sees the objects arrive one by one.
-                self.pass(Duration::from_secs(20)).await;
-                self.stage.restore(backup).await;
+                self.advance(Duration::from_secs(20)).await;
+                self.testbed.restore(backup).await;
             }
             Step::Meddle if start.applier => {
                 self.allowed = u32::MAX;
@@ -127,29 +131,29 @@ impl Play {
                 self.change(&patch).await;
             }
             Step::Silence(span) => {
-                self.listen(false);
+                self.serve_webhook(false);
                 let end = tokio::time::Instant::now() + seconds(span);
                 while tokio::time::Instant::now() < end {
-                    self.stage.pass(Duration::from_secs(1)).await;
+                    self.testbed.advance(Duration::from_secs(1)).await;
                 }
-                self.listen(true);
+                self.serve_webhook(true);
             }
-            Step::Wait(span) => self.pass(seconds(span)).await,
+            Step::Wait(span) => self.advance(seconds(span)).await,
             Step::Kill => {
-                self.listen(false);
-                self.stage.again().await;
-                self.listen(true);
+                self.serve_webhook(false);
+                self.testbed.restart_operator().await;
+                self.serve_webhook(true);
             }
             Step::LoseLease(span) => {
-                self.stage.faults.refuse(|_, path| path.contains("/leases"));
-                self.pass(seconds(span)).await;
-                self.stage.faults.accept();
+                self.testbed.faults.refuse(|_, path| path.contains("/leases"));
+                self.advance(seconds(span)).await;
+                self.testbed.faults.accept();
             }
         }
     }
 
     /// What is lost where nothing holds the old template comes back at the new one.
-    fn unheld(&mut self, start: &Start) {
+    fn note_unheld_loss(&mut self, start: &Start) {
         let held = matches!(start.kind.held, HeldBy::Sizes | HeldBy::Partition);
         if !held || start.strategy["type"] == "OnDelete" {
             self.allowed = self.allowed.saturating_add(1);
@@ -158,22 +162,22 @@ impl Play {
 
     /// The name of one of the Pods.
     fn pod(&self, number: u32) -> Option<String> {
-        let facts = self.facts();
-        let index = usize::try_from(number).unwrap_or(0) % facts.pods.len().max(1);
-        Some(facts.pods.get(index)?["metadata"]["name"].as_str()?.to_owned())
+        let snapshot = self.snapshot();
+        let index = usize::try_from(number).unwrap_or(0) % snapshot.pods.len().max(1);
+        Some(snapshot.pods.get(index)?["metadata"]["name"].as_str()?.to_owned())
     }
 
     /// A change that no webhook sees: the workload's controller runs ahead until the operator holds it.
-    async fn slip(&mut self, start: &Start, image: &str) {
-        self.stage.witness.chaos();
+    async fn change_unseen(&mut self, start: &Start, image: &str) {
+        self.testbed.recorder.note_disruption();
         self.roll(start, image).await;
     }
 
     /// An approval must not take a step past Pods that keep crashing.
     async fn crash_loop(&mut self, start: &Start, flaky: &str) {
         self.roll(start, flaky).await;
-        self.pass(Duration::from_secs(90)).await;
-        let before = self.facts();
+        self.advance(Duration::from_secs(90)).await;
+        let before = self.snapshot();
         let mut new = before.pods.iter().filter(|pod| image(&pod["spec"]) == flaky);
         let crashed =
             new.all(|pod| number(&pod["status"]["containerStatuses"][0]["restartCount"]) > 1);
@@ -183,8 +187,8 @@ impl Play {
             return;
         }
         self.approve().await;
-        if self.until(120, |facts| facts.step() > before.step()).await {
-            self.stage.broken.push(format!("health: {flaky} passed step {}", before.step()));
+        if self.until(120, |snapshot| snapshot.step() > before.step()).await {
+            self.testbed.broken.push(format!("health: {flaky} passed step {}", before.step()));
         }
     }
 }

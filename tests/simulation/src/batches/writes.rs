@@ -2,32 +2,34 @@
 
 use simcluster::json::Value;
 
-use super::facts::{Facts, size};
 use super::kind::HeldBy;
-use crate::pods::{evicted, victim};
-use crate::witness::{Verdict, Witness};
+use super::snapshot::{Snapshot, size};
+use crate::pods::{evicted, removed_pod};
+use crate::recorder::{AfterWrite, RequestRecorder};
 
-/// Looks at a write before it is done; what comes back looks after it.
-pub fn judge(witness: &Witness, method: &str, path: &str) -> Option<Verdict> {
-    let deed = Deed::of(method, path)?;
-    let before = Facts::read(&witness.server);
-    Some(Box::new(move |witness| verdict(witness, &deed, &before, &Facts::read(&witness.server))))
+/// Takes a snapshot before a write, and returns the check to run after it.
+pub fn check_write(recorder: &RequestRecorder, method: &str, path: &str) -> Option<AfterWrite> {
+    let write = Write::of(method, path)?;
+    let before = Snapshot::read(&recorder.server);
+    Some(Box::new(move |recorder| {
+        violations(recorder, &write, &before, &Snapshot::read(&recorder.server))
+    }))
 }
 
 /// What says how many Pods run a template.
 const MOVED: [&str; 5] = ["deployments", "statefulsets", "daemonsets", "clonesets", "replicasets"];
 
-enum Deed {
+enum Write {
     /// A Pod is evicted or deleted.
     Evict(String),
     /// Something that says how many Pods may run the template is written.
     Move(String),
 }
 
-impl Deed {
+impl Write {
     fn of(method: &str, path: &str) -> Option<Self> {
         let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-        if let Some(name) = victim(method, &parts) {
+        if let Some(name) = removed_pod(method, &parts) {
             return Some(Self::Evict(name.to_owned()));
         }
         match (method, parts.as_slice()) {
@@ -40,35 +42,45 @@ impl Deed {
     }
 }
 
-fn verdict(witness: &Witness, deed: &Deed, before: &Facts, after: &Facts) -> Vec<String> {
+fn violations(
+    recorder: &RequestRecorder,
+    write: &Write,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Vec<String> {
     let mut broken = Vec::new();
-    let what = match deed {
-        Deed::Evict(name) => {
+    let what = match write {
+        Write::Evict(name) => {
             let counts = (after.healthy(), after.desired_healthy());
-            let Some(short) = evicted(witness, before.pod(name), name, counts) else {
+            let Some(short) = evicted(recorder, before.pod(name), name, counts) else {
                 return broken;
             };
             broken.extend(short);
             name
         }
-        Deed::Move(what) if after.has_window() => {
-            broken.extend(window(witness, what, before, after));
+        Write::Move(what) if after.has_window() => {
+            broken.extend(window(recorder, what, before, after));
             what
         }
-        Deed::Move(what) => {
+        Write::Move(what) => {
             broken.extend(bounds(what, before, after));
-            broken.extend(slice(witness, what, before, after));
+            broken.extend(slice(recorder, what, before, after));
             what
         }
     };
-    broken.extend(asked_for(witness, what, before, after));
+    broken.extend(check_target(recorder, what, before, after));
     broken
 }
 
 /// What a workload's own controller may replace, asking no budget: no more than the budget lets go.
-fn slice(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Option<String> {
+fn slice(
+    recorder: &RequestRecorder,
+    what: &str,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Option<String> {
     let exposed = after.exposed();
-    if exposed <= before.exposed() || !before.is_in_release() || !witness.calm() {
+    if exposed <= before.exposed() || !before.is_in_release() || !recorder.is_undisturbed() {
         return None;
     }
     let desired = after.desired_healthy()?;
@@ -78,10 +90,15 @@ fn slice(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Option
 }
 
 /// The step, and the pause.
-fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Vec<String> {
+fn check_target(
+    recorder: &RequestRecorder,
+    what: &str,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Vec<String> {
     let mut broken = Vec::new();
     let replaced = before.replicas() != after.replicas();
-    if !before.is_observed() || !before.is_in_release() || replaced || !witness.calm() {
+    if !before.is_observed() || !before.is_in_release() || replaced || !recorder.is_undisturbed() {
         return broken;
     }
     let (moved, target) = (after.moved(), after.target());
@@ -99,8 +116,13 @@ fn asked_for(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Ve
 
 /// Under the MinReadySeconds strategy: the window widens only within the step, outside a pause, and by the
 /// user's `maxUnavailable` beyond the ready Pods. Reverting keeps as many Pods ready.
-fn window(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Option<String> {
-    if !before.is_observed() || !before.is_in_release() || !witness.calm() {
+fn window(
+    recorder: &RequestRecorder,
+    what: &str,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Option<String> {
+    if !before.is_observed() || !before.is_in_release() || !recorder.is_undisturbed() {
         return None;
     }
     let (surge, unavailable) = limits(after);
@@ -108,9 +130,9 @@ fn window(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Optio
     if left < least.min(before.ready_when_scaled()) {
         return Some(format!("ready: {left} Pods are left, {least} have to be, by {what}"));
     }
-    let open = |facts: &Facts| {
-        size(&facts.workload["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"])
-            .of_rounded_down(facts.replicas())
+    let open = |snapshot: &Snapshot| {
+        size(&snapshot.workload["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"])
+            .of_rounded_down(snapshot.replicas())
     };
     let paused = before.rollout["spec"]["strategy"]["paused"] == true;
     let widest = if paused { 0 } else { after.target().min(after.ready() + unavailable) };
@@ -120,7 +142,7 @@ fn window(witness: &Witness, what: &str, before: &Facts, after: &Facts) -> Optio
 }
 
 /// Of a Deployment: `maxSurge` and `maxUnavailable`.
-fn bounds(what: &str, before: &Facts, after: &Facts) -> Vec<String> {
+fn bounds(what: &str, before: &Snapshot, after: &Snapshot) -> Vec<String> {
     let mut broken = Vec::new();
     if after.kind.held != HeldBy::Sizes || !before.is_in_release() {
         return broken;
@@ -130,30 +152,34 @@ fn bounds(what: &str, before: &Facts, after: &Facts) -> Vec<String> {
     // With only one ReplicaSet that has Pods, its own controller would keep it at all of them, paused or not:
     // the first new Pod comes before an old one goes.
     // So does the first stable Pod on the way back.
-    let active =
-        |facts: &Facts| facts.sets.iter().filter(|set| set["spec"]["replicas"] != 0).count();
+    let active = |snapshot: &Snapshot| {
+        snapshot.sets.iter().filter(|set| set["spec"]["replicas"] != 0).count()
+    };
     let surge = surge.max(u32::from(active(after) > active(before)));
     let (most, least) = (replicas + surge, replicas.saturating_sub(unavailable));
-    if after.asked() > most && after.asked() > before.asked() {
-        broken.push(format!("surge: {} Pods asked for, {most} may be, by {what}", after.asked()));
+    if after.requested() > most && after.requested() > before.requested() {
+        broken
+            .push(format!("surge: {} Pods asked for, {most} may be, by {what}", after.requested()));
     }
-    if after.sound() < least && after.sound() < before.sound() {
+    if after.available_when_scaled() < least
+        && after.available_when_scaled() < before.available_when_scaled()
+    {
         broken.push(format!(
             "available: {} Pods are left, {least} have to be, by {what}",
-            after.sound()
+            after.available_when_scaled()
         ));
     }
     broken
 }
 
 /// `maxSurge` and `maxUnavailable` in Pods, as the user wrote them: in the annotation while a release lasts.
-fn limits(facts: &Facts) -> (u32, u32) {
-    let annotations = &facts.workload["metadata"]["annotations"];
+fn limits(snapshot: &Snapshot) -> (u32, u32) {
+    let annotations = &snapshot.workload["metadata"]["annotations"];
     let kept = annotations["rollouts.kruise.io/deployment-strategy"].as_str().unwrap_or("null");
     let kept: Value = serde_json::from_str(kept).unwrap_or_default();
-    let live = &facts.workload["spec"]["strategy"]["rollingUpdate"];
+    let live = &snapshot.workload["spec"]["strategy"]["rollingUpdate"];
     let rolling = if kept["rollingUpdate"].is_object() { &kept["rollingUpdate"] } else { live };
-    let replicas = facts.replicas();
+    let replicas = snapshot.replicas();
     let surge = match size(&rolling["maxSurge"]) {
         engine::quantity::IntOrPercent::Int(pods) => pods,
         percent => percent.of(replicas),

@@ -1,4 +1,4 @@
-//! Where plays happen: a cluster, one operator or two, faults, crashes, and a witness of it all.
+//! The setup of one run: a cluster, one or two operators, faults, crashes, and a request recorder.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,12 +11,12 @@ use simcluster::fault::{FaultPlan, Faults, Rates, When};
 use simcluster::json::{Value, json};
 
 use crate::harness::{APPLY, Harness, Operator, send};
+use crate::recorder::{RequestRecorder, WriteCheck};
 use crate::services::integrations;
-use crate::witness::{Judge, Witness};
 
-/// How faults come.
+/// Which faults a run injects.
 #[derive(Clone, Debug)]
-pub enum Trouble {
+pub enum FaultMode {
     /// None.
     None,
     /// Each kind at this rate, from this seed.
@@ -25,7 +25,7 @@ pub enum Trouble {
     Crash(u64, When),
 }
 
-/// What came of a play.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Report {
     /// Promises broken, and ends not reached.
@@ -55,17 +55,17 @@ impl Report {
     }
 }
 
-/// The stage of one play.
-pub struct Stage {
+/// A cluster with its operators and their faults.
+pub struct Testbed {
     /// The cluster.
     pub harness: Harness,
-    /// Who sees what the operators do.
-    pub witness: Witness,
-    /// What befalls the requests of the operator.
+    /// Records the operators' requests.
+    pub recorder: RequestRecorder,
+    /// Faults in the operator's requests.
     pub faults: Faults,
-    /// What befalls those of the standby.
+    /// Faults in the standby's requests.
     pub standby_faults: Faults,
-    /// Promises broken so far, other than those that the witness saw.
+    /// Promises broken so far, other than those that the recorder found.
     pub broken: Vec<String>,
     /// The systems outside the cluster.
     pub services: Services,
@@ -74,28 +74,28 @@ pub struct Stage {
     client: kube::Client,
     operator: Option<Operator>,
     standby: Option<Operator>,
-    lives: u32,
+    starts: u32,
 }
 
-impl Stage {
+impl Testbed {
     /// An empty cluster, with or without Kruise, and no operator yet.
-    pub async fn set(seed: u64, kruise: bool, trouble: &Trouble, judge: Judge) -> Self {
+    pub async fn new(seed: u64, kruise: bool, fault_mode: &FaultMode, check: WriteCheck) -> Self {
         let harness = Harness::with(seed, |options| options.kruise = kruise).await;
         let server = Arc::clone(harness.cluster.server());
-        let witness = Witness::new(server, harness.clock.clone(), Some(judge));
-        let plan = match trouble {
-            Trouble::Rate(seed, rate) => FaultPlan::new(*seed, Rates::all(*rate)),
+        let recorder = RequestRecorder::new(server, harness.clock.clone(), Some(check));
+        let plan = match fault_mode {
+            FaultMode::Rate(seed, rate) => FaultPlan::new(*seed, Rates::all(*rate)),
             _ => FaultPlan::new(seed, Rates::NONE),
         };
         let faults = Faults::new(plan.clone());
         let standby_faults = Faults::new(FaultPlan { seed: !plan.seed, ..plan });
-        if let Trouble::Crash(number, when) = trouble {
+        if let FaultMode::Crash(number, when) = fault_mode {
             faults.crash_at(*number, *when);
         }
         let client = harness.client();
         Self {
             harness,
-            witness,
+            recorder,
             faults,
             standby_faults,
             broken: Vec::new(),
@@ -104,49 +104,50 @@ impl Stage {
             client,
             operator: None,
             standby: None,
-            lives: 0,
+            starts: 0,
         }
     }
 
-    /// What came of the play; `end` says where it ended, `began` when it began.
+    /// The result of the run; `end` describes its final state.
     pub fn report(mut self, began: tokio::time::Instant, end: String) -> Report {
-        let mut seen = self.witness.seen();
-        let twice = seen.evicted.iter().filter(|(_, times)| **times > 1);
+        let mut recording = self.recorder.recording();
+        let twice = recording.evicted.iter().filter(|(_, times)| **times > 1);
         let mut broken: Vec<String> = twice
             .map(|(uid, times)| format!("evicted {times} times while it stood: {uid}"))
             .collect();
-        broken.append(&mut seen.broken);
-        let (log, kinds) = (std::mem::take(&mut seen.log), std::mem::take(&mut seen.kinds));
-        drop(seen);
+        broken.append(&mut recording.broken);
+        let (log, kinds) =
+            (std::mem::take(&mut recording.log), std::mem::take(&mut recording.kinds));
+        drop(recording);
         broken.append(&mut self.broken);
         Report { broken, log, kinds, writes: self.faults.writes(), took: began.elapsed(), end }
     }
 
-    /// Starts an operator, the next life of the one client.
-    pub fn begin(&mut self) {
-        self.operator = Some(self.live("operator", &self.faults.clone()));
+    /// Starts the operator under a new identity.
+    pub fn start_operator(&mut self) {
+        self.operator = Some(self.spawn_operator("operator", &self.faults.clone()));
     }
 
     /// Starts the other operator, which waits for the lease.
-    pub fn stand_by(&mut self) {
-        self.standby = Some(self.live("standby", &self.standby_faults.clone()));
+    pub fn start_standby(&mut self) {
+        self.standby = Some(self.spawn_operator("standby", &self.standby_faults.clone()));
     }
 
-    fn live(&mut self, who: &str, faults: &Faults) -> Operator {
-        self.lives += 1;
+    fn spawn_operator(&mut self, who: &str, faults: &Faults) -> Operator {
+        self.starts += 1;
         let router =
-            self.witness.at_client(faults.wrap(self.witness.before(self.harness.router())));
+            self.recorder.at_client(faults.wrap(self.recorder.wrap(self.harness.router())));
         let settings = ControllerSettings {
             seed: self.harness.seed,
             gates: self.gates,
             ..ControllerSettings::default()
         };
-        let identity = format!("{who}-{}", self.lives);
+        let identity = format!("{who}-{}", self.starts);
         self.harness.operator_integrated(router, &identity, settings, integrations(&self.services))
     }
 
-    /// Lets time pass; an operator that crashes or loses its lease begins its next life.
-    pub async fn pass(&mut self, span: Duration) {
+    /// Lets time pass; an operator that crashes or loses its lease is restarted.
+    pub async fn advance(&mut self, span: Duration) {
         let end = tokio::time::Instant::now() + span;
         loop {
             let tick = tokio::time::sleep_until(
@@ -154,14 +155,14 @@ impl Stage {
             );
             tokio::select! {
                 biased;
-                () = self.faults.crashed() => self.again().await,
+                () = self.faults.crashed() => self.restart_operator().await,
                 () = tick => {}
             }
             if self.operator.as_ref().is_some_and(Operator::has_ended) {
-                self.again().await;
+                self.restart_operator().await;
             }
             if self.standby.as_ref().is_some_and(Operator::has_ended) {
-                self.stand_by();
+                self.start_standby();
             }
             if tokio::time::Instant::now() >= end {
                 return;
@@ -169,19 +170,19 @@ impl Stage {
         }
     }
 
-    /// Both operators die at once.
-    pub(crate) async fn halt(&mut self) {
+    /// Kills the operator and the standby.
+    pub(crate) async fn kill_operators(&mut self) {
         for operator in [self.operator.take(), self.standby.take()].into_iter().flatten() {
             operator.kill().await;
         }
     }
 
-    /// The operator dies at once, and its next life begins.
-    pub async fn again(&mut self) {
+    /// Kills the operator and starts another.
+    pub async fn restart_operator(&mut self) {
         if let Some(operator) = self.operator.take() {
             operator.kill().await;
         }
-        self.begin();
+        self.start_operator();
     }
 
     /// Evicts a Pod, as a drain does.
@@ -192,11 +193,11 @@ impl Stage {
             "metadata": {"name": pod, "namespace": "default"},
         });
         let path = format!("/api/v1/namespaces/default/pods/{pod}/eviction");
-        self.user("POST", &path, eviction).await;
+        self.send_as_user("POST", &path, eviction).await;
     }
 
     /// A request of a user.
-    pub async fn user(&mut self, method: &str, path: &str, body: Value) {
+    pub async fn send_as_user(&mut self, method: &str, path: &str, body: Value) {
         if let Err(error) = send(&self.client, method, path, &body).await {
             // A Pod that is already gone, a name that is taken, a budget without room.
             let known = matches!(&*error, kube::Error::Api(status) if [404, 409, 429].contains(&status.code));
@@ -207,7 +208,7 @@ impl Stage {
     }
 
     /// A request that may have to wait for the webhook; whether it was taken.
-    pub async fn tries(&mut self, method: &str, path: &str, body: &Value) -> bool {
+    pub async fn try_send(&mut self, method: &str, path: &str, body: &Value) -> bool {
         match send(&self.client, method, path, body).await {
             Ok(_) => true,
             Err(error) => {
@@ -227,39 +228,39 @@ impl Stage {
         answer.err().map(|error| error.to_string())
     }
 
-    /// The admission service of the operator that lives now.
+    /// The admission service of the running operator.
     pub fn admission(&self) -> Option<Webhook> {
         self.operator.as_ref().map(|operator| operator.admission.clone())
     }
 
-    /// How many lives there were: another number means another admission service.
-    pub fn lives(&self) -> u32 {
-        self.lives
+    /// How many operators were started: another number means another admission service.
+    pub fn starts(&self) -> u32 {
+        self.starts
     }
 
     /// No more faults.
-    pub fn calm_down(&self) {
+    pub fn stop_faults(&self) {
         self.faults.set_rates(Rates::NONE);
         self.standby_faults.set_rates(Rates::NONE);
     }
 
-    /// Ten minutes in which nothing may be asked of the cluster but watches and the lease.
-    pub async fn stillness(&mut self) {
-        let requests = self.witness.seen().log.len();
+    /// Ten minutes in which the only requests allowed are watches and lease renewals.
+    pub async fn expect_idle(&mut self) {
+        let requests = self.recorder.recording().log.len();
         self.services.take_requests();
-        self.pass(Duration::from_secs(600)).await;
+        self.advance(Duration::from_secs(600)).await;
         for (service, requests) in self.services.take_requests() {
             self.broken.push(format!("stillness: {requests} requests to {service:?}"));
         }
-        let seen = self.witness.seen();
-        let noise: Vec<String> = seen
+        let recording = self.recorder.recording();
+        let noise: Vec<String> = recording
             .log
             .iter()
             .skip(requests)
             .filter(|line| !line.contains("watch=") && !line.contains("/leases/"))
             .cloned()
             .collect();
-        drop(seen);
+        drop(recording);
         self.broken.extend(noise.into_iter().map(|line| format!("stillness: {line}")));
     }
 }

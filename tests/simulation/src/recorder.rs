@@ -1,5 +1,5 @@
-//! The witness: sits between an operator and the cluster, writes down every request, and holds each
-//! write against the promises by what the store says before and after it.
+//! Sits between an operator and the cluster. Records every request, and checks each write against the
+//! promises by comparing the store before and after it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,29 +16,29 @@ use simcluster::server::Server;
 use crate::pods::rollout;
 use crate::stable::ReadyRevisions;
 
-/// How long after a Pod was lost for another reason a cache may not have shown it.
-const UNSEEN: SignedDuration = SignedDuration::from_secs(60);
+/// How long the operator's caches may miss that somebody else removed a Pod.
+const CACHE_LAG: SignedDuration = SignedDuration::from_secs(60);
 
-/// Looks at a write after it was done, and says which promises it broke.
-pub type Verdict = Box<dyn FnOnce(&Witness) -> Vec<String> + Send>;
+/// Runs after a write, and returns the promises that it broke.
+pub type AfterWrite = Box<dyn FnOnce(&RequestRecorder) -> Vec<String> + Send>;
 
-/// Looks at a request, by method and path, before it is done; `None` where it breaks no promise.
-pub type Judge = fn(&Witness, &str, &str) -> Option<Verdict>;
+/// Runs before a request, given its method and path; `None` if the request needs no check.
+pub type WriteCheck = fn(&RequestRecorder, &str, &str) -> Option<AfterWrite>;
 
-/// What one witness has seen; clones share it.
+/// Records and checks an operator's requests; clones share the recording.
 #[derive(Clone)]
-pub struct Witness {
+pub struct RequestRecorder {
     /// The cluster.
     pub server: Arc<Server>,
     clock: Clock,
-    seen: Arc<Mutex<Seen>>,
-    /// Holds writes against the promises, which costs two pictures of all Pods each.
-    judge: Option<Judge>,
+    recording: Arc<Mutex<Recording>>,
+    /// Checks each write, at the cost of two snapshots of all Pods.
+    check: Option<WriteCheck>,
 }
 
-/// What was seen.
+/// The requests so far, and what their checks found.
 #[derive(Debug, Default)]
-pub struct Seen {
+pub struct Recording {
     /// Every request in order: time, method, path, status.
     pub log: Vec<String>,
     /// How many of each kind.
@@ -49,19 +49,19 @@ pub struct Seen {
     pub evicted: BTreeMap<String, u32>,
     /// The results that statuses have shown, each of which needs a callback.
     pub results: BTreeSet<String>,
-    /// When a Pod was last lost for a reason that is not ours.
-    chaos: Option<Timestamp>,
+    /// When somebody else last removed a Pod.
+    disrupted_at: Option<Timestamp>,
     ready: ReadyRevisions,
 }
 
-impl Witness {
-    /// A witness of what is done to `server`; without a judge it only counts.
-    pub fn new(server: Arc<Server>, clock: Clock, judge: Option<Judge>) -> Self {
-        Self { server, clock, seen: Arc::default(), judge }
+impl RequestRecorder {
+    /// A recorder for `server`; without a check it only counts.
+    pub fn new(server: Arc<Server>, clock: Clock, check: Option<WriteCheck>) -> Self {
+        Self { server, clock, recording: Arc::default(), check }
     }
 
-    /// Puts the witness before a router.
-    pub fn before(&self, router: Router) -> Router {
+    /// Records the requests to a router.
+    pub fn wrap(&self, router: Router) -> Router {
         router.layer(from_fn_with_state(self.clone(), watch))
     }
 
@@ -76,52 +76,56 @@ impl Witness {
         })
     }
 
-    /// Notes that a Pod was lost for a reason that is not ours.
-    pub fn chaos(&self) {
-        self.seen().chaos = Some(self.clock.now());
+    /// Notes that somebody other than the operator removed a Pod.
+    pub fn note_disruption(&self) {
+        self.recording().disrupted_at = Some(self.clock.now());
     }
 
-    /// What has been seen.
-    pub fn seen(&self) -> std::sync::MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The recording so far.
+    pub fn recording(&self) -> std::sync::MutexGuard<'_, Recording> {
+        self.recording.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether nothing was lost for a reason that is not ours, a minute long.
-    pub fn calm(&self) -> bool {
+    /// Whether the operator's caches must have seen every disruption by now.
+    pub fn is_undisturbed(&self) -> bool {
         let now = self.clock.now();
-        self.seen().chaos.is_none_or(|at| now.duration_since(at) > UNSEEN)
+        self.recording().disrupted_at.is_none_or(|at| now.duration_since(at) > CACHE_LAG)
     }
 }
 
 /// The header of a write that was sent before a pause. Nobody can call it back.
 const BEFORE_PAUSE: &str = "sent-before-pause";
 
-async fn stamp(State(witness): State<Witness>, mut request: Request, next: Next) -> Response {
-    if request.method() != "GET" && !witness.is_paused() {
+async fn stamp(
+    State(recorder): State<RequestRecorder>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    if request.method() != "GET" && !recorder.is_paused() {
         request.headers_mut().insert(BEFORE_PAUSE, HeaderValue::from_static("true"));
     }
     next.run(request).await
 }
 
-async fn watch(State(witness): State<Witness>, request: Request, next: Next) -> Response {
+async fn watch(State(recorder): State<RequestRecorder>, request: Request, next: Next) -> Response {
     let method = request.method().as_str().to_owned();
     let uri = request.uri().clone();
     let path = uri.path().to_owned();
-    let verdict = witness.judge.and_then(|judge| judge(&witness, &method, &path));
+    let after_write = recorder.check.and_then(|check| check(&recorder, &method, &path));
     let in_flight = request.headers().contains_key(BEFORE_PAUSE);
     let response = next.run(request).await;
     let status = response.status().as_u16();
-    let verdict = verdict.filter(|_| response.status().is_success());
-    let mut broken = verdict.map(|verdict| verdict(&witness)).unwrap_or_default();
-    broken.retain(|words| !(in_flight && words.starts_with("pause:")));
-    let now = witness.clock.now();
-    let mut seen = witness.seen();
-    if witness.judge.is_some() && path.ends_with("/status") {
-        broken.extend(seen.ready.check(&witness.server));
+    let after_write = after_write.filter(|_| response.status().is_success());
+    let mut broken = after_write.map(|after_write| after_write(&recorder)).unwrap_or_default();
+    broken.retain(|message| !(in_flight && message.starts_with("pause:")));
+    let now = recorder.clock.now();
+    let mut recording = recorder.recording();
+    if recorder.check.is_some() && path.ends_with("/status") {
+        broken.extend(recording.ready.check(&recorder.server));
     }
-    seen.log.push(format!("{now} {method} {uri} {status}"));
-    seen.broken.extend(broken.into_iter().map(|words| format!("{now} {words}")));
-    *seen.kinds.entry(kind(&method, &path, uri.query().unwrap_or_default())).or_default() += 1;
+    recording.log.push(format!("{now} {method} {uri} {status}"));
+    recording.broken.extend(broken.into_iter().map(|message| format!("{now} {message}")));
+    *recording.kinds.entry(kind(&method, &path, uri.query().unwrap_or_default())).or_default() += 1;
     response
 }
 
