@@ -24,7 +24,7 @@ pub(crate) async fn a_roll_back_goes_at_once(env: Env) -> Outcome {
     Ok(())
 }
 
-/// "Roll back is seen while paused."
+/// A rollback is noticed while the Rollout is paused.
 pub(crate) async fn a_roll_back_is_seen_in_a_pause(env: Env) -> Outcome {
     let mut web = steps(&env, DEPLOYMENTS, &json!([1, "100%"])).await?;
     web.change("app:v2").await?;

@@ -55,7 +55,7 @@ async fn labelled(env: &Env, name: &str, batches: &[usize]) -> Outcome {
     Ok(())
 }
 
-/// "1, 50 %, 100 %" on a Deployment: exact counts at each step, original fields restored.
+/// Batches of 1, 50% and 100% give exact counts, and the original fields are restored.
 pub(crate) async fn a_deployment_goes_batch_by_batch_and_is_given_back(env: Env) -> Outcome {
     let rolling = json!({"maxSurge": 2, "maxUnavailable": 0});
     let spec = json!({
@@ -103,7 +103,7 @@ async fn nodes(env: &Env) -> Result<usize, crate::env::Failure> {
     Ok(nodes)
 }
 
-/// "batchPartition removed": what is left goes, by the workload's own controller.
+/// Once `batchPartition` is removed, the workload's own controller updates the remaining Pods.
 pub(crate) async fn a_release_without_partition_lets_the_workload_go(env: Env) -> Outcome {
     for kind in kinds::all() {
         let name = kind.own_name();
@@ -123,7 +123,7 @@ pub(crate) async fn a_release_without_partition_lets_the_workload_go(env: Env) -
     Ok(())
 }
 
-/// "Restore. Deleting gives back every field that Sluice changed; Sluice itself touches no Pod then."
+/// Deleting a BatchRelease restores every field that Sluice changed, and Sluice touches no more Pods.
 pub(crate) async fn a_release_that_is_deleted_on_the_way_gives_the_workload_back(
     env: Env,
 ) -> Outcome {
@@ -144,7 +144,7 @@ pub(crate) async fn a_release_that_is_deleted_on_the_way_gives_the_workload_back
     Ok(())
 }
 
-/// "Nothing panics: unsupported kinds … are conditions with a message."
+/// What cannot be released, such as an unsupported kind, gets a condition with a message.
 pub(crate) async fn what_cannot_be_released_says_why_and_is_let_alone(env: Env) -> Outcome {
     let web = Workload::deploy(&env, DEPLOYMENTS, "web", json!({"replicas": 2})).await?;
     let before = web.read().await?;
@@ -190,7 +190,7 @@ pub(crate) async fn what_cannot_be_released_says_why_and_is_let_alone(env: Env) 
     same("spec of the Deployment", web.read().await?["spec"].clone(), before["spec"].clone())
 }
 
-/// "`paused` holds the Pods too": what has not moved stays where it is, the batch under way too.
+/// `paused` stops Pod updates, even within the current batch.
 pub(crate) async fn a_paused_release_stands_still_until_it_is_resumed(env: Env) -> Outcome {
     let paused =
         |paused: Value| json!({"metadata": {"annotations": {"sluice.dev/paused": paused}}});
@@ -221,7 +221,7 @@ fn waits(release: &Value, reason: &str) -> bool {
     progressing.any(|it| it["status"] == "False" && it["reason"] == reason)
 }
 
-/// "Scale up or down in mid-release keeps the step's share for every kind."
+/// Scaling up or down in mid-release keeps the batch's share, for every kind.
 pub(crate) async fn a_workload_that_is_scaled_keeps_the_share_of_its_batch(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.replicas && !facts.grows_new) {
         let mut web = Workload::deploy(&env, kind, &kind.own_name(), kind.sized(4)).await?;
@@ -264,7 +264,7 @@ async fn scaled(env: &Env, kind: Kind) -> Outcome {
     Ok(())
 }
 
-/// "A batch that does not get ready raises a condition, an event and a metric after a deadline."
+/// A batch that is not ready by its deadline is reported as stuck.
 pub(crate) async fn a_batch_that_does_not_get_ready_is_called_stuck(env: Env) -> Outcome {
     let spec = json!({"replicas": 4, "progressDeadlineSeconds": 30});
     let mut web = Workload::deploy(&env, DEPLOYMENTS, "web", spec).await?;
@@ -285,8 +285,7 @@ pub(crate) async fn a_batch_that_does_not_get_ready_is_called_stuck(env: Env) ->
     ensure(healthy >= 3, || format!("{healthy} of 4 are ready, maxUnavailable is 25%"))
 }
 
-/// "Pods evicted in parallel within the budget; a batch on a RollingUpdate StatefulSet may go in parallel
-/// too."
+/// A StatefulSet's Pods are evicted in parallel within the budget, even under RollingUpdate.
 pub(crate) async fn a_batch_of_a_statefulset_goes_in_parallel_inside_its_budget(
     env: Env,
 ) -> Outcome {
@@ -309,8 +308,7 @@ pub(crate) async fn a_batch_of_a_statefulset_goes_in_parallel_inside_its_budget(
     db.runs("app:slow-v2", 6).await
 }
 
-/// "A release that ends before it is through, and a template that is changed under it: what has not moved
-/// stays."
+/// If the template changes under a BatchRelease, Pods that were not updated yet stay as they are.
 pub(crate) async fn a_template_that_changes_under_a_release_moves_nothing(env: Env) -> Outcome {
     let mut web = Workload::deploy(&env, DEPLOYMENTS, "web", json!({"replicas": 4})).await?;
     web.change_image("app:v2").await?;
@@ -329,8 +327,8 @@ pub(crate) async fn a_template_that_changes_under_a_release_moves_nothing(env: E
     .await
 }
 
-/// "A release that it left half-way is re-anchored from what is seen (updated Pods, annotations, status),
-/// without moving a Pod": as the original's manager leaves each kind.
+/// A release that OpenKruise Rollouts left half-way continues from its Pods, annotations and status, and
+/// the takeover replaces no Pod.
 pub(crate) async fn a_release_that_the_original_left_half_way_goes_on(env: Env) -> Outcome {
     for kind in kinds::all() {
         let name = kind.own_name();

@@ -148,7 +148,7 @@ fn under_on_delete(kind: Kind) -> Value {
     spec
 }
 
-/// "`StatefulSet` with `OnDelete` is supported", and so are Kruise's kinds that know it.
+/// Every kind that has `OnDelete` can be released under it, and keeps that strategy.
 pub(crate) async fn a_workload_under_on_delete_goes_batch_by_batch(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.on_delete.is_some()) {
         let spec = under_on_delete(kind);

@@ -12,7 +12,7 @@ use crate::env::{
 use crate::kinds;
 use crate::kit::{Steps, condition, steps};
 
-/// "`paused` holds the Pods too."
+/// `paused` stops Pod updates, not only the steps.
 pub(crate) async fn a_paused_rollout_stands_still_until_it_is_resumed(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
@@ -54,7 +54,7 @@ pub(crate) async fn a_jump_goes_where_it_is_asked_to(env: Env) -> Outcome {
     Ok(())
 }
 
-/// "Deleting, disabling gives back every field that Sluice changed"; the workload's own controller goes on.
+/// Disabling restores every field that Sluice changed, and the workload's own controller continues.
 pub(crate) async fn a_rollout_that_is_disabled_gives_the_workload_back(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
@@ -108,7 +108,7 @@ pub(crate) async fn a_changed_plan_goes_on_where_it_stands(env: Env) -> Outcome 
     Ok(())
 }
 
-/// "Scale up or down in mid-release keeps the step's share for every kind."
+/// Scaling up or down in mid-release keeps the step's share.
 pub(crate) async fn scaling_keeps_the_share_of_the_step(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.replicas && !facts.grows_new) {
         let mut web = steps(&env, kind, &json!(["20%", "100%"])).await?;
@@ -147,7 +147,7 @@ pub(crate) async fn a_mark_that_is_removed_is_put_back(env: Env) -> Outcome {
     Ok(())
 }
 
-/// "A workload that vanishes for a moment keeps the Rollout's status and step."
+/// If the workload disappears for a moment, the Rollout keeps its status and step.
 pub(crate) async fn a_workload_that_is_made_anew_is_released_no_further(env: Env) -> Outcome {
     let mut web = steps(&env, DEPLOYMENTS, &json!([1, "100%"])).await?;
     web.change("app:v2").await?;

@@ -13,7 +13,7 @@ fn refusal<T>(answer: Result<T, Refused>) -> Result<String, crate::env::Failure>
     }
 }
 
-/// "A second owner of one StatefulSet" is turned away at the door, and the owner is named.
+/// The webhook rejects a second rollout of one StatefulSet, and names the first.
 pub(crate) async fn a_second_owner_is_turned_away(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     let before = web.pods().await?;
@@ -24,7 +24,7 @@ pub(crate) async fn a_second_owner_is_turned_away(env: Env) -> Outcome {
     web.only_moved(&before, &[]).await
 }
 
-/// "Immutable StatefulSet changes": object, field and remedy, and nothing half-made.
+/// A change to an immutable field is rejected whole, with the object, the field and the remedy.
 pub(crate) async fn an_immutable_change_is_turned_away_with_the_remedy(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let stored = web.set().await?;
@@ -49,14 +49,14 @@ pub(crate) async fn a_rollout_may_not_change_its_sets_name(env: Env) -> Outcome 
     says("the refusal", &refusal(renamed)?, &["spec.statefulset.metadata.name", "web"])
 }
 
-/// "… may not name another namespace."
+/// The StatefulSet must be in the rollout's namespace.
 pub(crate) async fn another_namespace_is_turned_away(env: Env) -> Outcome {
     let elsewhere = rollout("web").with("spec/statefulset/metadata/namespace", "elsewhere");
     let message = refusal(env.apply(ROLLOUTS, &elsewhere.0).await)?;
     says("the refusal", &message, &["spec.statefulset.metadata.namespace", "elsewhere"])
 }
 
-/// "Warnings for what will block": let in, and told.
+/// A rollout that is bound to block is admitted with a warning.
 pub(crate) async fn what_will_block_is_warned_of(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(0)).await?;
     let web = env.deploy(rollout("web").replicas(2)).await?;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, SETS, ensure, same};
 use crate::kit::{DONE, budget, phase, pods, rollout, set};
 
-/// "A StatefulSet that already exists is adopted as it is, without a restart."
+/// An existing StatefulSet is adopted as it is, without a restart.
 pub(crate) async fn a_set_that_exists_is_adopted_without_a_restart(env: Env) -> Outcome {
     env.create(SETS, &set("web")).await?;
     let four = |s: &Value| s["status"]["readyReplicas"] == 4;
@@ -24,8 +24,8 @@ pub(crate) async fn a_set_that_exists_is_adopted_without_a_restart(env: Env) -> 
     same("ownerReferences", &set["metadata"]["ownerReferences"], &Value::Null)
 }
 
-/// Adopted with another template: paced by the budget from the first Pod on, and not by the
-/// controller of the set, which asks none. (bug report: OnDelete is "unsupported")
+/// If adoption changes the template, the budget paces the update from the first Pod on. The StatefulSet's
+/// own controller would ignore the budget.
 pub(crate) async fn a_set_adopted_with_another_template_is_paced_by_the_budget(
     env: Env,
 ) -> Outcome {
@@ -40,8 +40,8 @@ pub(crate) async fn a_set_adopted_with_another_template_is_paced_by_the_budget(
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "`updateStrategy`" in the CR that asks for RollingUpdate does not let the set's own controller
-/// move Pods past the percentage.
+/// `updateStrategy: RollingUpdate` in the rollout does not let the StatefulSet's controller update Pods
+/// beyond the percentage.
 pub(crate) async fn a_rolling_update_in_the_spec_does_not_move_pods_by_itself(env: Env) -> Outcome {
     let strategy = json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 0}});
     let rolling = rollout("web").with("spec/statefulset/spec/updateStrategy", strategy);
@@ -53,7 +53,7 @@ pub(crate) async fn a_rolling_update_in_the_spec_does_not_move_pods_by_itself(en
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "A CR deleted and created again goes on from the Pods as they are."
+/// A rollout that is deleted and created again continues from the Pods as they are.
 pub(crate) async fn a_rollout_created_again_goes_on_from_the_pods_as_they_are(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(50).image("app:v2")).await?;
@@ -68,8 +68,8 @@ pub(crate) async fn a_rollout_created_again_goes_on_from_the_pods_as_they_are(en
     web.only_moved(&before, &["web-0", "web-1"]).await
 }
 
-/// "A foreign change beside them that makes a new revision (`kubectl rollout restart` sets
-/// `restartedAt`) is kept and rolls under the same percent."
+/// A revision that somebody else causes, as `kubectl rollout restart` does, is kept and rolled out to the
+/// same percentage.
 pub(crate) async fn a_restart_by_kubectl_rolls_under_the_same_percent(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(50)).await?;
@@ -90,7 +90,7 @@ pub(crate) async fn a_restart_by_kubectl_rolls_under_the_same_percent(env: Env) 
     same("the annotation", kept, "2026-01-01T00:00:00Z")
 }
 
-/// "Fields that we own are written … when one of them has drifted."
+/// A field that Sluice owns is written again when it has drifted.
 pub(crate) async fn a_field_that_somebody_changed_is_put_back(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     let before = web.pods().await?;
@@ -119,8 +119,7 @@ pub(crate) async fn what_others_write_beside_our_fields_stays(env: Env) -> Outco
     same("annotation", &set["metadata"]["annotations"]["note"], "ours")
 }
 
-/// Another writer touches both objects all the time; the rollout gets there. (bug report: rollout
-/// stuck on stale informer / update conflict)
+/// The rollout finishes despite constant conflicts with another writer of both objects.
 pub(crate) async fn another_writer_on_both_objects_does_not_stop_the_rollout(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -30,7 +30,7 @@ pub(crate) async fn an_unknown_field_is_refused_by_its_path(env: Env) -> Outcome
     ensure(there.is_err_and(|r| r.code == 404), || "something half-made is left".to_owned())
 }
 
-/// "Unknown fields are preserved under the Pod template's `spec` alone."
+/// Unknown fields are preserved only under the Pod template's `spec`.
 pub(crate) async fn unknown_fields_live_on_in_the_pod_spec_alone(env: Env) -> Outcome {
     let template = "spec/statefulset/spec/template/spec";
     let new = rollout("web")
@@ -133,7 +133,6 @@ pub(crate) async fn a_malformed_body_is_refused_and_leaves_nothing(env: Env) -> 
     same("rollouts", env.list(ROLLOUTS, "").await?.len(), 0)
 }
 
-/// "A namespace that doesn't exist."
 pub(crate) async fn a_namespace_that_is_not_there_is_named(env: Env) -> Outcome {
     let nowhere = Env { namespace: "nowhere-at-all".to_owned(), ..env };
     match nowhere.create(ROLLOUTS, &rollout("web").0).await {
@@ -153,8 +152,8 @@ async fn word_on(web: &mut Web, edit: impl FnOnce(Rollout) -> Rollout) -> Result
     }
 }
 
-/// "Immutable StatefulSet changes": with or without a webhook, the object and the field are named and
-/// the Pods stay; the change taken back is a rollout like any other.
+/// With or without a webhook, a change to an immutable field is reported with object and field, and no Pod
+/// is replaced. Reverting the change starts an ordinary rollout.
 pub(crate) async fn an_immutable_change_is_named_and_moves_nothing(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let before = web.pods().await?;

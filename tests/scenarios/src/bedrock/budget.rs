@@ -7,8 +7,7 @@ use serde_json::json;
 use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, SETS, ensure, same, says};
 use crate::kit::{DONE, IN_PROGRESS, PodHistory, budget, condition, phase, reason, rollout, set};
 
-/// "Group size k = min(…, PDB's disruptionsAllowed, …)": never fewer Pods healthy than the budget
-/// wants, and as many at once as it allows.
+/// As many Pods are updated at once as the budget allows, and never more.
 pub(crate) async fn the_budget_is_used_and_never_overrun(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(3)).await?;
     let mut web = env.deploy(rollout("web").replicas(9)).await?;
@@ -28,7 +27,6 @@ pub(crate) async fn min_available_is_kept(env: Env) -> Outcome {
     same("fewest healthy Pods", history.read().await?.fewest_healthy(), 5)
 }
 
-/// "No PDB ⇒ one Pod at a time, and the reason says so."
 pub(crate) async fn without_a_budget_one_pod_moves_at_a_time_and_the_reason_says_so(
     env: Env,
 ) -> Outcome {
@@ -41,7 +39,7 @@ pub(crate) async fn without_a_budget_one_pod_moves_at_a_time_and_the_reason_says
     same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
-/// "The PDB is read at run time": a change of it changes the pace of a rollout under way.
+/// The budget is read at run time, so changing it changes the pace of a running rollout.
 pub(crate) async fn a_budget_that_is_widened_on_the_way_is_used(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(8)).await?;
@@ -56,7 +54,6 @@ pub(crate) async fn a_budget_that_is_widened_on_the_way_is_used(env: Env) -> Out
     ensure((4..6).contains(&fewest), || format!("4 may go at once, {fewest} of 8 stayed"))
 }
 
-/// "PDB that never allows a disruption ⇒ blocked, with the remedy."
 pub(crate) async fn a_budget_that_never_allows_blocks_and_names_the_remedy(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(0)).await?;
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
@@ -70,7 +67,7 @@ pub(crate) async fn a_budget_that_never_allows_blocks_and_names_the_remedy(env: 
     ensure(condition(&done, "Blocked").is_none(), || format!("done and blocked: {done}"))
 }
 
-/// "Two PDBs on a Pod ⇒ blocked, both named." (bug report: two PDBs on one pod)
+/// The Eviction API refuses a Pod that has two budgets.
 pub(crate) async fn two_budgets_block_and_are_both_named(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").named("red").max_unavailable(1)).await?;
     env.create(BUDGETS, &budget("web").named("blue").max_unavailable(1)).await?;
@@ -90,8 +87,7 @@ pub(crate) async fn two_budgets_block_and_are_both_named(env: Env) -> Outcome {
     Ok(())
 }
 
-/// "A PDB shared with another rollout needs nothing more: the Eviction API is the arbiter." (bug
-/// report: concurrent evictions fight over one PDB)
+/// Rollouts that share a budget need no coordination: the Eviction API decides between them.
 pub(crate) async fn two_rollouts_under_one_budget_do_not_overrun_it(env: Env) -> Outcome {
     let shared = budget("both").selecting("tier", "shared").min_available(6);
     env.create(BUDGETS, &shared).await?;
@@ -108,8 +104,7 @@ pub(crate) async fn two_rollouts_under_one_budget_do_not_overrun_it(env: Env) ->
     ensure(fewest >= 6, || format!("the shared budget wants 6 healthy Pods, there were {fewest}"))
 }
 
-/// "The clock stands still … while a budget blocks for reasons that are not this rollout's (that has
-/// its own reason)."
+/// The deadline does not run while other Pods use up the budget. That block has its own reason.
 pub(crate) async fn a_budget_used_up_by_others_blocks_and_stops_the_deadline(env: Env) -> Outcome {
     let shared = budget("both").selecting("tier", "shared").min_available(5);
     env.create(BUDGETS, &shared).await?;
@@ -133,8 +128,7 @@ pub(crate) async fn a_budget_used_up_by_others_blocks_and_stops_the_deadline(env
     Ok(())
 }
 
-/// A blocked rollout waits: no request after request, no status that changes without news. (bug
-/// report: 429 without a useful Retry-After)
+/// A blocked rollout waits: it repeats no request and does not rewrite its status.
 pub(crate) async fn a_blocked_rollout_is_still(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(0)).await?;
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
@@ -148,7 +142,7 @@ pub(crate) async fn a_blocked_rollout_is_still(env: Env) -> Outcome {
     same("resourceVersion after a minute", version(&after), version(&before))
 }
 
-/// "`minPodEvictionIntervalSeconds` > 0 spaces out Pod by Pod."
+/// With `minPodEvictionIntervalSeconds`, Pods are evicted one at a time, that far apart.
 pub(crate) async fn the_interval_spaces_out_pod_by_pod(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(3).interval(20)).await?;
@@ -165,7 +159,7 @@ pub(crate) async fn the_interval_spaces_out_pod_by_pod(env: Env) -> Outcome {
     Ok(())
 }
 
-/// "Every disruption of a healthy Pod by Sluice itself goes through the Eviction API."
+/// Sluice removes a healthy Pod only through the Eviction API.
 pub(crate) async fn healthy_pods_go_through_the_eviction_api(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -177,8 +171,7 @@ pub(crate) async fn healthy_pods_go_through_the_eviction_api(env: Env) -> Outcom
     ensure(departures.iter().all(|d| d.evicted), || format!("not all evicted: {departures:?}"))
 }
 
-/// "`podManagementPolicy: OrderedReady` recreates one at a time: clamp to 1 and say so." (bug report:
-/// OrderedReady, serial recovery or deadlock)
+/// `OrderedReady` recreates one Pod at a time, so Sluice evicts one at a time and reports why.
 pub(crate) async fn ordered_ready_moves_one_at_a_time_and_says_so(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4).ordered()).await?;
@@ -189,8 +182,7 @@ pub(crate) async fn ordered_ready_moves_one_at_a_time_and_says_so(env: Env) -> O
     same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
-/// "A Pod counts … when it is Ready for the set's `minReadySeconds`", also for the next to go. (bug
-/// reports: Parallel ignored minReadySeconds; PDB knows nothing of minReadySeconds)
+/// The next eviction waits until the last Pod has been Ready for `minReadySeconds`, which a budget ignores.
 pub(crate) async fn the_next_pod_waits_for_min_ready_seconds_of_the_one_before(
     env: Env,
 ) -> Outcome {
@@ -216,8 +208,8 @@ pub(crate) async fn the_next_pod_waits_for_min_ready_seconds_of_the_one_before(
     Ok(())
 }
 
-/// An application that is ready at once and dies later stops the rollout at its first Pods, whatever
-/// the budget thinks of them. (bug report: PDB knows nothing of minReadySeconds)
+/// Pods that become ready and then crash within `minReadySeconds` stop the rollout, although the budget
+/// counted them as healthy.
 pub(crate) async fn pods_that_die_while_they_soak_stop_the_rollout(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(4).min_ready(30).deadline(60)).await?;
@@ -226,8 +218,8 @@ pub(crate) async fn pods_that_die_while_they_soak_stop_the_rollout(env: Env) -> 
     same("Pods at the new version", web.running("app:v2").await?, vec!["web-3"])
 }
 
-/// "`Report`: name the budget and its `unhealthyPodEvictionPolicy`." (bug report: PDB protects
-/// crash-looping pods from eviction)
+/// Under `Report`, unhealthy Pods that a budget protects are reported with the budget and its
+/// `unhealthyPodEvictionPolicy`.
 pub(crate) async fn unhealthy_pods_behind_a_budget_are_reported_with_the_remedy(
     env: Env,
 ) -> Outcome {
@@ -248,7 +240,7 @@ pub(crate) async fn unhealthy_pods_behind_a_budget_are_reported_with_the_remedy(
     Ok(())
 }
 
-/// "… or [`Replace`] delete it with a UID precondition."
+/// Under `Replace`, unhealthy Pods that a budget protects are deleted.
 pub(crate) async fn unhealthy_pods_behind_a_budget_are_replaced_when_asked(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").min_available(2)).await?;
     let replace = rollout("web").replicas(3).with("spec/unhealthyPods", "Replace");
@@ -263,8 +255,7 @@ pub(crate) async fn unhealthy_pods_behind_a_budget_are_replaced_when_asked(env: 
     same("Pods at the new version", web.running("app:v2").await?.len(), 3)
 }
 
-/// A rollout goes on as soon as Pods are ready, not at some resync. (bug report: moves only at the
-/// periodic resync)
+/// A rollout continues as soon as its Pods are ready.
 pub(crate) async fn a_rollout_goes_on_without_waiting_for_a_resync(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -7,8 +7,7 @@ use crate::kit::{DONE, phase, pods, reason, rollout};
 
 const NAME: &str = "spec/statefulset/metadata/name";
 
-/// "A second CR … on it is refused with a reason." Both are made before there is a StatefulSet, so
-/// that the door cannot tell.
+/// Both rollouts are created before the StatefulSet exists, so the webhook cannot reject the second.
 pub(crate) async fn of_two_rollouts_of_one_set_one_is_refused_with_a_reason(env: Env) -> Outcome {
     let first = rollout("first").with(NAME, "web");
     let second = rollout("second").with(NAME, "web").image("app:v2");
@@ -56,7 +55,7 @@ pub(crate) async fn the_second_takes_over_when_the_first_is_deleted(env: Env) ->
     first.only_moved(&before, &[]).await
 }
 
-/// "`metadata.name` and `.namespace` default to the CR's."
+/// The StatefulSet's name and namespace default to the rollout's.
 pub(crate) async fn the_sets_name_defaults_to_the_rollouts(env: Env) -> Outcome {
     let mut nameless = rollout("web").replicas(1);
     if let Some(set) = nameless.0["spec"]["statefulset"].as_object_mut() {

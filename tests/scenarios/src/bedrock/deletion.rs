@@ -7,7 +7,6 @@ use serde_json::json;
 use crate::env::{Env, Outcome, ROLLOUTS, SETS, ensure, same};
 use crate::kit::{FAILED, phase, rollout};
 
-/// "Deleting the CR leaves the StatefulSet and its Pods exactly as they are."
 pub(crate) async fn deleting_the_rollout_leaves_set_and_pods_as_they_are(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(50).image("app:v2")).await?;
@@ -35,7 +34,7 @@ pub(crate) async fn deleting_the_rollout_on_its_way_stops_it(env: Env) -> Outcom
     ensure(moved < 5, || format!("{moved} of 5 moved though the rollout was deleted"))
 }
 
-/// "If somebody deletes the StatefulSet, `status.deleted: true`, phase `RolloutFailed`."
+/// Deleting the StatefulSet sets `status.deleted` and the phase `RolloutFailed`.
 pub(crate) async fn a_deleted_set_fails_the_rollout_and_stays_away(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     env.delete(SETS, "web").await?;
@@ -48,7 +47,7 @@ pub(crate) async fn a_deleted_set_fails_the_rollout_and_stays_away(env: Env) -> 
     same("phase", phase(&web.stored().await?), FAILED)
 }
 
-/// "… recreated only on a new generation or `rolloutIdentity`."
+/// A deleted StatefulSet is created again when `rolloutIdentity` changes.
 pub(crate) async fn a_deleted_set_is_created_again_for_a_new_identity(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     env.delete(SETS, "web").await?;
@@ -59,7 +58,7 @@ pub(crate) async fn a_deleted_set_is_created_again_for_a_new_identity(env: Env) 
     same("Pods", web.running("app:v1").await?.len(), 2)
 }
 
-/// "… on a new generation": any change of the spec.
+/// A deleted StatefulSet is created again on any change of the spec.
 pub(crate) async fn a_deleted_set_is_created_again_for_a_new_generation(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     env.delete(SETS, "web").await?;

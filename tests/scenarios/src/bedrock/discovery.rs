@@ -5,8 +5,7 @@ use serde_json::json;
 use crate::env::{Env, Outcome, ensure, same, says};
 use crate::kit::{condition, rollout};
 
-/// "No address by flag or environment ⇒ a CR that asks for Consul is not gated and a condition says
-/// so."
+/// Without a Consul address, services gate nothing and a condition says so.
 pub(crate) async fn services_without_a_consul_gate_nothing_and_this_is_said(env: Env) -> Outcome {
     let services = json!({"dc": "cloud1", "serviceNames": ["web-service"]});
     let mut web = env.deploy(rollout("web").with("spec/serviceDiscovery", services)).await?;
@@ -18,7 +17,7 @@ pub(crate) async fn services_without_a_consul_gate_nothing_and_this_is_said(env:
     same("consulServices", services, &serde_json::Value::Null)
 }
 
-/// "(the same for a channel without a token)"
+/// Without a Slack token, no message is sent and a condition says so.
 pub(crate) async fn a_channel_without_a_token_is_told_nothing_and_this_is_said(
     env: Env,
 ) -> Outcome {

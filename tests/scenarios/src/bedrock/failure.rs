@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, SETS, ensure, same, says};
 use crate::kit::{DONE, FAILED, budget, phase, reason, rollout};
 
-/// "A broken image ends in `RolloutFailed` with the Pod and cause named", under a budget.
+/// Under a budget, a broken image ends in `RolloutFailed`, which names the Pod and the cause.
 pub(crate) async fn a_broken_image_fails_and_names_pod_and_cause(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(4).deadline(30)).await?;
@@ -19,7 +19,6 @@ pub(crate) async fn a_broken_image_fails_and_names_pod_and_cause(env: Env) -> Ou
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "… budget or not."
 pub(crate) async fn a_broken_image_fails_without_a_budget_as_well(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3).deadline(30)).await?;
     let before = web.pods().await?;
@@ -47,7 +46,7 @@ pub(crate) async fn a_new_set_with_a_broken_image_fails(env: Env) -> Outcome {
     says("the reason", reason(&failed), &["web-", "ImagePullBackOff"])
 }
 
-/// "Without progress for this long": slow Pods, one after another, are progress.
+/// The deadline counts time without progress, and each Pod that comes up is progress.
 pub(crate) async fn a_slow_but_steady_rollout_does_not_fail(env: Env) -> Outcome {
     let steady = rollout("web").replicas(5).deadline(20).pods_take("startup", "8s");
     let mut web = env.deploy(steady).await?;
@@ -56,7 +55,7 @@ pub(crate) async fn a_slow_but_steady_rollout_does_not_fail(env: Env) -> Outcome
     same("phase after five Pods of 8 s with a deadline of 20 s", phase(&ended), DONE)
 }
 
-/// "`rolloutIdentity`: changes ⇒ the rollout starts again, also from `RolloutFailed`."
+/// A new `rolloutIdentity` restarts the rollout, even from `RolloutFailed`.
 pub(crate) async fn a_new_identity_starts_a_failed_rollout_again(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3).deadline(15)).await?;
     web.change(|r| r.image("app:v2").pods_take("startup", "40s")).await?;
@@ -71,7 +70,7 @@ pub(crate) async fn a_new_identity_starts_a_failed_rollout_again(env: Env) -> Ou
     same("Pods at the new version", web.running("app:v2").await?.len(), 3)
 }
 
-/// "A change of `channel` or `bapi` does not [begin a new rollout]."
+/// Changing `channel` or `bapi` starts no new rollout.
 pub(crate) async fn a_change_of_channel_does_not_wake_a_failed_rollout(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).deadline(15)).await?;
     web.change(|r| r.image("app:broken")).await?;
@@ -90,8 +89,8 @@ pub(crate) async fn a_change_of_channel_does_not_wake_a_failed_rollout(env: Env)
     same("observedGeneration", &status["observedGeneration"], generation)
 }
 
-/// "An outdated, unready pod is replaced first, automatically." OrderedReady set, bad template, good
-/// template. (bug report: stuck on a broken image; reverting does not help)
+/// An outdated, unready Pod is replaced first. Otherwise an OrderedReady set would stay stuck on the broken
+/// template.
 pub(crate) async fn a_set_stuck_on_a_broken_image_takes_the_fix(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3).ordered().deadline(20)).await?;
     web.change(|r| r.image("app:broken")).await?;
@@ -101,9 +100,8 @@ pub(crate) async fn a_set_stuck_on_a_broken_image_takes_the_fix(env: Env) -> Out
     same("Pods at the fix", web.running("app:v3").await?.len(), 3)
 }
 
-/// "Outdated-and-unavailable pods are replaced outside the budget of healthy ones." All Pods are
-/// broken, the budget has no room, a good template comes. (bug reports: broken old pods eat
-/// maxUnavailable; bad stable blocks the fix)
+/// Outdated, unavailable Pods are replaced outside the budget, so a fix arrives even when all Pods are
+/// broken.
 pub(crate) async fn a_set_that_is_broken_all_over_takes_the_fix(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let broken = rollout("web").replicas(5).image("app:broken").deadline(15);
@@ -114,8 +112,7 @@ pub(crate) async fn a_set_that_is_broken_all_over_takes_the_fix(env: Env) -> Out
     same("Pods at the fix", web.running("app:v2").await?.len(), 5)
 }
 
-/// Two Pods crash on a bad version and use up a budget of two; the fix gets through. (bug report:
-/// CrashLoop pods use up the budget for ever)
+/// Two crashing Pods use up a budget of two, and the fix still gets through.
 pub(crate) async fn crashing_pods_that_use_up_the_budget_take_the_fix(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(6).deadline(30)).await?;
@@ -131,8 +128,7 @@ pub(crate) async fn crashing_pods_that_use_up_the_budget_take_the_fix(env: Env) 
     same("fewest healthy Pods", pages.fewest_healthy(), 4)
 }
 
-/// "Never force-delete. A Pod stuck terminating … is named in the reason." (bug report: waiting on
-/// the pod's name)
+/// A Pod that is stuck terminating is named in the reason, and never force-deleted.
 pub(crate) async fn a_pod_that_does_not_go_is_named_and_not_forced(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).deadline(20)).await?;
     let before = web.pods().await?;
@@ -149,8 +145,7 @@ pub(crate) async fn a_pod_that_does_not_go_is_named_and_not_forced(env: Env) -> 
     same("Pods at the new version", web.running("app:v2").await?.len(), 2)
 }
 
-/// "Read-only is 'not ready yet'": the StatefulSet of a failed rollout keeps the template that was
-/// asked for, so that nothing half-made is left.
+/// The StatefulSet of a failed rollout keeps the requested template.
 pub(crate) async fn a_failed_rollout_leaves_the_template_that_was_asked_for(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).deadline(15)).await?;
     web.change(|r| r.image("app:broken")).await?;
@@ -162,7 +157,7 @@ pub(crate) async fn a_failed_rollout_leaves_the_template_that_was_asked_for(env:
     same("statefulsetSpecCurrent", &rollout["status"]["statefulsetSpecCurrent"], true)
 }
 
-/// "A change of `percent` … begins a new rollout", from `RolloutFailed` as well.
+/// Changing `percent` starts a new rollout, even from `RolloutFailed`.
 pub(crate) async fn a_change_of_percent_starts_a_failed_rollout_again(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4).deadline(15)).await?;
     web.change(|r| r.percent(25).image("app:v2").pods_take("startup", "40s")).await?;
@@ -173,7 +168,7 @@ pub(crate) async fn a_change_of_percent_starts_a_failed_rollout_again(env: Env) 
     same("Pods at the new version", web.running("app:v2").await?.len(), 2)
 }
 
-/// "The last two are final": a Pod that is lost later is the StatefulSet's own affair.
+/// `RolloutDone` is final: a Pod that is lost later is left to the StatefulSet.
 pub(crate) async fn a_finished_rollout_stays_done_when_a_pod_is_lost(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     env.lose("web-0").await?;
@@ -185,8 +180,7 @@ pub(crate) async fn a_finished_rollout_stays_done_when_a_pod_is_lost(env: Env) -
     Ok(())
 }
 
-/// Several Pods are lost at once in the middle of an OrderedReady rollout; it gets there. (bug
-/// report: OrderedReady, serial recovery or deadlock)
+/// An OrderedReady rollout finishes although its Pods are lost at once half-way.
 pub(crate) async fn an_ordered_rollout_recovers_when_all_pods_are_lost(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4).ordered()).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -16,7 +16,7 @@ pub(crate) async fn a_new_identity_with_nothing_to_do_moves_no_pod(env: Env) -> 
     web.only_moved(&before, &[]).await
 }
 
-/// "A change of `channel` or `bapi` does not [begin a new rollout]": a finished one stays finished.
+/// Changing `channel` or `bapi` starts no new rollout: a finished one stays finished.
 pub(crate) async fn a_change_of_channel_begins_nothing(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let began = web.stored().await?["status"]["lastProgressTime"].clone();
@@ -26,8 +26,8 @@ pub(crate) async fn a_change_of_channel_begins_nothing(env: Env) -> Outcome {
     same("lastProgressTime", &done["status"]["lastProgressTime"], &began)
 }
 
-/// "Status of `observedGeneration` g speaks of generation g": the verdict on the last change is
-/// never taken for one on this. (bug report: `status` exits early)
+/// A status describes its `observedGeneration`, so the previous change's result is never taken for this
+/// one's.
 pub(crate) async fn a_verdict_speaks_of_the_generation_that_it_observed(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     for (percent, image) in [(34, "app:v2"), (100, "app:v2"), (67, "app:v3")] {
@@ -43,8 +43,7 @@ pub(crate) async fn a_verdict_speaks_of_the_generation_that_it_observed(env: Env
     Ok(())
 }
 
-/// The new revision is what every Pod is judged by, not `currentRevision`, which stays behind under
-/// OnDelete. (bug reports: currentRevision never advances under OnDelete; false alerts from it)
+/// Pods are compared with the update revision, because `currentRevision` does not advance under OnDelete.
 pub(crate) async fn done_does_not_wait_for_current_revision(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -14,8 +14,7 @@ async fn a_quarter_moved(env: &Env, mode: &str) -> Result<Web, crate::env::Failu
     Ok(web)
 }
 
-/// "`Report`: such Pods are told apart by UID …, counted in `leakedReplicas`, condition `Leaked`,
-/// … message." (bug report: pod below the partition is upgraded on restart)
+/// Under `Report`, a leaked Pod is counted in `leakedReplicas` and reported in the condition `Leaked`.
 pub(crate) async fn a_leaked_pod_is_counted_and_told(env: Env) -> Outcome {
     let web = a_quarter_moved(&env, "Report").await?;
     let back = env.lose("web-0").await?;
@@ -53,7 +52,6 @@ pub(crate) async fn a_pod_that_somebody_else_evicts_is_a_leak(env: Env) -> Outco
     web.until_running("app:v2", 2).await
 }
 
-/// "A Pod that leaked counts as moved."
 pub(crate) async fn a_leaked_pod_counts_as_moved(env: Env) -> Outcome {
     let mut web = a_quarter_moved(&env, "Report").await?;
     env.lose("web-0").await?;
@@ -65,7 +63,7 @@ pub(crate) async fn a_leaked_pod_counts_as_moved(env: Env) -> Outcome {
     web.only_moved(&before, &[]).await
 }
 
-/// "`Pause`: also pauses"; "goes on with a new `rolloutIdentity`".
+/// Under `Pause`, a leak pauses the rollout until `rolloutIdentity` changes.
 pub(crate) async fn a_leak_pauses_when_asked_and_a_new_identity_goes_on(env: Env) -> Outcome {
     let mut web = a_quarter_moved(&env, "Pause").await?;
     env.lose("web-0").await?;
@@ -79,7 +77,7 @@ pub(crate) async fn a_leak_pauses_when_asked_and_a_new_identity_goes_on(env: Env
     same("new Pods", web.running("app:v2").await?.len(), 3)
 }
 
-/// "… (or when `versionLeak` is changed)."
+/// Changing `versionLeak` also ends the pause that a leak caused.
 pub(crate) async fn a_leak_pause_ends_when_the_mode_is_changed(env: Env) -> Outcome {
     let mut web = a_quarter_moved(&env, "Pause").await?;
     env.lose("web-0").await?;
@@ -89,7 +87,7 @@ pub(crate) async fn a_leak_pause_ends_when_the_mode_is_changed(env: Env) -> Outc
     Ok(())
 }
 
-/// "`Ignore`: as the original": it is not told.
+/// Under `Ignore`, a leak is not reported.
 pub(crate) async fn an_ignored_leak_is_not_told(env: Env) -> Outcome {
     let web = a_quarter_moved(&env, "Ignore").await?;
     env.lose("web-0").await?;
@@ -100,7 +98,6 @@ pub(crate) async fn an_ignored_leak_is_not_told(env: Env) -> Outcome {
     same("updatedReplicas", &stored["status"]["updatedReplicas"], 2)
 }
 
-/// "A leak exists only below 100 percent."
 pub(crate) async fn at_100_percent_nothing_leaks(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4).leak("Pause")).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -3,7 +3,6 @@
 use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, same, says};
 use crate::kit::{budget, reason, rollout};
 
-/// "… then highest ordinal first."
 pub(crate) async fn the_highest_ordinal_goes_first(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     let history = web.history().await?;
@@ -12,8 +11,7 @@ pub(crate) async fn the_highest_ordinal_goes_first(env: Env) -> Outcome {
     same("order", history.read().await?.went(), vec!["web-3", "web-2", "web-1", "web-0"])
 }
 
-/// "Pods at an old revision that are broken or not ready first." (bug report: bad stable blocks the
-/// fix)
+/// Outdated Pods that are broken or unready are replaced first.
 pub(crate) async fn an_old_pod_that_is_not_ready_goes_before_all_others(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -24,7 +22,7 @@ pub(crate) async fn an_old_pod_that_is_not_ready_goes_before_all_others(env: Env
     web.only_moved(&before, &["web-1"]).await
 }
 
-/// "`spec.ordinals.start` … [is] respected."
+/// `spec.ordinals.start` is respected.
 pub(crate) async fn ordinals_may_start_anywhere(env: Env) -> Outcome {
     let start = "spec/statefulset/spec/ordinals/start";
     let mut web = env.deploy(rollout("web").replicas(3).with(start, 5)).await?;
@@ -37,7 +35,7 @@ pub(crate) async fn ordinals_may_start_anywhere(env: Env) -> Outcome {
     same("new", web.running("app:v2").await?, vec!["web-5", "web-6", "web-7"])
 }
 
-/// "Gaps are respected": a Pod that is going anyway comes back updated and counts as moved.
+/// A Pod that is already terminating comes back updated, and counts towards the target.
 pub(crate) async fn a_pod_that_is_going_anyway_counts_as_moved(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -59,7 +57,7 @@ pub(crate) async fn a_pod_that_is_going_anyway_counts_as_moved(env: Env) -> Outc
     web.only_moved(&before, &["web-0", "web-3"]).await
 }
 
-/// No Pod is disturbed twice in one rollout. (bug report: delete must carry a UID precondition)
+/// No Pod is disrupted twice in one rollout.
 pub(crate) async fn no_pod_moves_twice(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(3)).await?;
     let mut web = env.deploy(rollout("web").replicas(9)).await?;

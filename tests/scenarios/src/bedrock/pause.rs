@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use crate::env::{BUDGETS, Env, Outcome, SETS, ensure, same};
 use crate::kit::{FAILED, PAUSED, budget, phase, rollout};
 
-/// "Pause holds": once it is observed, no Pod is disturbed until it is taken back.
+/// Once a pause is observed, no Pod is disrupted until it ends.
 pub(crate) async fn a_pause_holds_until_it_is_taken_back(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(6)).await?;
@@ -30,7 +30,6 @@ pub(crate) async fn a_pause_holds_until_it_is_taken_back(env: Env) -> Outcome {
     ensure(done["status"]["paused"] != true, || "done and paused".to_owned())
 }
 
-/// "The template is applied as soon as it is known, … in a pause too."
 pub(crate) async fn a_template_is_applied_in_a_pause_and_moves_no_pod(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     let before = web.pods().await?;
@@ -46,7 +45,6 @@ pub(crate) async fn a_template_is_applied_in_a_pause_and_moves_no_pod(env: Env) 
     same("Pods at the new version", web.running("app:v2").await?.len(), 3)
 }
 
-/// "`replicas` is applied at once, in a pause too."
 pub(crate) async fn replicas_are_applied_in_a_pause(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     let before = web.pods().await?;
@@ -59,7 +57,7 @@ pub(crate) async fn replicas_are_applied_in_a_pause(env: Env) -> Outcome {
     same("phase", phase(&web.phase(PAUSED, 30).await?), PAUSED)
 }
 
-/// "The clock stands still in a pause": the deadline of Pods that don't come up does not run out.
+/// The deadline for Pods that do not come up does not run during a pause.
 pub(crate) async fn a_pause_stops_the_deadline(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3).deadline(30)).await?;
     web.change(|r| r.image("app:broken")).await?;
@@ -80,7 +78,6 @@ pub(crate) async fn a_pause_stops_the_deadline(env: Env) -> Outcome {
     ensure(whole, || format!("given up after {waited:?} out of the pause, not after 30 s"))
 }
 
-/// "Pause an ongoing rollout": one that is done stays done.
 pub(crate) async fn a_pause_of_a_finished_rollout_changes_nothing(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     web.change(|r| r.paused(true)).await?;

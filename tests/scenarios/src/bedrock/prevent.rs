@@ -10,8 +10,7 @@ async fn held(env: &Env, replicas: u32) -> Result<Web, Failure> {
     env.deploy(rollout("web").replicas(replicas).leak("Prevent").deadline(40)).await
 }
 
-/// "A Pod below the partition then returns at the stable revision." (bug report: pod below the
-/// partition is upgraded on restart)
+/// A lost Pod below the partition returns at the stable revision.
 pub(crate) async fn a_held_pod_that_is_lost_returns_at_the_stable_revision(env: Env) -> Outcome {
     let mut web = held(&env, 4).await?;
     web.change(|r| r.percent(25).image("app:v2")).await?;
@@ -22,8 +21,8 @@ pub(crate) async fn a_held_pod_that_is_lost_returns_at_the_stable_revision(env: 
     same("leakedReplicas", count(&done, "leakedReplicas"), 0)
 }
 
-/// "(2) the new template and partition = replicas in one write": at no moment may the set's own
-/// controller move a Pod.
+/// The new template and a partition over all Pods are one write, so the StatefulSet's controller never gets
+/// to update a Pod.
 pub(crate) async fn a_template_comes_with_its_hold(env: Env) -> Outcome {
     let mut web = held(&env, 4).await?;
     let before = web.pods().await?;
@@ -37,8 +36,8 @@ pub(crate) async fn a_template_comes_with_its_hold(env: Env) -> Outcome {
     same("web-2", env.lose("web-2").await?.image.as_str(), "app:v1")
 }
 
-/// "(3) per group lower the partition by what the budget allows now and evict just those Pods in
-/// parallel."
+/// For each group, the partition is lowered by what the budget allows, and those Pods are evicted in
+/// parallel.
 pub(crate) async fn groups_move_in_parallel_within_the_budget(env: Env) -> Outcome {
     let mut web = held(&env, 8).await?;
     let history = web.history().await?;
@@ -52,8 +51,8 @@ pub(crate) async fn groups_move_in_parallel_within_the_budget(env: Env) -> Outco
     same("Pods that went", went, vec!["web-2", "web-3", "web-4", "web-5", "web-6", "web-7"])
 }
 
-/// "(1) settle: all Pods at the template's revision and ready, … wait for `currentRevision ==
-/// updateRevision` (restarts nothing)."
+/// Once all Pods are updated and ready, `currentRevision` catches up with `updateRevision` without a
+/// restart.
 pub(crate) async fn a_finished_rollout_settles_and_restarts_nothing(env: Env) -> Outcome {
     let mut web = held(&env, 3).await?;
     web.change(|r| r.image("app:v2")).await?;
@@ -84,7 +83,7 @@ pub(crate) async fn a_set_can_be_held_from_its_next_template_on(env: Env) -> Out
     same("new Pods", web.running("app:v3").await?, vec!["web-1", "web-2"])
 }
 
-/// "Under `Prevent` the order is by ordinal alone": a broken old Pod lower down does not go first.
+/// Under `Prevent`, only the ordinal decides the order: a broken old Pod lower down does not go first.
 pub(crate) async fn the_order_is_by_ordinal_alone(env: Env) -> Outcome {
     let mut web = held(&env, 4).await?;
     let before = web.pods().await?;
@@ -94,8 +93,8 @@ pub(crate) async fn the_order_is_by_ordinal_alone(env: Env) -> Outcome {
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "Pause … an open partition is drawn back to what has already moved": what is lost in a pause
-/// comes back at the stable revision.
+/// A pause raises the partition to the Pods already updated, so a Pod lost meanwhile returns at the stable
+/// revision.
 pub(crate) async fn a_pause_draws_the_partition_back(env: Env) -> Outcome {
     let mut web = held(&env, 6).await?;
     web.change(|r| r.image("app:v2")).await?;
@@ -117,7 +116,7 @@ pub(crate) async fn a_pause_draws_the_partition_back(env: Env) -> Outcome {
     same("new Pods", web.running("app:v2").await?.len(), 6)
 }
 
-/// "An open partition … is drawn back to what has already moved", whoever opened it.
+/// During a pause the partition is raised again, whoever lowered it.
 pub(crate) async fn a_partition_that_somebody_opens_in_a_pause_is_drawn_back(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let slow = rollout("web").replicas(6).leak("Prevent").pods_take("startup", "10s");
@@ -140,8 +139,7 @@ pub(crate) async fn a_partition_that_somebody_opens_in_a_pause_is_drawn_back(env
     ensure(now <= moved + 1, || format!("{now} of 6 moved in a pause, {moved} before it"))
 }
 
-/// "Scaling to 0 in between loses the hold: detect, pause, say so." (bug report: scale to 0 with a
-/// partition forgets the old version)
+/// Scaling to zero loses the stable revision. Sluice detects that, pauses and reports it.
 pub(crate) async fn scaling_to_0_in_between_loses_the_hold_and_says_so(env: Env) -> Outcome {
     let mut web = held(&env, 3).await?;
     web.change(|r| r.without("replicas")).await?;
@@ -190,7 +188,7 @@ pub(crate) async fn a_rollback_under_a_hold_moves_only_what_had_moved(env: Env) 
     ensure(fewest >= 2, || format!("the budget wants 2 healthy Pods, there were {fewest}"))
 }
 
-/// "`spec.ordinals.start`" and the partition: it counts ordinals, not Pods.
+/// The partition takes `spec.ordinals.start` into account.
 pub(crate) async fn a_hold_respects_where_ordinals_start(env: Env) -> Outcome {
     let start = "spec/statefulset/spec/ordinals/start";
     let from_5 = rollout("web").replicas(3).leak("Prevent").with(start, 5);
@@ -203,7 +201,7 @@ pub(crate) async fn a_hold_respects_where_ordinals_start(env: Env) -> Outcome {
     same("web-5", env.lose("web-5").await?.image.as_str(), "app:v1")
 }
 
-/// "Prevent" and OrderedReady together: one at a time, and held.
+/// Under `Prevent` and OrderedReady, Pods are updated one at a time and the rest stay held.
 pub(crate) async fn a_hold_works_under_ordered_ready(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(3).ordered().leak("Prevent")).await?;

@@ -50,7 +50,7 @@ fn tester() -> Rollout {
     }))
 }
 
-/// "A CR exactly as in the seed is complete", and goes on to `RolloutDone` from phase to phase.
+/// The published example needs no further field, and goes through every phase to `RolloutDone`.
 pub(crate) async fn the_published_example_is_rolled_out(env: Env) -> Outcome {
     env.create(BUDGETS, &budget(TESTER).max_unavailable("50%")).await?;
     let mut web = env.deploy(tester()).await?;
@@ -95,7 +95,7 @@ pub(crate) async fn what_is_left_out_has_the_published_default(env: Env) -> Outc
     Ok(())
 }
 
-/// "Embedded `apps/v1` StatefulSet (metadata labels, annotations, name …; spec)."
+/// The embedded StatefulSet's labels and annotations are applied, like its spec.
 pub(crate) async fn labels_and_annotations_of_the_set_are_applied(env: Env) -> Outcome {
     let mut web = env.deploy(tester()).await?;
     web.change(|r| r.with("spec/statefulset/metadata/labels/team", "red")).await?;
@@ -107,8 +107,7 @@ pub(crate) async fn labels_and_annotations_of_the_set_are_applied(env: Env) -> O
     same("annotation", origin, "git.test:slack/bedrock-tester.git")
 }
 
-/// "Written by server-side apply (field manager `sluice`, force)": what the rollout no longer asks
-/// for goes.
+/// The StatefulSet is written by server-side apply, so a field that the rollout drops is removed.
 pub(crate) async fn what_is_no_longer_asked_for_goes(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).pods_take("startup", "3s")).await?;
     let managers = web.set().await?["metadata"]["managedFields"].clone();
@@ -132,7 +131,7 @@ pub(crate) async fn what_is_no_longer_asked_for_goes(env: Env) -> Outcome {
     ensure(gone, || format!("still there: {left}"))
 }
 
-/// "Client-side `kubectl apply` of the CRD works (its annotation holds 256 KiB)."
+/// Client-side `kubectl apply` stores the CRD in an annotation, which holds 256 KiB.
 pub(crate) async fn the_definition_fits_into_an_annotation(env: Env) -> Outcome {
     let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\
                 statefulsetrollouts.bedrock.operator.slack.com";

@@ -3,7 +3,7 @@
 use crate::env::{BUDGETS, Env, Outcome, SETS, ensure, same};
 use crate::kit::{budget, rollout};
 
-/// "Pods that never moved already match …, so only moved Pods rotate."
+/// Pods that were never updated already match, so a rollback replaces only the others.
 pub(crate) async fn a_rollback_moves_only_what_had_moved(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -16,8 +16,7 @@ pub(crate) async fn a_rollback_moves_only_what_had_moved(env: Env) -> Outcome {
     same("Pods at the old version", web.running("app:v1").await?.len(), 4)
 }
 
-/// "A broken image … rolls back by applying the old template, moving only the broken Pods", under a
-/// budget that the broken Pods have used up.
+/// Applying the old template replaces only the broken Pods, although they have used up the budget.
 pub(crate) async fn rolling_back_a_broken_image_moves_only_the_broken_pods(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(5).deadline(20)).await?;
@@ -31,7 +30,6 @@ pub(crate) async fn rolling_back_a_broken_image_moves_only_the_broken_pods(env: 
     same("fewest healthy Pods", history.read().await?.fewest_healthy(), 3)
 }
 
-/// "… with and without a budget."
 pub(crate) async fn rolling_back_a_broken_image_needs_no_budget(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4).deadline(20)).await?;
     web.change(|r| r.image("app:broken")).await?;
@@ -42,8 +40,7 @@ pub(crate) async fn rolling_back_a_broken_image_needs_no_budget(env: Env) -> Out
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "Broken ones first and at once; `minPodEvictionIntervalSeconds` does not hold back the replacement
-/// of Pods that are not ready."
+/// `minPodEvictionIntervalSeconds` does not delay the replacement of unready Pods.
 pub(crate) async fn the_interval_does_not_hold_back_broken_pods(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let broken = rollout("web").replicas(4).image("app:broken").interval(600).deadline(15);
@@ -67,7 +64,7 @@ pub(crate) async fn a_rollback_in_mid_rollout_needs_no_verdict_first(env: Env) -
     web.only_moved(&before, &["web-3"]).await
 }
 
-/// "(same ControllerRevision)": after the rollback the update revision is the first one again.
+/// After a rollback, the update revision is the first ControllerRevision again.
 pub(crate) async fn a_rollback_comes_back_to_the_same_revision(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let first = web.stored().await?["status"]["updateRevision"].clone();

@@ -7,7 +7,7 @@ use crate::kit::{DONE, budget, condition, phase, rollout};
 
 const MERGE: &str = "application/merge-patch+json";
 
-/// "`replicas` is applied at once …; the target follows."
+/// `replicas` is applied at once, and the target follows.
 pub(crate) async fn the_target_follows_the_replicas(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("50%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -21,8 +21,7 @@ pub(crate) async fn the_target_follows_the_replicas(env: Env) -> Outcome {
     same("old Pods", web.running("app:v1").await?, vec!["web-0", "web-1"])
 }
 
-/// "Progress is recomputed from pods; falling below the phase target re-plans within the phase." (bug
-/// report: HPA drifts or destroys progress)
+/// Progress is recomputed from the Pods: if scaling down leaves too few updated, more are updated.
 pub(crate) async fn progress_lost_by_scaling_down_is_made_good(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(10).without("replicas")).await?;
@@ -38,8 +37,7 @@ pub(crate) async fn progress_lost_by_scaling_down_is_made_good(env: Env) -> Outc
     same("new Pods", web.running("app:v2").await?, vec!["web-2", "web-3", "web-4"])
 }
 
-/// "If `replicas` is absent in the CR, Sluice never writes it (an autoscaler owns it)." (bug report:
-/// HPA against the rollout)
+/// If the rollout has no `replicas`, Sluice never writes it, so an autoscaler can own it.
 pub(crate) async fn replicas_that_are_not_asked_for_are_never_written(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").without("replicas")).await?;
@@ -67,7 +65,8 @@ pub(crate) async fn giving_up_replicas_leaves_them_as_they_are(env: Env) -> Outc
     same("spec.replicas", &web.set().await?["spec"]["replicas"], 5)
 }
 
-/// "Subresource scale: `.spec.statefulset.spec.replicas`": `kubectl scale ssr web` scales the set.
+/// The scale subresource maps to `.spec.statefulset.spec.replicas`, so `kubectl scale ssr web` scales the
+/// set.
 pub(crate) async fn the_scale_subresource_scales_the_set(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     let patch = json!({"spec": {"replicas": 4}});

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::env::{EVENTS, Env, Outcome, ROLLOUTS, ensure, same};
 use crate::kit::{budget, condition, rollout, seconds};
 
-/// "Exactly the seed's Go struct, with its JSON names, odd ones included."
+/// The status has exactly the published JSON names, odd ones included.
 pub(crate) async fn the_status_has_the_published_names(env: Env) -> Outcome {
     let published = rollout("web")
         .replicas(2)
@@ -40,7 +40,7 @@ pub(crate) async fn the_status_has_the_published_names(env: Env) -> Outcome {
     ensure(status["lastUpdated"].is_string(), || format!("no lastUpdated: {status}"))
 }
 
-/// "`Pods[]` rows: name, uid, node, revision, version, ready, … state."
+/// The status has a row for each Pod, with its name, UID, Node, revision, version, readiness and state.
 pub(crate) async fn each_pod_has_a_row(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.percent(34).image("app:v2")).await?;
@@ -75,7 +75,7 @@ pub(crate) async fn pods_in_motion_are_shown(env: Env) -> Outcome {
     ensure(rest, || format!("done and evicting: {}", done["status"]))
 }
 
-/// "`conditions[]` (`Progressing`, `Available`, `Blocked`, `Leaked`)", each a proper condition.
+/// `Progressing`, `Available`, `Blocked` and `Leaked` are well-formed conditions.
 pub(crate) async fn the_conditions_are_those_of_the_interface(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(1)).await?;
     let done = web.stored().await?;
@@ -92,7 +92,6 @@ pub(crate) async fn the_conditions_are_those_of_the_interface(env: Env) -> Outco
     Ok(())
 }
 
-/// "Available": it is false while Pods are missing.
 pub(crate) async fn available_is_false_while_a_pod_is_missing(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     env.make_ready("web-0", false).await?;
@@ -104,7 +103,7 @@ pub(crate) async fn available_is_false_while_a_pod_is_missing(env: Env) -> Outco
     Ok(())
 }
 
-/// "Printer columns PHASE, PERCENT, UPDATED (`n/target/replicas`), READY, PAUSED, REASON, AGE."
+/// The printer columns are PHASE, PERCENT, UPDATED (`n/target/replicas`), READY, PAUSED, REASON and AGE.
 pub(crate) async fn the_columns_are_those_of_the_interface(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(50).image("app:v2")).await?;
@@ -128,7 +127,7 @@ pub(crate) async fn the_columns_are_those_of_the_interface(env: Env) -> Outcome 
     same("READY", &cells[4], 4)
 }
 
-/// "Namespaced, plural `statefulsetrollouts`, short name `ssr`", with both subresources.
+/// `statefulsetrollouts` is namespaced, has the short name `ssr`, and has both subresources.
 pub(crate) async fn discovery_lists_the_resource_and_its_subresources(env: Env) -> Outcome {
     let list = env.send("GET", ROLLOUTS.0, "application/json", &Value::Null).await?;
     let resources = list["resources"].as_array().cloned().unwrap_or_default();
@@ -142,7 +141,7 @@ pub(crate) async fn discovery_lists_the_resource_and_its_subresources(env: Env) 
     same("scale", &find("statefulsetrollouts/scale")["kind"], "Scale")
 }
 
-/// "A finished or idle rollout causes no request": its object does not change any more.
+/// A finished rollout's object is not written again.
 pub(crate) async fn a_finished_rollout_is_still(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.percent(34).image("app:v2")).await?;
@@ -163,7 +162,7 @@ fn status_written(rollout: &Value) -> Option<i64> {
     of_status.filter_map(|fields| seconds(&fields["time"])).max()
 }
 
-/// "A verdict never precedes the fact": ready is not enough where minReadySeconds are asked for.
+/// With `minReadySeconds`, being ready is not enough for `RolloutDone`.
 pub(crate) async fn done_waits_for_min_ready_seconds(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(2).min_ready(20)).await?;
@@ -180,8 +179,7 @@ pub(crate) async fn done_waits_for_min_ready_seconds(env: Env) -> Outcome {
     Ok(())
 }
 
-/// Each phase is told by one Event, however often the rollout is looked at. (bug report: duplicate
-/// notifications)
+/// Each phase gets one Event, however often the rollout is reconciled.
 pub(crate) async fn each_phase_is_told_by_one_event(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.image("app:v2")).await?;

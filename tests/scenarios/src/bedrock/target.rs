@@ -3,7 +3,6 @@
 use crate::env::{Env, Outcome, ensure, same, says};
 use crate::kit::{DONE, budget, condition, count, reason, rollout};
 
-/// "`percent: 50` of 4 moves exactly 2."
 pub(crate) async fn percent_50_of_4_moves_exactly_2(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable("50%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -16,8 +15,8 @@ pub(crate) async fn percent_50_of_4_moves_exactly_2(env: Env) -> Outcome {
     same("Pods at the new version", web.running("app:v2").await?, vec!["web-2", "web-3"])
 }
 
-/// "Target = ceil(percent × replicas / 100), for 0 < percent < 100 held to 1 … replicas − 1." (bug
-/// report: percent rounding surprises)
+/// The target is ceil(percent × replicas / 100). Between 0 and 100 percent it is at least 1 and at most
+/// replicas − 1.
 pub(crate) async fn a_percentage_rounds_up_and_leaves_at_least_one_pod(env: Env) -> Outcome {
     let table = [(1, 50, 1), (2, 1, 1), (2, 99, 1), (3, 33, 1), (3, 34, 2), (3, 99, 2)];
     let table = table.into_iter().chain([(10, 1, 1), (10, 25, 3), (10, 99, 9)]);
@@ -41,7 +40,6 @@ pub(crate) async fn a_percentage_rounds_up_and_leaves_at_least_one_pod(env: Env)
     Ok(())
 }
 
-/// "The template is applied as soon as it is known, at percent 0 … too."
 pub(crate) async fn percent_0_applies_the_template_and_moves_no_pod(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     let before = web.pods().await?;
@@ -54,7 +52,6 @@ pub(crate) async fn percent_0_applies_the_template_and_moves_no_pod(env: Env) ->
     web.only_moved(&before, &[]).await
 }
 
-/// "`RolloutDone`" at 100 percent: no Pod runs anything else.
 pub(crate) async fn at_100_percent_no_pod_runs_another_revision(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(5)).await?;
@@ -65,7 +62,7 @@ pub(crate) async fn at_100_percent_no_pod_runs_another_revision(env: Env) -> Out
     same("leakedReplicas", count(&done, "leakedReplicas"), 0)
 }
 
-/// "A change of `percent` … begins a new rollout", which moves the difference alone.
+/// Raising `percent` starts a new rollout, which updates only the difference.
 pub(crate) async fn raising_the_percentage_moves_the_difference_alone(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
@@ -81,7 +78,7 @@ pub(crate) async fn raising_the_percentage_moves_the_difference_alone(env: Env) 
     web.only_moved(&two, &["web-0", "web-1"]).await
 }
 
-/// "Lowering `percent` below what has moved moves nothing back; it is reported."
+/// Lowering `percent` below the updated Pods reverts none, and is reported.
 pub(crate) async fn lowering_the_percentage_moves_nothing_back_and_says_so(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(75).image("app:v2")).await?;
@@ -94,8 +91,8 @@ pub(crate) async fn lowering_the_percentage_moves_nothing_back_and_says_so(env: 
     says("the reason", reason(&done), &["3 of 4", "updated Pods are not reverted"])
 }
 
-/// "A template that arrives in mid-rollout supersedes the one before (every revision but the newest
-/// is old)." (bug report: orphan or extra old ReplicaSets)
+/// A template that arrives in mid-rollout supersedes the previous one: every revision but the newest is
+/// outdated.
 pub(crate) async fn a_later_template_supersedes_the_one_before(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(5)).await?;
@@ -108,7 +105,7 @@ pub(crate) async fn a_later_template_supersedes_the_one_before(env: Env) -> Outc
     same("Pods at the newest version", web.running("app:v4").await?.len(), 5)
 }
 
-/// "At most ceil(p% × replicas)": at no moment are more Pods than the target at the new revision.
+/// At no moment do more Pods than the target run the new revision.
 pub(crate) async fn the_target_is_never_passed_on_the_way(env: Env) -> Outcome {
     env.create(crate::env::BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(8)).await?;
