@@ -7,10 +7,10 @@ macro_rules! with_scenarios {
         $callback! {
             published {
                 the_published_example_is_rolled_out,
-                the_namespace_may_be_written_out,
-                what_is_left_out_has_the_published_default,
+                the_sets_namespace_may_be_explicit,
+                omitted_fields_get_the_published_defaults,
                 labels_and_annotations_of_the_set_are_applied,
-                what_is_no_longer_asked_for_goes,
+                a_field_dropped_from_the_rollout_is_removed_from_the_set,
                 the_definition_fits_into_an_annotation,
                 patches_by_kubectl_work,
                 a_replaced_object_works_and_a_stale_one_is_a_conflict,
@@ -24,14 +24,14 @@ macro_rules! with_scenarios {
                 lowering_the_percentage_moves_nothing_back_and_says_so,
                 a_later_template_supersedes_the_one_before,
                 the_target_is_never_passed_on_the_way,
-                a_new_set_comes_up_whole_at_any_percentage,
+                a_new_set_gets_all_its_pods_at_any_percentage,
                 a_template_taken_back_before_it_moved_a_pod_moves_none,
             }
             order {
                 the_highest_ordinal_goes_first,
                 an_old_pod_that_is_not_ready_goes_before_all_others,
                 ordinals_may_start_anywhere,
-                a_pod_that_is_going_anyway_counts_as_moved,
+                a_terminating_pod_counts_as_moved,
                 no_pod_moves_twice,
             }
             budget {
@@ -43,7 +43,7 @@ macro_rules! with_scenarios {
                 two_budgets_block_and_are_both_named,
                 two_rollouts_under_one_budget_do_not_overrun_it,
                 a_budget_used_up_by_others_blocks_and_stops_the_deadline,
-                a_blocked_rollout_is_still,
+                a_blocked_rollout_makes_no_writes,
                 the_interval_spaces_out_pod_by_pod,
                 healthy_pods_go_through_the_eviction_api,
                 ordered_ready_moves_one_at_a_time_and_says_so,
@@ -54,7 +54,7 @@ macro_rules! with_scenarios {
                 a_rollout_goes_on_without_waiting_for_a_resync,
             }
             pause {
-                a_pause_holds_until_it_is_taken_back,
+                a_pause_holds_until_it_is_resumed,
                 a_template_is_applied_in_a_pause_and_moves_no_pod,
                 replicas_are_applied_in_a_pause,
                 a_pause_stops_the_deadline,
@@ -70,9 +70,9 @@ macro_rules! with_scenarios {
                 a_new_identity_starts_a_failed_rollout_again,
                 a_change_of_channel_does_not_wake_a_failed_rollout,
                 a_set_stuck_on_a_broken_image_takes_the_fix,
-                a_set_that_is_broken_all_over_takes_the_fix,
+                a_set_with_only_broken_pods_takes_the_fix,
                 crashing_pods_that_use_up_the_budget_take_the_fix,
-                a_pod_that_does_not_go_is_named_and_not_forced,
+                a_pod_stuck_terminating_is_named_and_not_force_deleted,
                 a_failed_rollout_leaves_the_template_that_was_asked_for,
                 a_change_of_percent_starts_a_failed_rollout_again,
                 a_finished_rollout_stays_done_when_a_pod_is_lost,
@@ -84,19 +84,19 @@ macro_rules! with_scenarios {
                 rolling_back_a_broken_image_moves_only_the_broken_pods,
                 rolling_back_a_broken_image_needs_no_budget,
                 the_interval_does_not_hold_back_broken_pods,
-                a_rollback_in_mid_rollout_needs_no_verdict_first,
+                a_rollback_need_not_wait_for_the_rollout_to_end,
                 a_rollback_comes_back_to_the_same_revision,
             }
             scaling {
                 the_target_follows_the_replicas,
-                progress_lost_by_scaling_down_is_made_good,
-                replicas_that_are_not_asked_for_are_never_written,
+                progress_lost_by_scaling_down_is_recovered,
+                omitted_replicas_are_never_written,
                 giving_up_replicas_leaves_them_as_they_are,
                 the_scale_subresource_scales_the_set,
                 scaling_down_does_not_finish_a_failing_rollout,
                 a_set_at_zero_replicas_is_done_and_comes_up_new,
                 scaling_up_in_mid_rollout_keeps_the_budget,
-                replicas_that_are_asked_for_are_put_back,
+                specified_replicas_are_restored,
             }
             adoption {
                 a_set_that_exists_is_adopted_without_a_restart,
@@ -105,7 +105,7 @@ macro_rules! with_scenarios {
                 a_rollout_created_again_goes_on_from_the_pods_as_they_are,
                 a_restart_by_kubectl_rolls_under_the_same_percent,
                 a_field_that_somebody_changed_is_put_back,
-                what_others_write_beside_our_fields_stays,
+                fields_of_other_managers_are_kept,
                 another_writer_on_both_objects_does_not_stop_the_rollout,
             }
             backup {
@@ -115,31 +115,31 @@ macro_rules! with_scenarios {
             }
             deletion {
                 deleting_the_rollout_leaves_set_and_pods_as_they_are,
-                deleting_the_rollout_on_its_way_stops_it,
-                a_deleted_set_fails_the_rollout_and_stays_away,
+                deleting_a_running_rollout_stops_it,
+                a_deleted_set_fails_the_rollout_and_is_not_recreated,
                 a_deleted_set_is_created_again_for_a_new_identity,
                 a_deleted_set_is_created_again_for_a_new_generation,
             }
             leak {
-                a_leaked_pod_is_counted_and_told,
-                leaks_are_reported_unless_told_otherwise,
+                a_leaked_pod_is_counted_and_reported,
+                leaks_are_reported_by_default,
                 a_pod_that_somebody_else_evicts_is_a_leak,
                 a_leaked_pod_counts_as_moved,
-                a_leak_pauses_when_asked_and_a_new_identity_goes_on,
+                a_leak_can_pause_the_rollout_until_a_new_identity,
                 a_leak_pause_ends_when_the_mode_is_changed,
-                an_ignored_leak_is_not_told,
+                an_ignored_leak_is_not_reported,
                 at_100_percent_nothing_leaks,
                 a_moved_pod_that_is_lost_is_no_leak,
             }
             prevent {
                 a_held_pod_that_is_lost_returns_at_the_stable_revision,
-                a_template_comes_with_its_hold,
+                template_and_partition_are_one_write,
                 groups_move_in_parallel_within_the_budget,
                 a_finished_rollout_settles_and_restarts_nothing,
                 a_set_can_be_held_from_its_next_template_on,
                 the_order_is_by_ordinal_alone,
-                a_pause_draws_the_partition_back,
-                a_partition_that_somebody_opens_in_a_pause_is_drawn_back,
+                a_pause_raises_the_partition,
+                a_partition_lowered_during_a_pause_is_raised_again,
                 scaling_to_0_in_between_loses_the_hold_and_says_so,
                 a_broken_image_under_a_hold_fails_and_rolls_back,
                 a_rollback_under_a_hold_moves_only_what_had_moved,
@@ -151,8 +151,8 @@ macro_rules! with_scenarios {
             }
             identity {
                 a_new_identity_with_nothing_to_do_moves_no_pod,
-                a_change_of_channel_begins_nothing,
-                a_verdict_speaks_of_the_generation_that_it_observed,
+                a_change_of_channel_starts_no_rollout,
+                the_phase_describes_the_observed_generation,
                 done_does_not_wait_for_current_revision,
             }
             claim {
@@ -162,9 +162,9 @@ macro_rules! with_scenarios {
                 the_set_may_have_another_name,
             }
             discovery {
-                services_without_a_consul_gate_nothing_and_this_is_said,
-                a_channel_without_a_token_is_told_nothing_and_this_is_said,
-                a_rollout_that_names_nothing_is_told_nothing,
+                services_without_consul_are_reported_and_gate_nothing,
+                a_channel_without_a_token_is_reported,
+                a_rollout_with_no_integration_gets_no_condition_about_them,
             }
             consul {
                 a_pod_counts_once_it_passes_in_every_service_that_exists,
@@ -185,39 +185,39 @@ macro_rules! with_scenarios {
             status {
                 the_status_has_the_published_names,
                 each_pod_has_a_row,
-                pods_in_motion_are_shown,
-                the_conditions_are_those_of_the_interface,
+                pods_being_replaced_are_shown,
+                the_status_has_the_documented_conditions,
                 available_is_false_while_a_pod_is_missing,
-                the_columns_are_those_of_the_interface,
+                the_table_has_the_documented_columns,
                 discovery_lists_the_resource_and_its_subresources,
-                a_finished_rollout_is_still,
+                a_finished_rollout_makes_no_writes,
                 done_waits_for_min_ready_seconds,
-                each_phase_is_told_by_one_event,
+                each_phase_gets_one_event,
             }
             bad_input {
                 an_unknown_field_is_refused_by_its_path,
-                unknown_fields_live_on_in_the_pod_spec_alone,
+                unknown_fields_are_kept_only_in_the_pod_spec,
                 a_wrong_type_is_refused_by_field_and_type,
                 containers_as_an_object_are_refused_as_no_list,
                 an_impossible_value_is_refused_by_field_and_limit,
-                half_a_callback_is_refused,
+                an_incomplete_callback_is_refused,
                 a_name_that_is_too_long_is_refused_with_the_limit,
                 a_selector_that_misses_its_pods_is_refused,
-                a_rollout_of_nothing_is_refused,
+                a_rollout_without_a_statefulset_is_refused,
                 a_malformed_body_is_refused_and_leaves_nothing,
-                a_namespace_that_is_not_there_is_named,
+                a_missing_namespace_is_named,
                 an_immutable_change_is_named_and_moves_nothing,
                 a_template_that_the_server_refuses_is_named,
                 a_set_in_another_namespace_is_never_made,
             }
             admission {
-                a_second_owner_is_turned_away,
-                an_immutable_change_is_turned_away_with_the_remedy,
+                a_second_owner_is_rejected,
+                an_immutable_change_is_rejected_with_the_remedy,
                 a_rollout_may_not_change_its_sets_name,
-                another_namespace_is_turned_away,
-                what_will_block_is_warned_of,
-                what_slows_is_warned_of,
-                a_dry_run_is_judged_and_leaves_nothing,
+                another_namespace_is_rejected,
+                a_rollout_that_will_block_gets_a_warning,
+                a_rollout_that_will_be_slow_gets_a_warning,
+                a_dry_run_is_validated_and_stores_nothing,
                 a_direct_edit_is_warned_of_and_reverted_with_an_event,
                 an_edit_that_stays_is_not_warned_of,
                 deleting_a_half_done_rollout_is_warned_of,
@@ -255,7 +255,7 @@ macro_rules! with_scenarios {
                 only_a_complete_abort_skips_the_webhook,
             }
             restore {
-                a_restored_release_goes_on_where_it_stood,
+                a_restored_release_continues_at_its_step,
                 without_a_record_no_pod_moves_until_a_new_template,
                 a_workload_created_again_over_its_pods_is_held,
             }
@@ -277,11 +277,11 @@ macro_rules! with_scenarios {
                 a_set_that_grows_in_a_step_reverts_the_surplus,
                 an_ordered_set_that_grows_keeps_the_share,
                 scaling_in_keeps_the_share_of_the_step,
-                scaling_a_step_that_is_on_its_way_ends_at_the_share,
+                scaling_during_a_step_ends_at_its_share,
                 scaling_a_paused_rollout_adds_pods_and_replaces_none,
                 scaling_during_a_roll_back_leaves_no_new_pod,
-                a_workload_scaled_to_nothing_gets_to_the_end,
-                scaling_at_rest_begins_no_release,
+                a_release_finishes_at_zero_replicas,
+                scaling_an_idle_workload_starts_no_release,
                 nodes_that_come_and_go_keep_the_share_of_the_step,
                 a_percentage_then_a_number_then_all,
             }
@@ -289,7 +289,7 @@ macro_rules! with_scenarios {
                 a_broken_canary_does_not_keep_an_ordered_set_down,
                 a_fix_at_one_pod_or_none_stays_within_its_step,
                 a_timed_step_does_not_pass_without_a_canary,
-                a_night_at_one_pod_keeps_the_stable_version,
+                scaling_to_one_pod_and_back_keeps_the_stable_version,
                 back_from_zero_the_step_keeps_its_share,
                 a_single_pod_is_updated_and_growth_keeps_the_share,
                 a_superseded_version_goes_back_to_the_stable_one,
@@ -298,25 +298,25 @@ macro_rules! with_scenarios {
             standstill {
                 a_roll_back_in_a_pause_is_done_at_once,
                 another_change_in_a_pause_waits_for_its_end,
-                other_steps_in_a_pause_wait_for_its_end,
+                steps_edited_in_a_pause_wait_for_its_end,
                 a_paused_rollout_can_be_disabled,
                 a_paused_rollout_can_be_deleted,
-                a_jump_to_nowhere_goes_nowhere,
-                a_daemonset_is_jumped_and_planned_again,
-                a_pause_that_is_set_to_no_time_is_an_approval,
+                a_jump_to_an_invalid_step_is_ignored,
+                a_daemonset_follows_jumps_and_edited_steps,
+                a_pause_set_to_zero_is_an_approval,
             }
             shapes {
                 without_a_threshold_max_unavailable_may_be_unready,
-                a_threshold_of_none_waits_for_every_pod,
-                a_threshold_in_percent_is_of_what_has_moved,
+                a_threshold_of_zero_waits_for_every_pod,
+                a_threshold_in_percent_refers_to_updated_pods,
                 an_ordered_set_goes_step_by_step,
                 min_ready_seconds_are_kept_and_waited_for,
                 a_template_with_a_hash_among_its_labels_is_released,
-                a_set_under_on_delete_goes_side_by_side_inside_its_budget,
-                a_set_under_on_delete_is_rolled_back,
+                on_delete_evicts_in_parallel_within_the_budget,
+                a_workload_under_on_delete_is_rolled_back,
                 a_workload_under_on_delete_goes_batch_by_batch,
-                pods_go_side_by_side_inside_max_unavailable,
-                a_deployment_that_recreates_says_so_from_the_start,
+                pods_update_in_parallel_within_max_unavailable,
+                the_recreate_strategy_is_reported_before_any_change,
             }
             health {
                 a_crashing_canary_stops_a_deployment,
@@ -340,14 +340,14 @@ macro_rules! with_scenarios {
             mishaps {
                 a_lost_pod_comes_back_with_the_label_of_its_batch,
                 a_lost_pod_that_has_not_moved_comes_back_stable,
-                a_workload_made_anew_keeps_step_and_status,
+                a_recreated_workload_keeps_step_and_status,
                 a_rollout_without_its_workload_can_be_deleted,
-                a_manifest_that_is_applied_again_lets_nothing_go,
+                reapplying_a_manifest_keeps_the_hold,
                 a_strategy_that_is_applied_in_mid_release_is_held_again,
                 an_approval_amid_writes_of_the_status_is_kept,
-                a_roll_back_in_batches_of_another_kind_goes_at_once,
-                what_needs_no_update_is_marked_and_stays,
-                a_strategy_that_was_put_aside_and_is_spoilt_is_told,
+                rollback_in_batch_is_ignored_on_unsupported_kinds,
+                pods_that_need_no_update_are_labelled_and_kept,
+                a_corrupted_saved_strategy_is_reported,
             }
             release {
                 a_deployment_goes_batch_by_batch_and_is_given_back,
@@ -356,16 +356,16 @@ macro_rules! with_scenarios {
                 a_cloneset_goes_batch_by_batch_and_is_given_back,
                 an_advanced_statefulset_goes_batch_by_batch_and_is_given_back,
                 an_advanced_daemonset_goes_batch_by_batch_and_is_given_back,
-                a_release_without_partition_lets_the_workload_go,
-                a_release_that_is_deleted_on_the_way_gives_the_workload_back,
-                what_cannot_be_released_says_why_and_is_let_alone,
+                removing_batch_partition_hands_the_workload_back,
+                deleting_a_running_release_hands_the_workload_back,
+                an_unreleasable_workload_is_reported_and_left_alone,
                 a_paused_release_stands_still_until_it_is_resumed,
                 a_workload_that_is_scaled_keeps_the_share_of_its_batch,
                 a_set_that_is_scaled_reverts_the_surplus,
-                a_batch_that_does_not_get_ready_is_called_stuck,
+                an_unready_batch_is_reported_as_stuck,
                 a_batch_of_a_statefulset_goes_in_parallel_inside_its_budget,
                 a_template_that_changes_under_a_release_moves_nothing,
-                a_release_that_the_original_left_half_way_goes_on,
+                a_release_started_by_openkruise_continues,
             }
             steps {
                 a_deployment_goes_step_by_step,
@@ -374,32 +374,32 @@ macro_rules! with_scenarios {
                 a_cloneset_goes_step_by_step,
                 an_advanced_statefulset_goes_step_by_step,
                 an_advanced_daemonset_goes_step_by_step,
-                a_duration_goes_on_by_itself,
+                a_timed_pause_ends_by_itself,
                 percentages_and_numbers_may_be_mixed,
                 a_new_rollout_moves_nothing,
                 a_release_ends_with_its_pods_labelled_by_the_users_id,
             }
             users {
                 a_paused_rollout_stands_still_until_it_is_resumed,
-                a_jump_goes_where_it_is_asked_to,
+                a_jump_reaches_the_requested_step,
                 a_rollout_that_is_disabled_gives_the_workload_back,
                 a_rollout_that_is_deleted_gives_the_workload_back,
-                a_changed_plan_goes_on_where_it_stands,
+                a_release_continues_after_its_steps_are_edited,
                 scaling_keeps_the_share_of_the_step,
                 a_mark_that_is_removed_is_put_back,
-                a_workload_that_is_made_anew_is_released_no_further,
-                a_release_that_somebody_deletes_is_made_again,
-                a_workload_whose_rollout_is_torn_away_stays_and_is_told_of,
+                a_recreated_workload_stays_at_its_step,
+                a_deleted_batch_release_is_recreated,
+                a_workload_of_a_force_deleted_rollout_stays_held_and_is_reported,
                 scaling_up_at_one_percent_moves_no_further_pod,
-                a_second_rollout_of_a_workload_stands_back,
+                a_second_rollout_of_a_workload_stays_inactive,
             }
             changes {
-                a_roll_back_goes_at_once,
+                a_rollback_skips_the_steps,
                 a_roll_back_is_seen_in_a_pause,
                 a_roll_back_in_batches_goes_through_the_steps,
-                a_change_on_top_begins_anew,
-                a_roll_back_after_a_change_on_top_is_one,
-                a_change_that_slipped_past_is_held,
+                a_second_change_restarts_the_steps,
+                a_rollback_after_a_second_change_is_recognized,
+                a_change_that_the_webhook_missed_is_held,
                 a_broken_image_stops_at_its_step_and_is_rolled_back,
             }
             min_ready {
@@ -460,19 +460,19 @@ macro_rules! with_scenarios {
                 nodes_left_empty_on_purpose_are_filled_step_by_step,
             }
             kruise {
-                pods_that_change_in_their_place_are_counted,
-                a_roll_back_in_its_place_makes_no_pod,
+                pods_updated_in_place_are_counted,
+                an_in_place_rollback_creates_no_pod,
                 a_cloneset_with_a_surge_is_never_short_of_a_pod,
                 an_autoscaler_never_passes_the_share_of_a_cloneset,
-                a_broken_pod_of_a_cloneset_that_goes_back_is_cleared,
+                a_cloneset_rollback_removes_its_broken_pod,
                 an_unordered_set_goes_step_by_step_and_back,
                 a_set_with_reserved_ordinals_goes_step_by_step,
-                a_lost_pod_that_comes_back_new_is_counted_and_told,
-                what_is_opened_is_opened_in_slices_inside_the_budget,
-                a_budget_that_is_used_up_is_told_by_its_name,
-                a_workload_may_be_named_in_another_of_its_versions,
-                a_workload_that_is_paused_itself_stands_until_that_is_taken_back,
-                a_set_of_the_name_of_an_advanced_one_is_not_made_and_says_why,
+                a_lost_pod_that_returns_updated_is_counted_and_reported,
+                the_partition_is_lowered_within_the_budget,
+                an_exhausted_budget_is_named,
+                a_workload_may_be_referenced_in_any_api_version,
+                a_workloads_own_pause_stops_the_release,
+                a_name_clash_with_an_advanced_statefulset_is_reported,
             }
         }
     };
@@ -501,9 +501,9 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// Without and with the admission webhook, as the embedded cluster runs it: what is refused at
-    /// the door by a webhook has to be answered without one too.
-    pub fn doors(&self) -> &'static [bool] {
+    /// Without and with the admission webhook, as the embedded cluster runs it: what a webhook
+    /// rejects must be reported without one too.
+    pub fn webhook_modes(&self) -> &'static [bool] {
         match self.theme {
             "admission" | "protection" | "abort" | "causes" | "min_ready" | "kruise_versions" => {
                 &[true]
@@ -563,7 +563,7 @@ impl Scenario {
 
     /// Whether the cluster must call the admission webhook for the claim to hold.
     pub fn needs_admission(&self) -> bool {
-        !self.doors().contains(&false)
+        !self.webhook_modes().contains(&false)
     }
 }
 

@@ -6,16 +6,16 @@ use anyhow::Context;
 
 /// Together they use each of an operator's permissions. Those of `discovery` need an operator without services.
 const SCENARIOS: [&str; 10] = [
-    "discovery::services_without_a_consul_gate_nothing_and_this_is_said",
-    "discovery::a_channel_without_a_token_is_told_nothing_and_this_is_said",
+    "discovery::services_without_consul_are_reported_and_gate_nothing",
+    "discovery::a_channel_without_a_token_is_reported",
     "published::the_published_example_is_rolled_out",
-    "published::what_is_no_longer_asked_for_goes",
+    "published::a_field_dropped_from_the_rollout_is_removed_from_the_set",
     "budget::the_budget_is_used_and_never_overrun",
     "budget::a_budget_that_is_widened_on_the_way_is_used",
     "budget::unhealthy_pods_behind_a_budget_are_replaced_when_asked",
     "prevent::groups_move_in_parallel_within_the_budget",
     "adoption::a_set_that_exists_is_adopted_without_a_restart",
-    "status::each_phase_is_told_by_one_event",
+    "status::each_phase_gets_one_event",
 ];
 
 fn namespaces() -> impl Iterator<Item = String> {

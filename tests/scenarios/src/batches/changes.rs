@@ -9,7 +9,7 @@ use crate::kinds;
 use crate::kit::steps;
 
 /// Back to the stable revision: at once, and only what had moved.
-pub(crate) async fn a_roll_back_goes_at_once(env: Env) -> Outcome {
+pub(crate) async fn a_rollback_skips_the_steps(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "60%", "100%"])).await?;
         let before = web.web.read().await?;
@@ -63,7 +63,7 @@ async fn back_in_batches(env: &Env, kind: Kind) -> Outcome {
 }
 
 /// v1, v2, v3: the third begins anew at the first step, and the stable one stays the first.
-pub(crate) async fn a_change_on_top_begins_anew(env: Env) -> Outcome {
+pub(crate) async fn a_second_change_restarts_the_steps(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "60%", "100%"])).await?;
         let before = web.web.read().await?;
@@ -96,7 +96,7 @@ pub(crate) async fn a_change_on_top_begins_anew(env: Env) -> Outcome {
 }
 
 /// v1, v2, v3 and back to v1: that is a roll back, whatever was in between.
-pub(crate) async fn a_roll_back_after_a_change_on_top_is_one(env: Env) -> Outcome {
+pub(crate) async fn a_rollback_after_a_second_change_is_recognized(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         let before = web.web.read().await?;
@@ -117,7 +117,7 @@ pub(crate) async fn a_roll_back_after_a_change_on_top_is_one(env: Env) -> Outcom
 }
 
 /// A change that no webhook held is held by the controller: what has not moved goes by the steps.
-pub(crate) async fn a_change_that_slipped_past_is_held(env: Env) -> Outcome {
+pub(crate) async fn a_change_that_the_webhook_missed_is_held(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!(["60%", "100%"])).await?;
         web.slip("app:v2").await?;

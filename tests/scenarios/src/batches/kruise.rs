@@ -30,7 +30,7 @@ fn kinds_in_place() -> impl Iterator<Item = Kind> {
 
 /// Pods that get another image in their place are counted like others, bear the labels of their batch, and stay
 /// who they are.
-pub(crate) async fn pods_that_change_in_their_place_are_counted(env: Env) -> Outcome {
+pub(crate) async fn pods_updated_in_place_are_counted(env: Env) -> Outcome {
     for kind in kinds_in_place() {
         let mut web = in_place(&env, kind, &json!([1, "50%", "100%"])).await?;
         let before = web.web.read().await?;
@@ -73,7 +73,7 @@ async fn of_two_revisions(web: &Steps) -> Outcome {
 }
 
 /// What went forth in its place comes back in its place.
-pub(crate) async fn a_roll_back_in_its_place_makes_no_pod(env: Env) -> Outcome {
+pub(crate) async fn an_in_place_rollback_creates_no_pod(env: Env) -> Outcome {
     for kind in kinds_in_place() {
         let mut web = in_place(&env, kind, &json!([2, "100%"])).await?;
         let before = web.web.read().await?;
@@ -142,7 +142,7 @@ pub(crate) async fn an_autoscaler_never_passes_the_share_of_a_cloneset(env: Env)
 
 /// A CloneSet keeps a Pod that never came up, once its template is the old one again and a share is held back:
 /// going back in batches clears it.
-pub(crate) async fn a_broken_pod_of_a_cloneset_that_goes_back_is_cleared(env: Env) -> Outcome {
+pub(crate) async fn a_cloneset_rollback_removes_its_broken_pod(env: Env) -> Outcome {
     for in_batches in [false, true] {
         let mut web = steps(&env, CLONESETS, &json!([1, "60%", "100%"])).await?;
         let before = web.web.read().await?;
@@ -225,7 +225,7 @@ pub(crate) async fn a_set_with_reserved_ordinals_goes_step_by_step(env: Env) -> 
 }
 
 /// Where a Pod that is lost comes back new, whatever is held back: it is counted, told, and not turned back.
-pub(crate) async fn a_lost_pod_that_comes_back_new_is_counted_and_told(env: Env) -> Outcome {
+pub(crate) async fn a_lost_pod_that_returns_updated_is_counted_and_reported(env: Env) -> Outcome {
     for kind in kinds::that(|facts| !facts.lost_stay_stable) {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         let all = web.web.pods().await?.len();
@@ -255,7 +255,7 @@ pub(crate) async fn a_lost_pod_that_comes_back_new_is_counted_and_told(env: Env)
 }
 
 /// A controller that asks no budget is let go in slices that a budget would let go.
-pub(crate) async fn what_is_opened_is_opened_in_slices_inside_the_budget(env: Env) -> Outcome {
+pub(crate) async fn the_partition_is_lowered_within_the_budget(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.opens) {
         let mut spec = kind.sized(5);
         if let Some(unavailable) = kind.facts().unavailable {
@@ -279,7 +279,7 @@ pub(crate) async fn what_is_opened_is_opened_in_slices_inside_the_budget(env: En
 }
 
 /// A budget that allows nothing holds a release, and its name is told; with some room it goes on.
-pub(crate) async fn a_budget_that_is_used_up_is_told_by_its_name(env: Env) -> Outcome {
+pub(crate) async fn an_exhausted_budget_is_named(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.opens) {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         let all = web.web.pods().await?.len();
@@ -319,7 +319,7 @@ pub(crate) async fn a_budget_that_is_used_up_is_told_by_its_name(env: Env) -> Ou
 }
 
 /// A workload is the same one in whichever of its versions it is written, or named.
-pub(crate) async fn a_workload_may_be_named_in_another_of_its_versions(env: Env) -> Outcome {
+pub(crate) async fn a_workload_may_be_referenced_in_any_api_version(env: Env) -> Outcome {
     for kind in kinds_in_place() {
         for (written, named) in [("v1alpha1", "v1beta1"), ("v1beta1", "v1alpha1")] {
             let object = |version: &str, mut object: Value| {
@@ -352,9 +352,7 @@ pub(crate) async fn a_workload_may_be_named_in_another_of_its_versions(env: Env)
 
 /// Who pauses the workload itself in mid-release means it: nothing moves until he takes that back, in whichever
 /// way.
-pub(crate) async fn a_workload_that_is_paused_itself_stands_until_that_is_taken_back(
-    env: Env,
-) -> Outcome {
+pub(crate) async fn a_workloads_own_pause_stops_the_release(env: Env) -> Outcome {
     for back in [json!(false), Value::Null] {
         for (kind, pause) in kinds::ALL.iter().filter_map(|it| Some((it.kind, it.pause?))) {
             let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
@@ -384,14 +382,12 @@ pub(crate) async fn a_workload_that_is_paused_itself_stands_until_that_is_taken_
 
 /// A StatefulSet of the name of an Advanced one could have no Pods, since these have their names: it is not made,
 /// and it is said what is there.
-pub(crate) async fn a_set_of_the_name_of_an_advanced_one_is_not_made_and_says_why(
-    env: Env,
-) -> Outcome {
+pub(crate) async fn a_name_clash_with_an_advanced_statefulset_is_reported(env: Env) -> Outcome {
     let web = Workload::deploy(&env, ADVANCED_SETS, "web", ADVANCED_SETS.sized(3)).await?;
     let before = web.uids().await?;
     let words = ["Advanced StatefulSet web", "delete", "create a Rollout"];
     if let Err(refused) = env.apply(ROLLOUTS, &rollout("web").0).await {
-        // At the door already.
+        // The webhook rejected it.
         says("the refusal", &refused.message, &words)?;
     } else {
         let named = |it: &Value| reason(it).contains("Advanced StatefulSet");

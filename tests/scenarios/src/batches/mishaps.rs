@@ -90,7 +90,7 @@ pub(crate) async fn a_lost_pod_that_has_not_moved_comes_back_stable(env: Env) ->
 
 /// A workload that is deleted and made again, with what was being released: the status and the step stay, and
 /// the release gets to its end.
-pub(crate) async fn a_workload_made_anew_keeps_step_and_status(env: Env) -> Outcome {
+pub(crate) async fn a_recreated_workload_keeps_step_and_status(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, 2, "100%"])).await?;
         web.change("app:v2").await?;
@@ -151,7 +151,7 @@ fn manifest(object: &Value) -> Value {
 }
 
 /// A tool that applies the manifest again in mid-release changes nothing about what has moved.
-pub(crate) async fn a_manifest_that_is_applied_again_lets_nothing_go(env: Env) -> Outcome {
+pub(crate) async fn reapplying_a_manifest_keeps_the_hold(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         let before = web.web.read().await?;
@@ -175,7 +175,7 @@ pub(crate) async fn a_manifest_that_is_applied_again_lets_nothing_go(env: Env) -
 }
 
 /// A tool that insists on its strategy in mid-release: what has not moved stays, but for what goes before it can
-/// be seen where nobody stands at the door.
+/// be seen without a webhook.
 pub(crate) async fn a_strategy_that_is_applied_in_mid_release_is_held_again(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
@@ -223,7 +223,7 @@ pub(crate) async fn an_approval_amid_writes_of_the_status_is_kept(env: Env) -> O
 }
 
 /// Not every kind goes back in batches; asked of another, it goes back at once.
-pub(crate) async fn a_roll_back_in_batches_of_another_kind_goes_at_once(env: Env) -> Outcome {
+pub(crate) async fn rollback_in_batch_is_ignored_on_unsupported_kinds(env: Env) -> Outcome {
     for kind in kinds::that(|facts| !facts.back_in_batches) {
         let mut web = steps(&env, kind, &json!([1, 2, "100%"])).await?;
         let before = web.web.read().await?;
@@ -240,7 +240,7 @@ pub(crate) async fn a_roll_back_in_batches_of_another_kind_goes_at_once(env: Env
 }
 
 /// Pods that need no update in a roll back in batches say so, and are not replaced.
-pub(crate) async fn what_needs_no_update_is_marked_and_stays(env: Env) -> Outcome {
+pub(crate) async fn pods_that_need_no_update_are_labelled_and_kept(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.back_in_batches) {
         marked(&env, kind).await?;
     }
@@ -289,7 +289,7 @@ async fn marked(env: &Env, kind: Kind) -> Outcome {
 }
 
 /// What the user's own strategy was put aside in is spoilt: it is told while there is time to mend it.
-pub(crate) async fn a_strategy_that_was_put_aside_and_is_spoilt_is_told(env: Env) -> Outcome {
+pub(crate) async fn a_corrupted_saved_strategy_is_reported(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         let before = web.web.read().await?;

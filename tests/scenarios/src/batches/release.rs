@@ -104,7 +104,7 @@ async fn nodes(env: &Env) -> Result<usize, crate::env::Failure> {
 }
 
 /// Once `batchPartition` is removed, the workload's own controller updates the remaining Pods.
-pub(crate) async fn a_release_without_partition_lets_the_workload_go(env: Env) -> Outcome {
+pub(crate) async fn removing_batch_partition_hands_the_workload_back(env: Env) -> Outcome {
     for kind in kinds::all() {
         let name = kind.own_name();
         let mut web = Workload::deploy(&env, kind, &name, kind.sized(4)).await?;
@@ -124,9 +124,7 @@ pub(crate) async fn a_release_without_partition_lets_the_workload_go(env: Env) -
 }
 
 /// Deleting a BatchRelease restores every field that Sluice changed, and Sluice touches no more Pods.
-pub(crate) async fn a_release_that_is_deleted_on_the_way_gives_the_workload_back(
-    env: Env,
-) -> Outcome {
+pub(crate) async fn deleting_a_running_release_hands_the_workload_back(env: Env) -> Outcome {
     for kind in kinds::all() {
         let name = kind.own_name();
         let mut web = Workload::deploy(&env, kind, &name, kind.sized(4)).await?;
@@ -145,7 +143,7 @@ pub(crate) async fn a_release_that_is_deleted_on_the_way_gives_the_workload_back
 }
 
 /// What cannot be released, such as an unsupported kind, gets a condition with a message.
-pub(crate) async fn what_cannot_be_released_says_why_and_is_let_alone(env: Env) -> Outcome {
+pub(crate) async fn an_unreleasable_workload_is_reported_and_left_alone(env: Env) -> Outcome {
     let web = Workload::deploy(&env, DEPLOYMENTS, "web", json!({"replicas": 2})).await?;
     let before = web.read().await?;
     let odd = |name: &str, spec: Value| {
@@ -265,7 +263,7 @@ async fn scaled(env: &Env, kind: Kind) -> Outcome {
 }
 
 /// A batch that is not ready by its deadline is reported as stuck.
-pub(crate) async fn a_batch_that_does_not_get_ready_is_called_stuck(env: Env) -> Outcome {
+pub(crate) async fn an_unready_batch_is_reported_as_stuck(env: Env) -> Outcome {
     let spec = json!({"replicas": 4, "progressDeadlineSeconds": 30});
     let mut web = Workload::deploy(&env, DEPLOYMENTS, "web", spec).await?;
     web.change_image("app:broken").await?;
@@ -329,7 +327,7 @@ pub(crate) async fn a_template_that_changes_under_a_release_moves_nothing(env: E
 
 /// A release that OpenKruise Rollouts left half-way continues from its Pods, annotations and status, and
 /// the takeover replaces no Pod.
-pub(crate) async fn a_release_that_the_original_left_half_way_goes_on(env: Env) -> Outcome {
+pub(crate) async fn a_release_started_by_openkruise_continues(env: Env) -> Outcome {
     for kind in kinds::all() {
         let name = kind.own_name();
         let mut web = Workload::deploy(&env, kind, &name, kind.sized(4)).await?;

@@ -34,7 +34,7 @@ async fn moved(original: Steps, backup: &Backup) -> Result<Steps, Failure> {
 }
 
 /// The step, the stable revision and the way back are as before, and no Pod is replaced.
-pub(crate) async fn a_restored_release_goes_on_where_it_stood(env: Env) -> Outcome {
+pub(crate) async fn a_restored_release_continues_at_its_step(env: Env) -> Outcome {
     for kind in kinds::all() {
         let (original, before) = half_way(&env, kind).await?;
         let stood = original.read().await?["status"].take();

@@ -77,7 +77,7 @@ pub(crate) async fn scaling_in_keeps_the_share_of_the_step(env: Env) -> Outcome 
 }
 
 /// Scaled while a step is on its way, and not only while it waits.
-pub(crate) async fn scaling_a_step_that_is_on_its_way_ends_at_the_share(env: Env) -> Outcome {
+pub(crate) async fn scaling_during_a_step_ends_at_its_share(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.replicas && !facts.grows_new) {
         let web = Workload::deploy(&env, kind, "web", kind.sized(4)).await?;
         let mut web = Steps::of(web, &json!(["50%", "100%"])).await?;
@@ -136,7 +136,7 @@ pub(crate) async fn scaling_during_a_roll_back_leaves_no_new_pod(env: Env) -> Ou
 }
 
 /// Nothing is left to be released of no Pods: every step is ready at once.
-pub(crate) async fn a_workload_scaled_to_nothing_gets_to_the_end(env: Env) -> Outcome {
+pub(crate) async fn a_release_finishes_at_zero_replicas(env: Env) -> Outcome {
     for kind in kinds::scaled() {
         let mut web = steps(&env, kind, &json!(["20%", "60%", "100%"])).await?;
         let before = web.web.read().await?;
@@ -158,7 +158,7 @@ pub(crate) async fn a_workload_scaled_to_nothing_gets_to_the_end(env: Env) -> Ou
 }
 
 /// A number of Pods is no change of what they run.
-pub(crate) async fn scaling_at_rest_begins_no_release(env: Env) -> Outcome {
+pub(crate) async fn scaling_an_idle_workload_starts_no_release(env: Env) -> Outcome {
     for kind in kinds::scaled() {
         let web = steps(&env, kind, &json!([1, "100%"])).await?;
         web.web.scale(7).await?;

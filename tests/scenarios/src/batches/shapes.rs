@@ -35,7 +35,7 @@ async fn goes_on(web: &Steps) -> Outcome {
 }
 
 /// Without a threshold as many may be unready as the workload's `maxUnavailable` allows, here one. A StatefulSet
-/// has none as long as the server does not know that field of it: [`a_threshold_of_none_waits_for_every_pod`].
+/// has none as long as the server does not know that field of it: [`a_threshold_of_zero_waits_for_every_pod`].
 pub(crate) async fn without_a_threshold_max_unavailable_may_be_unready(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.unavailable.is_some()) {
         let web = with_one_unready(&env, kind, Value::Null).await?;
@@ -46,7 +46,7 @@ pub(crate) async fn without_a_threshold_max_unavailable_may_be_unready(env: Env)
 }
 
 /// With a threshold of none a step waits for every Pod, and goes on with the last.
-pub(crate) async fn a_threshold_of_none_waits_for_every_pod(env: Env) -> Outcome {
+pub(crate) async fn a_threshold_of_zero_waits_for_every_pod(env: Env) -> Outcome {
     let none = kinds::all().map(|kind| (kind, json!(0)));
     let unset = kinds::that(|facts| facts.unavailable.is_none());
     for (kind, threshold) in none.chain(unset.map(|kind| (kind, Value::Null))) {
@@ -66,7 +66,7 @@ pub(crate) async fn a_threshold_of_none_waits_for_every_pod(env: Env) -> Outcome
 }
 
 /// A threshold in percent is of the Pods that have moved, parts counting as a whole one.
-pub(crate) async fn a_threshold_in_percent_is_of_what_has_moved(env: Env) -> Outcome {
+pub(crate) async fn a_threshold_in_percent_refers_to_updated_pods(env: Env) -> Outcome {
     for kind in kinds::all() {
         let web = with_one_unready(&env, kind, json!("10%")).await?;
         goes_on(&web).await?;
@@ -121,7 +121,7 @@ async fn walks(env: &Env, kind: Kind, spec: Value) -> Outcome {
 }
 
 /// A set that leaves its Pods to others: evicted side by side, inside the budget.
-pub(crate) async fn a_set_under_on_delete_goes_side_by_side_inside_its_budget(env: Env) -> Outcome {
+pub(crate) async fn on_delete_evicts_in_parallel_within_the_budget(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     // Where the Nodes say how many there are, they go one by one: nothing says that more may be missing.
     for kind in kinds::that(|facts| facts.on_delete.is_some() && facts.replicas) {
@@ -189,7 +189,7 @@ async fn two_at_once(web: &Steps, all: usize) -> Outcome {
 }
 
 /// A roll back of it too is Sluice's to do: nobody else would.
-pub(crate) async fn a_set_under_on_delete_is_rolled_back(env: Env) -> Outcome {
+pub(crate) async fn a_workload_under_on_delete_is_rolled_back(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.on_delete.is_some()) {
         let web = Workload::deploy(&env, kind, "web", under_on_delete(kind)).await?;
         let all = web.pods().await?.len();
@@ -209,7 +209,7 @@ pub(crate) async fn a_set_under_on_delete_is_rolled_back(env: Env) -> Outcome {
 }
 
 /// Pods go inside the workload's own `maxUnavailable`, side by side.
-pub(crate) async fn pods_go_side_by_side_inside_max_unavailable(env: Env) -> Outcome {
+pub(crate) async fn pods_update_in_parallel_within_max_unavailable(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.unavailable.is_some()) {
         let mut spec = kind.sized(4);
         if let Some(unavailable) = kind.facts().unavailable {
@@ -226,7 +226,7 @@ pub(crate) async fn pods_go_side_by_side_inside_max_unavailable(env: Env) -> Out
 }
 
 /// A Deployment that replaces all its Pods at once cannot be released in steps: told before the first change.
-pub(crate) async fn a_deployment_that_recreates_says_so_from_the_start(env: Env) -> Outcome {
+pub(crate) async fn the_recreate_strategy_is_reported_before_any_change(env: Env) -> Outcome {
     let spec = json!({"replicas": 3, "strategy": {"type": "Recreate"}});
     let web = Workload::deploy(&env, DEPLOYMENTS, "web", spec).await?;
     let mut web = Steps::begin(web, &json!([1, "100%"])).await?;

@@ -54,7 +54,7 @@ pub(crate) async fn another_change_in_a_pause_waits_for_its_end(env: Env) -> Out
 }
 
 /// Other steps in a pause are taken up, and move nothing before the pause ends.
-pub(crate) async fn other_steps_in_a_pause_wait_for_its_end(env: Env) -> Outcome {
+pub(crate) async fn steps_edited_in_a_pause_wait_for_its_end(env: Env) -> Outcome {
     for kind in kinds::all() {
         let (web, _) = paused(&env, kind, &json!([1, "100%"])).await?;
         web.plan(&json!([2, "100%"])).await?;
@@ -100,7 +100,7 @@ pub(crate) async fn a_paused_rollout_can_be_deleted(env: Env) -> Outcome {
 }
 
 /// A step that nobody could mean is put right in the status, and moves nothing.
-pub(crate) async fn a_jump_to_nowhere_goes_nowhere(env: Env) -> Outcome {
+pub(crate) async fn a_jump_to_an_invalid_step_is_ignored(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         web.change("app:v2").await?;
@@ -117,7 +117,7 @@ pub(crate) async fn a_jump_to_nowhere_goes_nowhere(env: Env) -> Outcome {
 }
 
 /// What a DaemonSet's user may do between its steps: jump forwards and back, and change the steps.
-pub(crate) async fn a_daemonset_is_jumped_and_planned_again(env: Env) -> Outcome {
+pub(crate) async fn a_daemonset_follows_jumps_and_edited_steps(env: Env) -> Outcome {
     for kind in kinds::that(|facts| !facts.replicas) {
         let mut web = steps(&env, kind, &json!([1, 1, 2, "100%"])).await?;
         web.change("app:v2").await?;
@@ -137,7 +137,7 @@ pub(crate) async fn a_daemonset_is_jumped_and_planned_again(env: Env) -> Outcome
 }
 
 /// An approval by the plan: the pause of the step that waits is set to no time.
-pub(crate) async fn a_pause_that_is_set_to_no_time_is_an_approval(env: Env) -> Outcome {
+pub(crate) async fn a_pause_set_to_zero_is_an_approval(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, 2, "100%"])).await?;
         web.change("app:v2").await?;

@@ -70,7 +70,7 @@ pub(crate) async fn an_advanced_daemonset_goes_step_by_step(env: Env) -> Outcome
 }
 
 /// `pause.duration` goes on by itself, and one without waits.
-pub(crate) async fn a_duration_goes_on_by_itself(env: Env) -> Outcome {
+pub(crate) async fn a_timed_pause_ends_by_itself(env: Env) -> Outcome {
     let mut web = steps(&env, DEPLOYMENTS, &json!([["20%", 60], "60%", ["80%", 0]])).await?;
     web.change("app:v2").await?;
     web.waits(1).await?;

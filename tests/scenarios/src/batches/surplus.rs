@@ -9,7 +9,7 @@ use crate::kinds;
 use crate::kit::{Steps, Workload, condition, steps};
 
 /// An autoscaler goes down to one Pod at night and up again while step 1 waits for its approval.
-pub(crate) async fn a_night_at_one_pod_keeps_the_stable_version(env: Env) -> Outcome {
+pub(crate) async fn scaling_to_one_pod_and_back_keeps_the_stable_version(env: Env) -> Outcome {
     for kind in kinds::scaled() {
         let web = Workload::deploy(&env, kind, "web", kind.sized(10)).await?;
         let mut web = Steps::of(web, &json!(["10%", "100%"])).await?;

@@ -38,7 +38,7 @@ pub(crate) async fn a_paused_rollout_stands_still_until_it_is_resumed(env: Env) 
 }
 
 /// `nextStepIndex` jumps over steps, forwards and back; backwards moves nothing back.
-pub(crate) async fn a_jump_goes_where_it_is_asked_to(env: Env) -> Outcome {
+pub(crate) async fn a_jump_reaches_the_requested_step(env: Env) -> Outcome {
     for kind in kinds::scaled() {
         let mut web = steps(&env, kind, &json!([1, 2, 4, "100%"])).await?;
         web.change("app:v2").await?;
@@ -88,7 +88,7 @@ pub(crate) async fn a_rollout_that_is_deleted_gives_the_workload_back(env: Env) 
 }
 
 /// Steps may change in mid-release: on with the first that is not behind.
-pub(crate) async fn a_changed_plan_goes_on_where_it_stands(env: Env) -> Outcome {
+pub(crate) async fn a_release_continues_after_its_steps_are_edited(env: Env) -> Outcome {
     for kind in kinds::scaled() {
         let mut web = steps(&env, kind, &json!([1, 3, "100%"])).await?;
         web.change("app:v2").await?;
@@ -148,7 +148,7 @@ pub(crate) async fn a_mark_that_is_removed_is_put_back(env: Env) -> Outcome {
 }
 
 /// If the workload disappears for a moment, the Rollout keeps its status and step.
-pub(crate) async fn a_workload_that_is_made_anew_is_released_no_further(env: Env) -> Outcome {
+pub(crate) async fn a_recreated_workload_stays_at_its_step(env: Env) -> Outcome {
     let mut web = steps(&env, DEPLOYMENTS, &json!([1, "100%"])).await?;
     web.change("app:v2").await?;
     web.waits(1).await?;
@@ -174,7 +174,7 @@ pub(crate) async fn a_workload_that_is_made_anew_is_released_no_further(env: Env
 }
 
 /// A BatchRelease that somebody deletes is made again, and moves nothing.
-pub(crate) async fn a_release_that_somebody_deletes_is_made_again(env: Env) -> Outcome {
+pub(crate) async fn a_deleted_batch_release_is_recreated(env: Env) -> Outcome {
     for kind in kinds::all() {
         let mut web = steps(&env, kind, &json!([1, "100%"])).await?;
         web.change("app:v2").await?;
@@ -194,7 +194,7 @@ pub(crate) async fn a_release_that_somebody_deletes_is_made_again(env: Env) -> O
 }
 
 /// Somebody takes the finalizer off: nobody rolls what is held, and it is said what may be done.
-pub(crate) async fn a_workload_whose_rollout_is_torn_away_stays_and_is_told_of(
+pub(crate) async fn a_workload_of_a_force_deleted_rollout_stays_held_and_is_reported(
     env: Env,
 ) -> Outcome {
     for kind in kinds::all() {
@@ -280,7 +280,7 @@ pub(crate) async fn scaling_up_at_one_percent_moves_no_further_pod(env: Env) -> 
 }
 
 /// A second Rollout of a workload says that it waits, and touches nothing.
-pub(crate) async fn a_second_rollout_of_a_workload_stands_back(env: Env) -> Outcome {
+pub(crate) async fn a_second_rollout_of_a_workload_stays_inactive(env: Env) -> Outcome {
     let mut web = steps(&env, SETS, &json!([1, "100%"])).await?;
     let mut second = web.read().await?;
     second["metadata"] = json!({"name": "second"});
@@ -288,7 +288,7 @@ pub(crate) async fn a_second_rollout_of_a_workload_stands_back(env: Env) -> Outc
         second.remove("status");
     }
     if let Err(refused) = env.create(RELEASED, &second).await {
-        // At the door already.
+        // The webhook rejected it.
         return ensure(refused.message.contains("web"), || refused.message.clone());
     }
     let blocked =

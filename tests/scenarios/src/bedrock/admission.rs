@@ -14,7 +14,7 @@ fn refusal<T>(answer: Result<T, Refused>) -> Result<String, crate::env::Failure>
 }
 
 /// The webhook rejects a second rollout of one StatefulSet, and names the first.
-pub(crate) async fn a_second_owner_is_turned_away(env: Env) -> Outcome {
+pub(crate) async fn a_second_owner_is_rejected(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     let before = web.pods().await?;
     let second = rollout("thief").with("spec/statefulset/metadata/name", "web");
@@ -25,7 +25,7 @@ pub(crate) async fn a_second_owner_is_turned_away(env: Env) -> Outcome {
 }
 
 /// A change to an immutable field is rejected whole, with the object, the field and the remedy.
-pub(crate) async fn an_immutable_change_is_turned_away_with_the_remedy(env: Env) -> Outcome {
+pub(crate) async fn an_immutable_change_is_rejected_with_the_remedy(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let stored = web.set().await?;
     let message = refusal(
@@ -50,14 +50,14 @@ pub(crate) async fn a_rollout_may_not_change_its_sets_name(env: Env) -> Outcome 
 }
 
 /// The StatefulSet must be in the rollout's namespace.
-pub(crate) async fn another_namespace_is_turned_away(env: Env) -> Outcome {
+pub(crate) async fn another_namespace_is_rejected(env: Env) -> Outcome {
     let elsewhere = rollout("web").with("spec/statefulset/metadata/namespace", "elsewhere");
     let message = refusal(env.apply(ROLLOUTS, &elsewhere.0).await)?;
     says("the refusal", &message, &["spec.statefulset.metadata.namespace", "elsewhere"])
 }
 
 /// A rollout that is bound to block is admitted with a warning.
-pub(crate) async fn what_will_block_is_warned_of(env: Env) -> Outcome {
+pub(crate) async fn a_rollout_that_will_block_gets_a_warning(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(0)).await?;
     let web = env.deploy(rollout("web").replicas(2)).await?;
     let next = web.rollout.clone().image("app:v2");
@@ -66,7 +66,7 @@ pub(crate) async fn what_will_block_is_warned_of(env: Env) -> Outcome {
 }
 
 /// What a person ought to know before: OrderedReady, one replica at some percent.
-pub(crate) async fn what_slows_is_warned_of(env: Env) -> Outcome {
+pub(crate) async fn a_rollout_that_will_be_slow_gets_a_warning(env: Env) -> Outcome {
     let slow = rollout("web").replicas(4).ordered();
     says("the warnings", &warnings(&env, &slow.0).await?, &["OrderedReady"])?;
     let whole = rollout("one").replicas(1).percent(50);
@@ -74,7 +74,7 @@ pub(crate) async fn what_slows_is_warned_of(env: Env) -> Outcome {
 }
 
 /// A dry run is judged like the real thing and leaves nothing behind.
-pub(crate) async fn a_dry_run_is_judged_and_leaves_nothing(env: Env) -> Outcome {
+pub(crate) async fn a_dry_run_is_validated_and_stores_nothing(env: Env) -> Outcome {
     let path = format!("{}?dryRun=All", env.path(ROLLOUTS, ""));
     let web = rollout("web");
     env.send("POST", &path, "application/json", &web.0).await?;

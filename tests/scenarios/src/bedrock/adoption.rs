@@ -108,7 +108,7 @@ pub(crate) async fn a_field_that_somebody_changed_is_put_back(env: Env) -> Outco
 }
 
 /// Somebody else's labels and annotations on the set stay.
-pub(crate) async fn what_others_write_beside_our_fields_stays(env: Env) -> Outcome {
+pub(crate) async fn fields_of_other_managers_are_kept(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let mark = json!({"metadata": {"labels": {"team": "red"}, "annotations": {"note": "ours"}}});
     env.patch(SETS, "web", &mark).await?;

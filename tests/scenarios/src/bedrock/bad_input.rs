@@ -31,7 +31,7 @@ pub(crate) async fn an_unknown_field_is_refused_by_its_path(env: Env) -> Outcome
 }
 
 /// Unknown fields are preserved only under the Pod template's `spec`.
-pub(crate) async fn unknown_fields_live_on_in_the_pod_spec_alone(env: Env) -> Outcome {
+pub(crate) async fn unknown_fields_are_kept_only_in_the_pod_spec(env: Env) -> Outcome {
     let template = "spec/statefulset/spec/template/spec";
     let new = rollout("web")
         .paused(true)
@@ -85,7 +85,7 @@ pub(crate) async fn an_impossible_value_is_refused_by_field_and_limit(env: Env) 
 }
 
 /// A callback needs both of its parts, and an address that can be called.
-pub(crate) async fn half_a_callback_is_refused(env: Env) -> Outcome {
+pub(crate) async fn an_incomplete_callback_is_refused(env: Env) -> Outcome {
     let half = rollout("web").with("spec/bapi", json!({"bapiUrl": "http://bapi.test"}));
     refuses(&env, &half, &["bapi", "stageId"]).await?;
     let address = json!({"bapiUrl": "bapi.test", "stageId": "s"});
@@ -107,7 +107,7 @@ pub(crate) async fn a_selector_that_misses_its_pods_is_refused(env: Env) -> Outc
 }
 
 /// No StatefulSet at all.
-pub(crate) async fn a_rollout_of_nothing_is_refused(env: Env) -> Outcome {
+pub(crate) async fn a_rollout_without_a_statefulset_is_refused(env: Env) -> Outcome {
     let mut nothing = rollout("web");
     if let Some(spec) = nothing.0["spec"].as_object_mut() {
         spec.remove("statefulset");
@@ -133,7 +133,7 @@ pub(crate) async fn a_malformed_body_is_refused_and_leaves_nothing(env: Env) -> 
     same("rollouts", env.list(ROLLOUTS, "").await?.len(), 0)
 }
 
-pub(crate) async fn a_namespace_that_is_not_there_is_named(env: Env) -> Outcome {
+pub(crate) async fn a_missing_namespace_is_named(env: Env) -> Outcome {
     let nowhere = Env { namespace: "nowhere-at-all".to_owned(), ..env };
     match nowhere.create(ROLLOUTS, &rollout("web").0).await {
         Err(refused) if refused.code == 404 => {
@@ -143,7 +143,7 @@ pub(crate) async fn a_namespace_that_is_not_there_is_named(env: Env) -> Outcome 
     }
 }
 
-/// Refused at the door, or failed with a reason: what is said of a change.
+/// The message about a change: the webhook's refusal, or the reason of the failure.
 async fn word_on(web: &mut Web, edit: impl FnOnce(Rollout) -> Rollout) -> Result<String, Failure> {
     match web.change(edit).await {
         Err(refused) if refused.code == 0 => Err(refused.into()),

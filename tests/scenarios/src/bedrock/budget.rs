@@ -129,7 +129,7 @@ pub(crate) async fn a_budget_used_up_by_others_blocks_and_stops_the_deadline(env
 }
 
 /// A blocked rollout waits: it repeats no request and does not rewrite its status.
-pub(crate) async fn a_blocked_rollout_is_still(env: Env) -> Outcome {
+pub(crate) async fn a_blocked_rollout_makes_no_writes(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(0)).await?;
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.image("app:v2")).await?;

@@ -23,7 +23,7 @@ pub(crate) async fn deleting_the_rollout_leaves_set_and_pods_as_they_are(env: En
 }
 
 /// The same in the middle of a rollout: it stops where it stands.
-pub(crate) async fn deleting_the_rollout_on_its_way_stops_it(env: Env) -> Outcome {
+pub(crate) async fn deleting_a_running_rollout_stops_it(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(5)).await?;
     web.change(|r| r.image("app:v2")).await?;
     web.until_running("app:v2", 1).await?;
@@ -35,7 +35,7 @@ pub(crate) async fn deleting_the_rollout_on_its_way_stops_it(env: Env) -> Outcom
 }
 
 /// Deleting the StatefulSet sets `status.deleted` and the phase `RolloutFailed`.
-pub(crate) async fn a_deleted_set_fails_the_rollout_and_stays_away(env: Env) -> Outcome {
+pub(crate) async fn a_deleted_set_fails_the_rollout_and_is_not_recreated(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(2)).await?;
     env.delete(SETS, "web").await?;
     let failed = web.phase(FAILED, 60).await?;

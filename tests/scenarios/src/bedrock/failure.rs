@@ -102,7 +102,7 @@ pub(crate) async fn a_set_stuck_on_a_broken_image_takes_the_fix(env: Env) -> Out
 
 /// Outdated, unavailable Pods are replaced outside the budget, so a fix arrives even when all Pods are
 /// broken.
-pub(crate) async fn a_set_that_is_broken_all_over_takes_the_fix(env: Env) -> Outcome {
+pub(crate) async fn a_set_with_only_broken_pods_takes_the_fix(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let broken = rollout("web").replicas(5).image("app:broken").deadline(15);
     let mut web = env.begin(broken).await?;
@@ -129,7 +129,7 @@ pub(crate) async fn crashing_pods_that_use_up_the_budget_take_the_fix(env: Env) 
 }
 
 /// A Pod that is stuck terminating is named in the reason, and never force-deleted.
-pub(crate) async fn a_pod_that_does_not_go_is_named_and_not_forced(env: Env) -> Outcome {
+pub(crate) async fn a_pod_stuck_terminating_is_named_and_not_force_deleted(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).deadline(20)).await?;
     let before = web.pods().await?;
     env.hold("web-1").await?;

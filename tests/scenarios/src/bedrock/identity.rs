@@ -17,7 +17,7 @@ pub(crate) async fn a_new_identity_with_nothing_to_do_moves_no_pod(env: Env) -> 
 }
 
 /// Changing `channel` or `bapi` starts no new rollout: a finished one stays finished.
-pub(crate) async fn a_change_of_channel_begins_nothing(env: Env) -> Outcome {
+pub(crate) async fn a_change_of_channel_starts_no_rollout(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2)).await?;
     let began = web.stored().await?["status"]["lastProgressTime"].clone();
     tokio::time::sleep(std::time::Duration::from_secs(5)).await;
@@ -28,7 +28,7 @@ pub(crate) async fn a_change_of_channel_begins_nothing(env: Env) -> Outcome {
 
 /// A status describes its `observedGeneration`, so the previous change's result is never taken for this
 /// one's.
-pub(crate) async fn a_verdict_speaks_of_the_generation_that_it_observed(env: Env) -> Outcome {
+pub(crate) async fn the_phase_describes_the_observed_generation(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     for (percent, image) in [(34, "app:v2"), (100, "app:v2"), (67, "app:v3")] {
         web.change(|r| r.percent(percent).image(image)).await?;

@@ -15,7 +15,7 @@ async fn a_quarter_moved(env: &Env, mode: &str) -> Result<Web, crate::env::Failu
 }
 
 /// Under `Report`, a leaked Pod is counted in `leakedReplicas` and reported in the condition `Leaked`.
-pub(crate) async fn a_leaked_pod_is_counted_and_told(env: Env) -> Outcome {
+pub(crate) async fn a_leaked_pod_is_counted_and_reported(env: Env) -> Outcome {
     let web = a_quarter_moved(&env, "Report").await?;
     let back = env.lose("web-0").await?;
     same("the version of the lost Pod", back.image.as_str(), "app:v2")?;
@@ -35,7 +35,7 @@ pub(crate) async fn a_leaked_pod_is_counted_and_told(env: Env) -> Outcome {
 }
 
 /// The default is `Report`.
-pub(crate) async fn leaks_are_reported_unless_told_otherwise(env: Env) -> Outcome {
+pub(crate) async fn leaks_are_reported_by_default(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(25).image("app:v2")).await?;
     web.done().await?;
@@ -64,7 +64,7 @@ pub(crate) async fn a_leaked_pod_counts_as_moved(env: Env) -> Outcome {
 }
 
 /// Under `Pause`, a leak pauses the rollout until `rolloutIdentity` changes.
-pub(crate) async fn a_leak_pauses_when_asked_and_a_new_identity_goes_on(env: Env) -> Outcome {
+pub(crate) async fn a_leak_can_pause_the_rollout_until_a_new_identity(env: Env) -> Outcome {
     let mut web = a_quarter_moved(&env, "Pause").await?;
     env.lose("web-0").await?;
     let paused = web.phase(PAUSED, 60).await?;
@@ -88,7 +88,7 @@ pub(crate) async fn a_leak_pause_ends_when_the_mode_is_changed(env: Env) -> Outc
 }
 
 /// Under `Ignore`, a leak is not reported.
-pub(crate) async fn an_ignored_leak_is_not_told(env: Env) -> Outcome {
+pub(crate) async fn an_ignored_leak_is_not_reported(env: Env) -> Outcome {
     let web = a_quarter_moved(&env, "Ignore").await?;
     env.lose("web-0").await?;
     tokio::time::sleep(std::time::Duration::from_secs(15)).await;

@@ -36,7 +36,7 @@ pub(crate) async fn ordinals_may_start_anywhere(env: Env) -> Outcome {
 }
 
 /// A Pod that is already terminating comes back updated, and counts towards the target.
-pub(crate) async fn a_pod_that_is_going_anyway_counts_as_moved(env: Env) -> Outcome {
+pub(crate) async fn a_terminating_pod_counts_as_moved(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable("100%")).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     let before = web.pods().await?;

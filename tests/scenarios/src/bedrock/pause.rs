@@ -8,7 +8,7 @@ use crate::env::{BUDGETS, Env, Outcome, SETS, ensure, same};
 use crate::kit::{FAILED, PAUSED, budget, phase, rollout};
 
 /// Once a pause is observed, no Pod is disrupted until it ends.
-pub(crate) async fn a_pause_holds_until_it_is_taken_back(env: Env) -> Outcome {
+pub(crate) async fn a_pause_holds_until_it_is_resumed(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(6)).await?;
     web.change(|r| r.image("app:v2")).await?;

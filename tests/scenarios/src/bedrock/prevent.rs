@@ -23,7 +23,7 @@ pub(crate) async fn a_held_pod_that_is_lost_returns_at_the_stable_revision(env: 
 
 /// The new template and a partition over all Pods are one write, so the StatefulSet's controller never gets
 /// to update a Pod.
-pub(crate) async fn a_template_comes_with_its_hold(env: Env) -> Outcome {
+pub(crate) async fn template_and_partition_are_one_write(env: Env) -> Outcome {
     let mut web = held(&env, 4).await?;
     let before = web.pods().await?;
     web.change(|r| r.percent(0).image("app:v2")).await?;
@@ -95,7 +95,7 @@ pub(crate) async fn the_order_is_by_ordinal_alone(env: Env) -> Outcome {
 
 /// A pause raises the partition to the Pods already updated, so a Pod lost meanwhile returns at the stable
 /// revision.
-pub(crate) async fn a_pause_draws_the_partition_back(env: Env) -> Outcome {
+pub(crate) async fn a_pause_raises_the_partition(env: Env) -> Outcome {
     let mut web = held(&env, 6).await?;
     web.change(|r| r.image("app:v2")).await?;
     web.until_running("app:v2", 1).await?;
@@ -117,7 +117,7 @@ pub(crate) async fn a_pause_draws_the_partition_back(env: Env) -> Outcome {
 }
 
 /// During a pause the partition is raised again, whoever lowered it.
-pub(crate) async fn a_partition_that_somebody_opens_in_a_pause_is_drawn_back(env: Env) -> Outcome {
+pub(crate) async fn a_partition_lowered_during_a_pause_is_raised_again(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let slow = rollout("web").replicas(6).leak("Prevent").pods_take("startup", "10s");
     let mut web = env.deploy(slow).await?;

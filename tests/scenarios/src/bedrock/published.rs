@@ -64,7 +64,7 @@ pub(crate) async fn the_published_example_is_rolled_out(env: Env) -> Outcome {
 }
 
 /// The same manifest with its namespace written out, as the release platform writes it.
-pub(crate) async fn the_namespace_may_be_written_out(env: Env) -> Outcome {
+pub(crate) async fn the_sets_namespace_may_be_explicit(env: Env) -> Outcome {
     let namespace = env.namespace.clone();
     let full = tester()
         .with("metadata/namespace", namespace.as_str())
@@ -74,7 +74,7 @@ pub(crate) async fn the_namespace_may_be_written_out(env: Env) -> Outcome {
 }
 
 /// Defaults: percent 100, no pause, no interval, 600 s, `Report` and `Report`.
-pub(crate) async fn what_is_left_out_has_the_published_default(env: Env) -> Outcome {
+pub(crate) async fn omitted_fields_get_the_published_defaults(env: Env) -> Outcome {
     let mut short = rollout("web").replicas(1);
     if let Some(spec) = short.0["spec"].as_object_mut() {
         spec.retain(|field, _| field == "statefulset");
@@ -108,7 +108,7 @@ pub(crate) async fn labels_and_annotations_of_the_set_are_applied(env: Env) -> O
 }
 
 /// The StatefulSet is written by server-side apply, so a field that the rollout drops is removed.
-pub(crate) async fn what_is_no_longer_asked_for_goes(env: Env) -> Outcome {
+pub(crate) async fn a_field_dropped_from_the_rollout_is_removed_from_the_set(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).pods_take("startup", "3s")).await?;
     let managers = web.set().await?["metadata"]["managedFields"].clone();
     let applied = |m: &Value| m["manager"] == "sluice" && m["operation"] == "Apply";

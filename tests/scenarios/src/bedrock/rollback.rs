@@ -53,7 +53,7 @@ pub(crate) async fn the_interval_does_not_hold_back_broken_pods(env: Env) -> Out
 }
 
 /// Rolling back before the rollout is given up.
-pub(crate) async fn a_rollback_in_mid_rollout_needs_no_verdict_first(env: Env) -> Outcome {
+pub(crate) async fn a_rollback_need_not_wait_for_the_rollout_to_end(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(1)).await?;
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     let before = web.pods().await?;

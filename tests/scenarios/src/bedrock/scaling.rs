@@ -22,7 +22,7 @@ pub(crate) async fn the_target_follows_the_replicas(env: Env) -> Outcome {
 }
 
 /// Progress is recomputed from the Pods: if scaling down leaves too few updated, more are updated.
-pub(crate) async fn progress_lost_by_scaling_down_is_made_good(env: Env) -> Outcome {
+pub(crate) async fn progress_lost_by_scaling_down_is_recovered(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").replicas(10).without("replicas")).await?;
     scale_set(&env, 10).await?;
@@ -38,7 +38,7 @@ pub(crate) async fn progress_lost_by_scaling_down_is_made_good(env: Env) -> Outc
 }
 
 /// If the rollout has no `replicas`, Sluice never writes it, so an autoscaler can own it.
-pub(crate) async fn replicas_that_are_not_asked_for_are_never_written(env: Env) -> Outcome {
+pub(crate) async fn omitted_replicas_are_never_written(env: Env) -> Outcome {
     env.create(BUDGETS, &budget("web").max_unavailable(2)).await?;
     let mut web = env.deploy(rollout("web").without("replicas")).await?;
     scale_set(&env, 4).await?;
@@ -122,7 +122,7 @@ async fn scale_set(env: &Env, replicas: u32) -> Outcome {
 }
 
 /// `replicas` that are asked for are put back when somebody scales the set itself.
-pub(crate) async fn replicas_that_are_asked_for_are_put_back(env: Env) -> Outcome {
+pub(crate) async fn specified_replicas_are_restored(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(3)).await?;
     let before = web.pods().await?;
     env.patch_sub(SETS, "web", "scale", MERGE, &json!({"spec": {"replicas": 5}})).await?;

@@ -61,7 +61,7 @@ pub(crate) async fn each_pod_has_a_row(env: Env) -> Outcome {
 }
 
 /// A Pod on its way is in its row, and its UID in `evicting` while it is being moved.
-pub(crate) async fn pods_in_motion_are_shown(env: Env) -> Outcome {
+pub(crate) async fn pods_being_replaced_are_shown(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(2).pods_take("terminate-after", "8s")).await?;
     let before = web.pods().await?;
     web.change(|r| r.image("app:v2")).await?;
@@ -76,7 +76,7 @@ pub(crate) async fn pods_in_motion_are_shown(env: Env) -> Outcome {
 }
 
 /// `Progressing`, `Available`, `Blocked` and `Leaked` are well-formed conditions.
-pub(crate) async fn the_conditions_are_those_of_the_interface(env: Env) -> Outcome {
+pub(crate) async fn the_status_has_the_documented_conditions(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(1)).await?;
     let done = web.stored().await?;
     let conditions = done["status"]["conditions"].as_array().cloned().unwrap_or_default();
@@ -104,7 +104,7 @@ pub(crate) async fn available_is_false_while_a_pod_is_missing(env: Env) -> Outco
 }
 
 /// The printer columns are PHASE, PERCENT, UPDATED (`n/target/replicas`), READY, PAUSED, REASON and AGE.
-pub(crate) async fn the_columns_are_those_of_the_interface(env: Env) -> Outcome {
+pub(crate) async fn the_table_has_the_documented_columns(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(4)).await?;
     web.change(|r| r.percent(50).image("app:v2")).await?;
     web.done().await?;
@@ -142,7 +142,7 @@ pub(crate) async fn discovery_lists_the_resource_and_its_subresources(env: Env) 
 }
 
 /// A finished rollout's object is not written again.
-pub(crate) async fn a_finished_rollout_is_still(env: Env) -> Outcome {
+pub(crate) async fn a_finished_rollout_makes_no_writes(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.percent(34).image("app:v2")).await?;
     web.done().await?;
@@ -180,7 +180,7 @@ pub(crate) async fn done_waits_for_min_ready_seconds(env: Env) -> Outcome {
 }
 
 /// Each phase gets one Event, however often the rollout is reconciled.
-pub(crate) async fn each_phase_is_told_by_one_event(env: Env) -> Outcome {
+pub(crate) async fn each_phase_gets_one_event(env: Env) -> Outcome {
     let mut web = env.deploy(rollout("web").replicas(3)).await?;
     web.change(|r| r.image("app:v2")).await?;
     web.done().await?;

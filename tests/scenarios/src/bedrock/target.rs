@@ -120,7 +120,7 @@ pub(crate) async fn the_target_is_never_passed_on_the_way(env: Env) -> Outcome {
 
 /// Creating the StatefulSet is the first action: all Pods come up at the new revision, whatever the
 /// percentage; done when all are ready.
-pub(crate) async fn a_new_set_comes_up_whole_at_any_percentage(env: Env) -> Outcome {
+pub(crate) async fn a_new_set_gets_all_its_pods_at_any_percentage(env: Env) -> Outcome {
     let web = env.begin(rollout("web").replicas(3).percent(25)).await?;
     let done = web.until(120, "done", |r| r["status"]["phase"] == DONE).await?;
     let pods = web.pods().await?;

@@ -21,7 +21,7 @@ fn table() -> String {
         row(&mut table, first.theme, theme.len(), webhook(first));
         rest = after;
     }
-    let embedded: usize = scenarios.iter().map(|scenario| scenario.doors().len()).sum();
+    let embedded: usize = scenarios.iter().map(|scenario| scenario.webhook_modes().len()).sum();
     let total = scenarios.len();
     writeln!(table, "| all | {total} | {embedded} runs | {total} runs |").expect("a string");
     table
@@ -33,7 +33,7 @@ fn row(table: &mut String, theme: &str, count: usize, embedded: &str) {
 }
 
 fn webhook(scenario: &Scenario) -> &'static str {
-    match scenario.doors() {
+    match scenario.webhook_modes() {
         [false] => "without the webhook",
         [true] => "with the webhook",
         _ => "without and with the webhook",

@@ -131,7 +131,7 @@ fn a_rollout_waits_for_kruise_and_says_so() {
 }
 
 #[test]
-fn kruise_may_go_and_come_again_under_an_operator() {
+fn kruise_can_be_reinstalled_while_the_operator_runs() {
     for kind in kinds::that(|facts| facts.in_place.is_some()) {
         in_virtual_time(async {
             let stage = Stage::set().await;

@@ -244,32 +244,32 @@ fn survives(kind: Kind) {
 }
 
 #[test]
-fn a_deployment_gets_there_wherever_the_operator_is_killed() {
+fn a_deployment_survives_a_crash_at_any_write() {
     survives(DEPLOYMENTS);
 }
 
 #[test]
-fn a_statefulset_gets_there_wherever_the_operator_is_killed() {
+fn a_statefulset_survives_a_crash_at_any_write() {
     survives(SETS);
 }
 
 #[test]
-fn a_daemonset_gets_there_wherever_the_operator_is_killed() {
+fn a_daemonset_survives_a_crash_at_any_write() {
     survives(DAEMONSETS);
 }
 
 #[test]
-fn a_cloneset_gets_there_wherever_the_operator_is_killed() {
+fn a_cloneset_survives_a_crash_at_any_write() {
     survives(CLONESETS);
 }
 
 #[test]
-fn an_advanced_statefulset_gets_there_wherever_the_operator_is_killed() {
+fn an_advanced_statefulset_survives_a_crash_at_any_write() {
     survives(ADVANCED_SETS);
 }
 
 #[test]
-fn an_advanced_daemonset_gets_there_wherever_the_operator_is_killed() {
+fn an_advanced_daemonset_survives_a_crash_at_any_write() {
     survives(ADVANCED_DAEMONSETS);
 }
 
@@ -287,13 +287,13 @@ fn costs(kind: Kind, most: u32) {
 }
 
 #[test]
-fn a_deployment_of_a_hundred_takes_a_tenth_of_what_the_original_asks() {
+fn a_deployment_of_100_pods_takes_at_most_46_writes_besides_labels_and_evictions() {
     // The original: 462 requests, 100 labels among them.
     costs(DEPLOYMENTS, 46);
 }
 
 #[test]
-fn a_statefulset_of_a_hundred_takes_a_tenth_of_what_the_original_asks() {
+fn a_statefulset_of_100_pods_takes_at_most_118_writes_besides_labels_and_evictions() {
     // The original: 1,186.
     costs(SETS, 118);
 }

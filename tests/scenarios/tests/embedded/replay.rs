@@ -376,31 +376,31 @@ fn replay(kind: Kind, word: &str, allowed: &[usize]) {
 }
 
 #[test]
-fn every_settled_state_of_a_deployment_is_that_of_the_original_but_on_purpose() {
+fn a_deployment_matches_the_openkruise_recordings() {
     replay(DEPLOYMENTS, "deployment", &[0, 1, 2, 9]);
 }
 
 #[test]
-fn every_settled_state_of_a_statefulset_is_that_of_the_original_but_on_purpose() {
+fn a_statefulset_matches_the_openkruise_recordings() {
     replay(SETS, "statefulset", &[0, 1, 6, 7, 8, 9]);
 }
 
 #[test]
-fn every_settled_state_of_a_daemonset_is_that_of_the_original_but_on_purpose() {
+fn a_daemonset_matches_the_openkruise_recordings() {
     replay(DAEMONSETS, "daemonset", &[0, 1, 3, 9]);
 }
 
 #[test]
-fn every_settled_state_of_a_cloneset_is_that_of_the_original_but_on_purpose() {
+fn a_cloneset_matches_the_openkruise_recordings() {
     replay(CLONESETS, "cloneset", &[0, 1, 4, 9]);
 }
 
 #[test]
-fn every_settled_state_of_an_advanced_statefulset_is_that_of_the_original_but_on_purpose() {
+fn an_advanced_statefulset_matches_the_openkruise_recordings() {
     replay(ADVANCED_SETS, "advanced-statefulset", &[0, 1, 5, 6, 7, 8, 9]);
 }
 
 #[test]
-fn every_settled_state_of_an_advanced_daemonset_is_that_of_the_original_but_on_purpose() {
+fn an_advanced_daemonset_matches_the_openkruise_recordings() {
     replay(ADVANCED_DAEMONSETS, "advanced-daemonset", &[0, 1, 3, 9]);
 }

@@ -139,7 +139,7 @@ impl Stage {
 }
 
 #[test]
-fn behind_the_gate_a_release_leaves_a_history_of_its_steps() {
+fn with_the_gate_a_release_leaves_a_history_of_its_steps() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let mut settings = ControllerSettings::default();
@@ -223,7 +223,7 @@ fn an_approval_during_a_crash_loop_takes_effect_a_minute_after_the_pod_recovers(
 }
 
 #[test]
-fn behind_the_gate_a_deleted_rollout_leaves_its_workload_where_it_stands() {
+fn with_the_gate_a_deleted_rollout_leaves_its_workload_held() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let mut settings = ControllerSettings::default();
@@ -245,7 +245,7 @@ fn behind_the_gate_a_deleted_rollout_leaves_its_workload_where_it_stands() {
 }
 
 #[test]
-fn while_the_originals_manager_runs_nothing_is_done_and_then_it_goes_on() {
+fn the_operator_waits_while_the_openkruise_manager_runs() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let lease = |renewed: &str| {
@@ -286,7 +286,7 @@ fn while_the_originals_manager_runs_nothing_is_done_and_then_it_goes_on() {
 }
 
 #[test]
-fn a_finished_rollout_asks_for_nothing_any_more() {
+fn a_finished_rollout_makes_no_requests() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let asked: Arc<Mutex<Vec<String>>> = Arc::default();
@@ -428,18 +428,17 @@ fn check_crashes(after: bool) {
 }
 
 #[test]
-fn an_operator_that_is_killed_before_any_write_of_a_release_changes_nothing_about_its_end() {
+fn a_rollout_survives_a_crash_before_any_write() {
     check_crashes(false);
 }
 
 #[test]
-fn an_operator_that_is_killed_after_any_write_of_a_release_changes_nothing_about_its_end() {
+fn a_rollout_survives_a_crash_after_any_write() {
     check_crashes(true);
 }
 
 #[test]
-fn an_operator_that_is_killed_at_any_write_of_a_release_of_another_kind_changes_nothing_about_its_end()
- {
+fn rollouts_of_other_kinds_survive_a_crash_at_any_write() {
     for kind in kinds::all().filter(|kind| *kind != DEPLOYMENTS) {
         let (writes, calm) = calm(kind);
         for at in 1..=writes {

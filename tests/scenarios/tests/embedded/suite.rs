@@ -24,10 +24,10 @@ const NAMESPACE: &str = "scenario";
 fn run(name: &str) {
     let found = all().into_iter().find(|scenario| scenario.name == name);
     let scenario = found.expect("the registry made this test");
-    for admission in scenario.doors() {
+    for admission in scenario.webhook_modes() {
         if let Err(failure) = in_virtual_time(on_a_cluster(scenario, *admission)) {
-            let door = if *admission { "with" } else { "without" };
-            panic!("{name}, {door} an admission webhook: {}", failure.words());
+            let mode = if *admission { "with" } else { "without" };
+            panic!("{name}, {mode} an admission webhook: {}", failure.words());
         }
     }
 }
@@ -135,7 +135,7 @@ macro_rules! tests {
 scenarios::with_scenarios!(tests);
 
 #[test]
-fn an_account_without_roles_is_refused_and_that_is_noted() {
+fn requests_of_an_account_without_roles_are_recorded_as_refused() {
     in_virtual_time(async {
         let harness = Harness::start(1).await;
         let (router, refused) = rights::seen_by(&harness, "nobody");

@@ -19,7 +19,7 @@ fn bare(object: &Value) -> Value {
 }
 
 #[test]
-fn an_older_rollout_is_read_in_the_newer_version_and_comes_back_as_it_was() {
+fn a_v1alpha1_rollout_round_trips_through_v1beta1() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let written = json!({
@@ -57,7 +57,7 @@ fn an_older_rollout_is_read_in_the_newer_version_and_comes_back_as_it_was() {
 }
 
 #[test]
-fn a_newer_rollout_is_read_in_the_older_version_and_written_back_as_it_was() {
+fn a_v1beta1_rollout_round_trips_through_v1alpha1() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         let mut written = rollout(DAEMONSETS);
@@ -131,7 +131,7 @@ async fn goes_through(kind: Kind, style: Option<&str>) {
 }
 
 #[test]
-fn an_older_manifest_goes_through_its_steps() {
+fn a_v1alpha1_manifest_goes_through_its_steps() {
     in_virtual_time(goes_through(DEPLOYMENTS, Some("partition")));
     in_virtual_time(goes_through(SETS, None));
     in_virtual_time(goes_through(SETS, Some("Partition")));

@@ -19,7 +19,7 @@ async fn in_mid_release(kind: Kind) -> Stage {
 }
 
 #[test]
-fn a_change_that_nobody_could_hold_is_refused() {
+fn an_outage_refuses_template_changes() {
     for kind in kinds::all() {
         in_virtual_time(async {
             let stage = Stage::set().await;
@@ -35,7 +35,7 @@ fn a_change_that_nobody_could_hold_is_refused() {
 }
 
 #[test]
-fn what_moves_no_pod_waits_for_nobody() {
+fn an_outage_admits_writes_that_move_no_pod() {
     for kind in kinds::all() {
         in_virtual_time(async {
             let stage = Stage::set().await;
@@ -64,7 +64,7 @@ fn what_moves_no_pod_waits_for_nobody() {
 }
 
 #[test]
-fn a_workload_that_no_rollout_has_labelled_waits_for_nobody() {
+fn an_outage_does_not_affect_unlabelled_workloads() {
     for kind in kinds::all() {
         in_virtual_time(async {
             let stage = Stage::set().await;
@@ -76,7 +76,7 @@ fn a_workload_that_no_rollout_has_labelled_waits_for_nobody() {
 }
 
 #[test]
-fn in_mid_release_nothing_can_be_let_go_and_everything_else_can_be_done() {
+fn an_outage_in_mid_release_refuses_only_lifting_the_hold() {
     for kind in kinds::all() {
         in_virtual_time(async {
             let stage = in_mid_release(kind).await;
@@ -95,7 +95,7 @@ fn in_mid_release_nothing_can_be_let_go_and_everything_else_can_be_done() {
 }
 
 #[test]
-fn whoever_cannot_wait_takes_the_label_off_first() {
+fn removing_the_label_lets_a_change_pass_during_an_outage() {
     for kind in kinds::all() {
         in_virtual_time(async {
             let stage = Stage::set().await;
@@ -114,7 +114,7 @@ fn whoever_cannot_wait_takes_the_label_off_first() {
 }
 
 #[test]
-fn a_rollout_is_let_in_and_says_in_its_status_what_is_wrong() {
+fn an_invalid_rollout_admitted_in_an_outage_is_reported_in_its_status() {
     in_virtual_time(async {
         let stage = Stage::set().await;
         stage.take_the_webhook_away();

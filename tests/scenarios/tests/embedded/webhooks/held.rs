@@ -51,12 +51,12 @@ macro_rules! each_kind {
 
 each_kind! {
     a_change_is_held_in_the_write_that_brings_it => is_held_at_once;
-    without_a_rollout_nothing_is_held => is_let_be;
-    while_the_originals_manager_runs_nothing_is_held => is_left_to_the_original;
-    a_disabled_rollout_holds_nothing => is_let_be_by_a_disabled_one;
+    without_a_rollout_nothing_is_held => is_not_held_without_a_rollout;
+    while_the_originals_manager_runs_nothing_is_held => is_left_to_the_openkruise_manager;
+    a_disabled_rollout_holds_nothing => is_not_held_by_a_disabled_rollout;
     what_lets_go_in_mid_release_is_taken_back => stays_held;
     a_write_of_the_whole_object_takes_nothing_away => survives_a_replace;
-    another_template_on_top_closes_what_was_open => is_closed_again;
+    another_template_on_top_closes_what_was_open => is_held_again_by_a_second_template;
 }
 
 async fn is_held_at_once(kind: Kind) {
@@ -81,7 +81,7 @@ async fn is_held_at_once(kind: Kind) {
     }
 }
 
-async fn is_let_be(kind: Kind) {
+async fn is_not_held_without_a_rollout(kind: Kind) {
     let stage = Stage::set().await;
     stage.deploy(kind).await;
     let label = json!({"metadata": {"labels": {"rollouts.kruise.io/workload-type": "x"}}});
@@ -91,7 +91,7 @@ async fn is_let_be(kind: Kind) {
     assert!(!is_held(kind, &object), "{object:#}");
 }
 
-async fn is_let_be_by_a_disabled_one(kind: Kind) {
+async fn is_not_held_by_a_disabled_rollout(kind: Kind) {
     let stage = Stage::set().await;
     stage.released(kind).await;
     let disabled = json!({"spec": {"disabled": true}});
@@ -102,7 +102,7 @@ async fn is_let_be_by_a_disabled_one(kind: Kind) {
     assert!(!is_held(kind, &object), "{object:#}");
 }
 
-async fn is_left_to_the_original(kind: Kind) {
+async fn is_left_to_the_openkruise_manager(kind: Kind) {
     let stage = Stage::set().await;
     stage.released(kind).await;
     let lease = json!({
@@ -160,7 +160,7 @@ async fn survives_a_replace(kind: Kind) {
     assert_eq!(stage.running("app:v2").await, 1, "{kind:?}");
 }
 
-async fn is_closed_again(kind: Kind) {
+async fn is_held_again_by_a_second_template(kind: Kind) {
     let stage = at_step_1(kind).await;
     let object = stage.patch(&path(kind), &image("app:v3")).await.expect("the API server takes it");
     assert!(is_held(kind, &object), "{object:#}");
