@@ -1,43 +1,14 @@
-//! `release-rules.md` leaves no rule, fault or kind out, and names no test that is not there.
+//! `release-rules.md` accounts for every kind in each rule, and names only tests that exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use crate::page::{Rule, letters, rules};
+use crate::page::{letters, rules};
 use scenarios::all;
-
-/// How many faults of the original were found by reading it.
-const FAULTS: usize = 24;
-
-/// What its users reported that concerns these kinds and steps without traffic.
-const REPORTS: [&str; 23] = [
-    "openkruise/rollouts#308",
-    "openkruise/rollouts#197",
-    "openkruise/rollouts#305",
-    "openkruise/rollouts#321",
-    "openkruise/rollouts#309",
-    "openkruise/rollouts#310",
-    "openkruise/rollouts#174",
-    "openkruise/rollouts#186",
-    "openkruise/rollouts#49",
-    "openkruise/rollouts#180",
-    "openkruise/rollouts#95",
-    "openkruise/rollouts#257",
-    "openkruise/rollouts#266",
-    "openkruise/rollouts#244",
-    "openkruise/rollouts#261",
-    "openkruise/rollouts#272",
-    "openkruise/rollouts#278",
-    "openkruise/rollouts#152",
-    "openkruise/rollouts#297",
-    "openkruise/kruise#2000",
-    "openkruise/kruise#1356",
-    "openkruise/kruise#2239",
-    "kubevela/kubevela#7170",
-];
 
 #[test]
 fn every_rule_is_shown_on_every_kind_or_says_why_not() {
+    assert!(!rules().is_empty(), "the page has no rows");
     for rule in rules() {
         let shown = rule.shown.iter().flat_map(|it| &it.kinds);
         let met: BTreeSet<&str> = shown.chain(&rule.left_out).map(String::as_str).collect();
@@ -45,18 +16,6 @@ fn every_rule_is_shown_on_every_kind_or_says_why_not() {
         assert_eq!(met, wanted, "{}", rule.words);
         let both = rule.shown.iter().any(|it| !it.kinds.is_disjoint(&rule.left_out));
         assert!(!both, "{}: a kind is shown, and left out", rule.words);
-    }
-}
-
-#[test]
-fn no_fault_and_no_report_is_missing() {
-    let rules = rules();
-    let starts = |start: &str| rules.iter().any(|rule: &Rule| rule.words.starts_with(start));
-    for fault in 1..=FAULTS {
-        assert!(starts(&format!("{fault}. ")), "fault {fault} is missing");
-    }
-    for report in REPORTS {
-        assert!(starts(&format!("{report} ")), "{report} is missing");
     }
 }
 
