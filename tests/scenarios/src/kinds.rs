@@ -32,7 +32,7 @@ pub struct Facts {
     pub unavailable: Option<fn(usize) -> Value>,
     /// The part of a spec by which a Pod must have been ready for so many seconds.
     pub min_ready: fn(u32) -> Value,
-    /// The part of a spec that leaves its Pods to others, if it knows that.
+    /// The part of a spec that selects `OnDelete`, if the kind can be released under it.
     pub on_delete: Option<fn() -> Value>,
     /// The part of a spec by which Pods change in their place, if it knows that.
     pub in_place: Option<fn() -> Value>,
@@ -185,7 +185,7 @@ fn rolling_by_unavailable(pods: usize) -> Value {
     rolling_by(&json!({ "maxUnavailable": pods }))
 }
 
-fn left_to_others() -> Value {
+fn on_delete() -> Value {
     json!({"updateStrategy": {"type": "OnDelete"}})
 }
 
@@ -262,7 +262,7 @@ static STATEFULSET: Facts = Facts {
     strategy: ("updateStrategy", rolling),
     unavailable: None,
     min_ready: min_ready_of_spec,
-    on_delete: Some(left_to_others),
+    on_delete: Some(on_delete),
     in_place: None,
     hold: above_all,
     is_held: is_above_all,
@@ -322,7 +322,7 @@ static CLONESET: Facts = Facts {
     strategy: ("updateStrategy", || json!({"type": "ReCreate", "partition": 0})),
     unavailable: Some(|pods| json!({"updateStrategy": {"maxUnavailable": pods}})),
     min_ready: min_ready_of_spec,
-    on_delete: None,
+    on_delete: Some(on_delete),
     in_place: Some(|| json!({"updateStrategy": {"type": "InPlaceIfPossible"}})),
     hold: || json!({"spec": {"updateStrategy": {"partition": "100%"}}}),
     is_held: |it| it["spec"]["updateStrategy"]["partition"] == "100%",
@@ -348,7 +348,7 @@ static ADVANCED_STATEFULSET: Facts = Facts {
     strategy: ("updateStrategy", rolling_on),
     unavailable: Some(rolling_by_unavailable),
     min_ready: |seconds| rolling_by(&json!({ "minReadySeconds": seconds })),
-    on_delete: Some(left_to_others),
+    on_delete: Some(on_delete),
     in_place: Some(|| rolling_by(&json!({"podUpdatePolicy": "InPlaceIfPossible"}))),
     hold: above_all,
     is_held: is_above_all,
@@ -374,7 +374,7 @@ static ADVANCED_DAEMONSET: Facts = Facts {
     strategy: ("updateStrategy", rolling_on),
     unavailable: Some(rolling_by_unavailable),
     min_ready: min_ready_of_spec,
-    on_delete: Some(left_to_others),
+    on_delete: Some(on_delete),
     in_place: Some(|| rolling_by(&json!({"rollingUpdateType": "InPlaceIfPossible"}))),
     hold: above_all,
     is_held: is_above_all,

@@ -152,8 +152,10 @@ fn under_on_delete(kind: Kind) -> Value {
 pub(crate) async fn a_workload_under_on_delete_goes_batch_by_batch(env: Env) -> Outcome {
     for kind in kinds::that(|facts| facts.on_delete.is_some()) {
         let spec = under_on_delete(kind);
-        let own = spec["updateStrategy"].clone();
         let mut web = Workload::deploy(&env, kind, &kind.own_name(), spec).await?;
+        // As stored: a CloneSet in v1alpha1 gets defaults beside the type.
+        let own = web.read().await?["spec"]["updateStrategy"].take();
+        same("the type of updateStrategy", &own["type"], "OnDelete")?;
         let all = web.pods().await?.len();
         web.watch().await?;
         web.change(&json!({"spec": {"template": {"spec": {"containers": [

@@ -273,7 +273,7 @@ fn an_advanced_daemonset_survives_a_crash_at_any_write() {
     survives(ADVANCED_DAEMONSETS);
 }
 
-/// Requests of one release of a hundred Pods in three batches, the labels apart.
+/// Releases 100 Pods in three batches, and limits the writes that do not grow with the Pods.
 fn costs(kind: Kind, most: u32) {
     in_virtual_time(async move {
         let asked = Play::begin(kind, 100).await.run().await;
@@ -288,13 +288,11 @@ fn costs(kind: Kind, most: u32) {
 
 #[test]
 fn a_deployment_of_100_pods_takes_at_most_46_writes_besides_labels_and_evictions() {
-    // The original: 462 requests, 100 labels among them.
     costs(DEPLOYMENTS, 46);
 }
 
 #[test]
 fn a_statefulset_of_100_pods_takes_at_most_118_writes_besides_labels_and_evictions() {
-    // The original: 1,186.
     costs(SETS, 118);
 }
 
