@@ -44,9 +44,9 @@ impl Binaries {
     }
 
     /// The test binary with this root source file. Target names are not unique in the workspace.
-    pub(crate) fn test(&self, source: &str) -> anyhow::Result<&TestBinary> {
-        let found = self.tests.iter().find(|test| test.source == Path::new(source));
-        found.with_context(|| format!("cargo built no test from {source}"))
+    pub(crate) fn test(&self, source: &Path) -> anyhow::Result<&TestBinary> {
+        let found = self.tests.iter().find(|test| test.source == source);
+        found.with_context(|| format!("cargo built no test from {}", source.display()))
     }
 
     fn parse(messages: &str, root: &Path) -> anyhow::Result<Self> {
@@ -101,10 +101,10 @@ mod tests {
         ];
         let built = Binaries::parse(&messages.join("\n"), Path::new("/w")).unwrap();
         assert_eq!((built.sluice.to_str(), built.tests.len()), (Some("/t/sluice"), 3));
-        let command = built.test("operator/tests/process.rs").unwrap().command();
+        let command = built.test(Path::new("operator/tests/process.rs")).unwrap().command();
         assert_eq!(command.get_program(), "/t/process-3");
         assert_eq!(command.get_current_dir(), Some(Path::new("/w/operator")));
-        assert!(built.test("api/src/lib.rs").is_err());
+        assert!(built.test(Path::new("api/src/lib.rs")).is_err());
     }
 
     #[test]

@@ -1,47 +1,47 @@
 //! `cargo xtask test`: its stages, its flags and its summary.
 
-use crate::command::{self, Output};
 use crate::run::{self, Run};
 use crate::stage::{self, Stage};
-use crate::{differential, floors, go, guard, interrupt, node, real, suite, workspace};
+use crate::{
+    command, differential, floors, go, guard, ignored, interrupt, lint, node, real, suite,
+    workspace,
+};
 use anyhow::{Context, bail};
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
-/// Cheap stages come first, so that a slip shows in seconds.
-const STAGES: &[Stage] = &[
-    Stage::new("format", |_| check(command::cargo(), "fmt --all -- --check --color never")),
+/// Needs only Rust. Cheap stages come first, so that a slip shows in seconds.
+const FIRST_TIER: &[Stage] = &[
+    Stage::new("format", lint::format),
     Stage::new("floors", |_| floors::check()),
-    Stage::new("shellcheck", |_| shellcheck()),
-    Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
-    Stage::new("clippy", |_| {
-        check(command::compile("clippy"), "--workspace --all-targets --locked -- --deny warnings")
-    }),
-    Stage::new("build", |run| run.binaries().map(drop)),
+    Stage::new("build", |run| run.ignored().map(drop)),
     Stage::new("tests in virtual time", suite::virtual_time).in_background(),
     Stage::new("doc tests", suite::docs),
+    Stage::new("tests in real time", suite::real_time),
+];
+
+/// Needs other programs, or much time.
+const SECOND_TIER: &[Stage] = &[
+    Stage::new("shellcheck", lint::shell_scripts),
+    Stage::new("actionlint", lint::workflows),
+    Stage::new("dependencies", lint::dependencies),
+    Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
+    Stage::new("clippy", lint::clippy),
+    Stage::new("slow", suite::slow).in_background(),
     // Waits for the control plane's build, which would slow down the tests that have real deadlines.
     Stage::new("go", go::own_tests),
     Stage::new("facts", go::facts).in_background(),
-    Stage::new("tests in real time", suite::real_time),
+    Stage::new("programs", suite::programs),
     Stage::new("faults", suite::faults),
     Stage::new("packaging", suite::packaging),
     Stage::new("node", node::stage),
     Stage::new("real", real::stage),
     Stage::new("oldest", real::oldest),
+    Stage::new("very slow", suite::very_slow),
     Stage::new("differential", differential::stage),
 ];
 
-fn check(mut cargo: Command, arguments: &str) -> anyhow::Result<()> {
-    command::run(cargo.args(arguments.split(' ')), Output::Captured)?.check().map(drop)
-}
-
-fn shellcheck() -> anyhow::Result<()> {
-    if Command::new("shellcheck").arg("--version").output().is_err() {
-        return Err(run::missing("shellcheck is not on PATH".to_owned()));
-    }
-    let mut shell = Command::new("sh");
-    shell.args(["-c", "shellcheck .ci/* $(find crates tests -name '*.sh')"]);
-    command::run(shell.current_dir(workspace::root()), Output::Captured)?.check().map(drop)
+fn stages() -> impl Iterator<Item = &'static Stage> {
+    FIRST_TIER.iter().chain(SECOND_TIER)
 }
 
 /// Which stages run.
@@ -49,6 +49,7 @@ fn shellcheck() -> anyhow::Result<()> {
 struct Choice<'a> {
     skip: Vec<&'a str>,
     only: Vec<&'a str>,
+    extended: bool,
     all_faults: bool,
     all: bool,
 }
@@ -60,17 +61,20 @@ impl<'a> Choice<'a> {
         let mut rest = flags;
         while let [flag, after @ ..] = rest {
             rest = after;
-            if matches!(*flag, "--faults" | "--all") {
+            if matches!(*flag, "--extended" | "--faults" | "--all") {
+                choice.extended |= *flag == "--extended";
                 choice.all |= *flag == "--all";
-                choice.all_faults = true;
+                choice.all_faults |= *flag != "--extended";
                 continue;
             }
             let ([name, after @ ..], true) = (after, matches!(*flag, "--skip" | "--only")) else {
-                bail!("test takes --skip STAGE, --only STAGE, --faults and --all, not {flag:?}");
+                bail!(
+                    "test takes --extended, --all, --faults, --only STAGE and --skip STAGE, not {flag:?}"
+                );
             };
             rest = after;
-            if !STAGES.iter().any(|stage| stage.name.starts_with(name)) {
-                let names: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
+            if !stages().any(|stage| stage.name.starts_with(name)) {
+                let names: Vec<&str> = stages().map(|stage| stage.name).collect();
                 bail!("no stage begins with {name:?}; there are: {}", names.join(", "));
             }
             if *flag == "--skip" {
@@ -89,12 +93,16 @@ impl<'a> Choice<'a> {
 
     fn runs(&self, stage: &str) -> bool {
         let named = |list: &[&str]| list.iter().any(|name| stage.starts_with(name));
-        !named(&self.skip) && (self.only.is_empty() || named(&self.only))
+        let in_chosen_tier = match FIRST_TIER.iter().any(|it| it.name == stage) {
+            true => !self.extended,
+            false => self.extended || self.all_faults,
+        };
+        !named(&self.skip) && if self.only.is_empty() { in_chosen_tier } else { named(&self.only) }
     }
 }
 
-/// Runs the chosen stages. The last line is always `N passed, N failed`. A failure outside any test, such as a
-/// compile error, counts as one.
+/// Runs the chosen stages. The last line is always `N passed, N failed, N skipped`. A failure outside any test,
+/// such as a compile error, counts as one.
 pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     let choice = Choice::read(flags)?;
     interrupt::listen()?;
@@ -105,19 +113,22 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
 
     let started = command::now();
-    let (chosen, others): (Vec<_>, Vec<_>) = STAGES.iter().partition(|it| choice.runs(it.name));
+    let (chosen, others): (Vec<_>, Vec<_>) = stages().partition(|it| choice.runs(it.name));
     let result = stage::run_all(&chosen, &run, guard::stop_all);
-    let mut tally = *run.tally();
+    let (mut tally, not_run) = (*run.tally(), run.not_run());
     match result {
         Ok(skipped) => {
+            for line in ignored::summary(&not_run) {
+                println!("{line}");
+            }
             if !others.is_empty() {
                 let names: Vec<&str> = others.iter().map(|stage| stage.name).collect();
-                println!("not selected: {}", names.join(", "));
+                println!("stages not selected: {}", names.join(", "));
             }
             for line in &skipped {
-                println!("skipped {line}");
+                println!("stage skipped: {line}");
             }
-            let (passed, all) = (chosen.len() - skipped.len(), STAGES.len());
+            let (passed, all) = (chosen.len() - skipped.len(), chosen.len());
             println!("{passed} of {all} stages passed after {}", command::elapsed(started));
         }
         Err(error) => {
@@ -131,7 +142,7 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     if std::fs::remove_dir(&logs).is_err() && logs.is_dir() {
         println!("logs and cluster state are in {}", logs.display());
     }
-    println!("{} passed, {} failed", tally.passed, tally.failed);
+    println!("{} passed, {} failed, {} skipped", tally.passed, tally.failed, not_run.len());
     Ok(interrupt::code().unwrap_or(ExitCode::from(u8::from(tally.failed > 0))))
 }
 
@@ -143,11 +154,15 @@ mod tests {
     fn flags_pick_the_stages_that_run() {
         fn check(flags: &[&str], expect: &[&str]) {
             let choice = Choice::read(flags).unwrap();
-            let runs = STAGES.iter().map(|stage| stage.name).filter(|name| choice.runs(name));
+            let runs = stages().map(|stage| stage.name).filter(|name| choice.runs(name));
             assert_eq!(runs.collect::<Vec<_>>(), expect, "{flags:?}");
         }
-        let all: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
-        check(&[], &all);
+        let all: Vec<&str> = stages().map(|stage| stage.name).collect();
+        let (first, second) = all.split_at(FIRST_TIER.len());
+        check(&[], first);
+        check(&["--extended"], second);
+        check(&["--extended", "--all"], second);
+        check(&["--all"], &all);
         check(&["--faults"], &all);
         check(&["--only", "real", "--only", "facts"], &["facts", "real"]);
         check(&["--only", "tests"], &["tests in virtual time", "tests in real time"]);
@@ -159,7 +174,11 @@ mod tests {
     fn differential_is_forced_by_all_or_by_its_name() {
         let forced = |flags: &[&str]| Choice::read(flags).unwrap().forces("differential");
         assert!(forced(&["--all"]) && forced(&["--only", "diff"]));
-        assert!(!forced(&[]) && !forced(&["--faults"]) && !forced(&["--all", "--skip", "diff"]));
+        assert!(
+            !forced(&["--extended"])
+                && !forced(&["--faults"])
+                && !forced(&["--all", "--skip", "diff"])
+        );
     }
 
     #[test]

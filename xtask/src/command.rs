@@ -99,6 +99,11 @@ pub(crate) fn cargo() -> Command {
 pub(crate) fn compile(subcommand: &str) -> Command {
     let mut command = cargo();
     command.args([subcommand, "--profile", "sim"]);
+    // rustc's allocator is faster with huge pages.
+    #[cfg(target_os = "linux")]
+    command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
+    #[cfg(unix)]
+    command.env("RUSTC_WORKSPACE_WRAPPER", crate::workspace::root().join("xtask/rustc-wrapper.sh"));
     command
 }
 

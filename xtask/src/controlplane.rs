@@ -1,30 +1,32 @@
 //! The real control plane of `tests/controlplane`: built incrementally, and kept up for a developer.
 
 use crate::command::{self, Output};
-use crate::run::Skipped;
+use crate::run;
 use crate::{go, workspace};
 use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Where `tests/controlplane/build.sh` puts its binaries, and `cluster up` its state.
-const FOLDER: &str = "target/controlplane";
+pub(crate) fn folder() -> PathBuf {
+    workspace::root().join("target/controlplane")
+}
 
 /// Why stages are skipped on a machine without Go.
 pub(crate) const WITHOUT_GO: &str = "no Go toolchain: add `go` to PATH (https://go.dev/dl; the version is in \
      tests/controlplane/go.mod), or a ready-made `controlplane` to $KUBEBUILDER_ASSETS";
 
-/// Builds the binary if it is out of date. Fails with [`Skipped`] if Go or its modules are not available.
+/// Builds the binary if it is out of date. Fails with [`run::missing`] if Go or its modules are not available.
 pub(crate) fn build() -> anyhow::Result<PathBuf> {
     if !go::is_installed()? {
         let assets = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
         let prebuilt = assets.map(|folder| folder.join("controlplane")).filter(|it| it.is_file());
-        return prebuilt.ok_or_else(|| Skipped(WITHOUT_GO.to_owned()).into());
+        return prebuilt.ok_or_else(|| run::missing(WITHOUT_GO.to_owned()));
     }
     go::fetch()?;
     let script = Command::new(workspace::root().join("tests/controlplane/build.sh"));
     command::run(&script, Output::Captured)?.check().context("tests/controlplane/build.sh")?;
-    Ok(workspace::root().join(FOLDER).join("controlplane"))
+    Ok(folder().join("controlplane"))
 }
 
 /// A command of the program on the control plane that lives in a directory.
@@ -44,7 +46,7 @@ pub(crate) fn kubectl(program: &Path, directory: &Path) -> Command {
 /// `cargo xtask cluster up`: starts one that outlives this task; further flags are the program's.
 pub(crate) fn up(flags: &[&str]) -> anyhow::Result<()> {
     let program = build()?;
-    let directory = workspace::root().join(FOLDER).join("dev");
+    let directory = folder().join("dev");
     succeed(command(&program, "up", &directory).arg("--detach").args(flags))?;
     println!("
 export KUBECONFIG={directory}/kubeconfig      # the administrator; others in {directory}/users
@@ -54,7 +56,7 @@ cargo run --bin sluice -- install | kubectl apply -f -     # the rights and the 
 cargo run --bin sluice -- operator --kubeconfig {directory}/users/operator.kubeconfig --operator-namespace sluice-system
 cargo xtask cluster down",
         directory = directory.display(),
-        folder = workspace::root().join(FOLDER).display(),
+        folder = folder().display(),
     );
     Ok(())
 }
@@ -62,9 +64,9 @@ cargo xtask cluster down",
 /// `cargo xtask cluster down`.
 pub(crate) fn down() -> anyhow::Result<()> {
     // Whatever has brought it up can take it down.
-    let there = workspace::root().join(FOLDER).join("controlplane");
+    let there = folder().join("controlplane");
     let program = if there.is_file() { there } else { build()? };
-    succeed(&mut command(&program, "down", &workspace::root().join(FOLDER).join("dev")))
+    succeed(&mut command(&program, "down", &folder().join("dev")))
 }
 
 /// Its output goes to the terminal.

@@ -4,6 +4,7 @@
 //! of their sources in a file that is committed, which lets a fresh clone skip it too.
 
 use crate::command::{self, Output};
+use crate::ignored::Group;
 use crate::run::{Run, Skipped};
 use crate::suite::on_control_plane;
 use crate::workspace;
@@ -26,12 +27,10 @@ pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
         let why = "the test clusters are unchanged since it last passed; --all runs it";
         bail!(Skipped(why.to_owned()));
     }
-    for part in ["live", "workloads", "kubectl"] {
-        on_control_plane(run, &format!("differential-{part}"), Output::Captured, |_| {
-            let source = format!("tests/differential/tests/{part}.rs");
-            let mut test = run.binaries()?.test(&source)?.command();
-            test.arg("--nocapture");
-            Ok(test)
+    run.control_plane()?;
+    for tests in &run.select(Group::Differential)? {
+        on_control_plane(run, "differential", tests.binary.command(), |command, _| {
+            run.test_ignored(tests, command.arg("--nocapture"), Output::Captured).map(drop)
         })?;
     }
     let overridden = std::env::vars_os()

@@ -1,7 +1,7 @@
 //! The Go module `tests/controlplane`: its toolchain, its modules, and its own tests.
 
 use crate::command::{self, Outcome, Output};
-use crate::run::{self, Run, Skipped};
+use crate::run::{self, Run};
 use crate::tally::{self, Tally};
 use crate::{guard, workspace};
 use anyhow::{Context, bail, ensure};
@@ -16,7 +16,7 @@ const FOLDER: &str = "tests/controlplane";
 const LIGHT: [&str; 4] =
     ["./internal/audit", "./internal/kubelet", "./internal/pki", "./internal/plane"];
 
-/// Errors from the network, the proxy or a toolchain download. They skip the stages instead of failing them.
+/// Errors from the network, the proxy or a toolchain download. Outside CI they only skip the stages.
 const UNREACHABLE: &[&str] = &[
     "dial tcp",
     "no such host",
@@ -56,7 +56,7 @@ pub(crate) fn is_installed() -> anyhow::Result<bool> {
     }
 }
 
-/// Downloads missing modules. Fails with [`Skipped`] if the network is the problem.
+/// Downloads missing modules. Fails with [`run::missing`] if the network is the problem.
 pub(crate) fn fetch() -> anyhow::Result<()> {
     let list = go(&["list", "-mod=readonly", "-deps", "-test", "-f", "{{/* nothing */}}", "./..."]);
     for round in 1.. {
@@ -66,7 +66,7 @@ pub(crate) fn fetch() -> anyhow::Result<()> {
         }
         let Some(why) = unreachable(&output) else { bail!(output) };
         if round == TRIES {
-            bail!(Skipped(format!("Go cannot download its modules: {why}")));
+            return Err(run::missing(format!("Go cannot download its modules: {why}")));
         }
         command::sleep(Duration::from_secs(5) * round);
     }

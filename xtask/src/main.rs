@@ -8,7 +8,9 @@ mod differential;
 mod floors;
 mod go;
 mod guard;
+mod ignored;
 mod interrupt;
+mod lint;
 mod node;
 mod package;
 mod real;
@@ -23,10 +25,13 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask TASK
-  test [--skip STAGE] [--only STAGE] [--faults] [--all]
-                       run every check (docs/contributing/testing.md lists the stages); --skip and --only take the start
-                       of a stage's name and can be repeated; --faults plays all faults; --all also runs the
-                       slow tests, the static image, the oldest Kubernetes, and `differential` even if nothing changed
+  test                 the first tier of tests, which needs only Rust
+       --extended      the second tier instead: lints, many seeds, real programs and real clusters
+       --all           both tiers, with every fault, the very slow tests, the static image, the oldest
+                       Kubernetes, and `differential` even if nothing changed
+       --faults        both tiers, with every fault
+       --only STAGE    only this stage, of either tier (docs/contributing/testing.md lists them)
+       --skip STAGE    without this stage; both take the start of a name and can be repeated
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md
   generate             write the files that are made from code (CRDs, manifests); tests compare them
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags

@@ -1,6 +1,7 @@
 //! The stage 'node': the chart with real containers, on the node of `tests/node` or in a given cluster.
 
 use crate::command::{self, Output};
+use crate::ignored::Group;
 use crate::run::{self, Run};
 use crate::{guard, workspace};
 use anyhow::{Context, ensure};
@@ -18,25 +19,25 @@ pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
         ),
         None => require(&node)?,
     }
-    run::with_directory("node", |directory| {
-        let mut test = run.binaries()?.test("crates/cli/tests/packaging/main.rs")?.command();
-        test.args(["node::", "--nocapture"]);
-        if run.all {
-            let image = directory.join("image");
-            let mut build = Command::new(guard::this_program()?);
-            command::run(build.args(["image", "--out"]).arg(&image), Output::Captured)?.check()?;
-            test.env("SLUICE_NODE_IMAGE", image);
-        }
-        if let Some(path) = &given {
-            // The test runs in another directory.
-            test.env("SLUICE_NODE_KUBECONFIG", std::path::absolute(path)?);
-        } else {
-            test = command::wrap(&node, &[], test.env("SLUICE_NODE_LOGS", directory));
-        }
-        let output = run.test(&mut test, Output::Shown)?;
-        // The test also passes if it finds no cluster.
-        ensure!(output.contains("writes to etcd"), "the test did not run");
-        Ok(())
+    run.select(Group::Node)?.iter().try_for_each(|tests| {
+        run::with_directory("node", |directory| {
+            let mut test = tests.binary.command();
+            test.arg("--nocapture");
+            if run.all {
+                let image = directory.join("image");
+                let mut build = Command::new(guard::this_program()?);
+                command::run(build.args(["image", "--out"]).arg(&image), Output::Captured)?
+                    .check()?;
+                test.env("SLUICE_NODE_IMAGE", image);
+            }
+            if let Some(path) = &given {
+                // The test runs in another directory.
+                test.env("SLUICE_NODE_KUBECONFIG", std::path::absolute(path)?);
+            } else {
+                test = command::wrap(&node, &[], test.env("SLUICE_NODE_LOGS", directory));
+            }
+            run.test_ignored(tests, &mut test, Output::Shown).map(drop)
+        })
     })
 }
 

@@ -1,10 +1,12 @@
 //! State that the stages of a test run share: options, binaries, test counts and log directories.
 
-use crate::binaries::Binaries;
+use crate::binaries::{Binaries, TestBinary};
 use crate::command::{self, Output};
+use crate::ignored::{Group, Ignored};
 use crate::tally::Tally;
 use crate::{controlplane, go};
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow, bail, ensure};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -30,12 +32,30 @@ pub(crate) fn missing(reason: String) -> anyhow::Error {
     }
 }
 
+/// Skips the stage unless a program is installed or, for `$NAME`, a variable is set. In CI that is an error.
+pub(crate) fn require(program: &str) -> anyhow::Result<()> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let mut folders = std::env::split_paths(&path).chain([controlplane::folder()]);
+    match program.strip_prefix('$') {
+        Some(name) if std::env::var_os(name).is_some() => Ok(()),
+        Some(name) => Err(missing(format!("{name} is not set"))),
+        None if folders.any(|folder| folder.join(program).is_file()) => Ok(()),
+        None => Err(missing(format!("{program} is not on PATH"))),
+    }
+}
+
+/// Some ignored tests of one binary.
+pub(crate) struct Selection<'a> {
+    pub(crate) binary: &'a TestBinary,
+    tests: Vec<&'a Ignored>,
+}
+
 /// One run of `cargo xtask test`.
 #[derive(Default)]
 pub(crate) struct Run {
     /// Whether 'faults' injects every fault.
     pub(crate) all_faults: bool,
-    /// Whether the slow tests run too.
+    /// Whether the very slow tests run too.
     pub(crate) all: bool,
     /// Whether 'differential' runs even if nothing has changed.
     pub(crate) force_differential: bool,
@@ -43,6 +63,9 @@ pub(crate) struct Run {
     pub(crate) digest: String,
     tally: Mutex<Tally>,
     binaries: OnceLock<anyhow::Result<Binaries>>,
+    ignored: OnceLock<anyhow::Result<Vec<Ignored>>>,
+    /// The binaries and names of the ignored tests that have run.
+    ran: Mutex<BTreeSet<(PathBuf, String)>>,
     control_plane: OnceLock<anyhow::Result<PathBuf>>,
 }
 
@@ -63,6 +86,63 @@ impl Run {
         outcome.check()
     }
 
+    /// The ignored tests of a group that have their programs. The stage is skipped if there are none.
+    pub(crate) fn select(&self, group: Group) -> anyhow::Result<Vec<Selection<'_>>> {
+        let (mut runnable, mut skipped) = (Vec::new(), None);
+        for test in self.ignored()?.iter().filter(|test| test.group == group) {
+            match test.programs().try_for_each(require) {
+                Ok(()) => runnable.push(test),
+                Err(why) if why.is::<Skipped>() => skipped = Some(why),
+                Err(error) => return Err(error.context(format!("{} cannot run", test.name))),
+            }
+        }
+        if runnable.is_empty() {
+            return Err(skipped.unwrap_or_else(|| anyhow!("it has no tests")));
+        }
+        let select = |tests: &[&Ignored]| self.binaries()?.test(&tests[0].source);
+        let by_binary = runnable.chunk_by(|one, other| one.source == other.source);
+        by_binary
+            .map(|tests| Ok(Selection { binary: select(tests)?, tests: tests.to_vec() }))
+            .collect()
+    }
+
+    /// Like [`Self::test`], for exactly the selected tests. `command` runs their binary.
+    pub(crate) fn test_ignored(
+        &self,
+        selection: &Selection<'_>,
+        command: &mut Command,
+        output: Output,
+    ) -> anyhow::Result<String> {
+        command.args(["--ignored", "--exact"]).args(selection.tests.iter().map(|test| &test.name));
+        self.record(selection);
+        let output = self.test(command, output)?;
+        let (passed, all) = (Tally::of_rust(&output).passed, selection.tests.len());
+        ensure!(passed == all as u64, "only {passed} of {all} tests ran:\n{output}");
+        Ok(output)
+    }
+
+    /// Notes that these tests are not skipped.
+    pub(crate) fn record(&self, selection: &Selection<'_>) {
+        let keys = selection.tests.iter().map(|test| (test.source.clone(), test.name.clone()));
+        self.ran.lock().unwrap_or_else(PoisonError::into_inner).extend(keys);
+    }
+
+    /// The ignored tests that no stage has run; none if nothing was built.
+    pub(crate) fn not_run(&self) -> Vec<&Ignored> {
+        let ran = self.ran.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.ignored.get().into_iter().flatten().flatten();
+        all.filter(|test| !ran.contains(&(test.source.clone(), test.name.clone()))).collect()
+    }
+
+    /// Every ignored test, by binary.
+    pub(crate) fn ignored(&self) -> anyhow::Result<&[Ignored]> {
+        let list = || {
+            let lists = self.binaries()?.tests.iter().map(Ignored::list);
+            Ok(lists.collect::<anyhow::Result<Vec<_>>>()?.into_iter().flatten().collect())
+        };
+        Ok(shared(self.ignored.get_or_init(list))?)
+    }
+
     /// The Rust binaries, built on first use.
     pub(crate) fn binaries(&self) -> anyhow::Result<&Binaries> {
         shared(self.binaries.get_or_init(Binaries::build))
@@ -76,7 +156,7 @@ impl Run {
     /// Skips the stage unless Go and its modules are available.
     pub(crate) fn require_go(&self) -> anyhow::Result<()> {
         if !go::is_installed()? {
-            bail!(Skipped(controlplane::WITHOUT_GO.to_owned()));
+            return Err(missing(controlplane::WITHOUT_GO.to_owned()));
         }
         self.control_plane().map(drop)
     }

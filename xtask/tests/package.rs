@@ -5,12 +5,8 @@
 use std::net::TcpListener;
 use std::process::Command;
 
-/// Runs a script in an empty directory; skips it outside CI if `program` is missing.
-fn check(program: &str, script: &str) {
-    if Command::new(program).arg("version").output().is_err() {
-        assert!(std::env::var_os("CI").is_none(), "{program} is required in CI");
-        return eprintln!("skipped: {program} is not on PATH");
-    }
+/// Runs a script in an empty directory.
+fn check(script: &str) {
     let directory = tempfile::tempdir().expect("a directory");
     let address = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr());
     let output = Command::new("bash")
@@ -24,9 +20,9 @@ fn check(program: &str, script: &str) {
 }
 
 #[test]
+#[ignore = "needs crane"]
 fn the_image_is_reproducible_and_survives_a_registry() {
     check(
-        "crane",
         r#""$XTASK" image --binary /bin/echo --out one
         (umask 077; "$XTASK" image --binary /bin/echo --out two)
         diff -r one two
@@ -44,9 +40,9 @@ fn the_image_is_reproducible_and_survives_a_registry() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn release_files_match_their_checksums_and_list_no_test_dependency() {
     check(
-        "helm",
         r#""$XTASK" dist --binary /bin/echo --url https://example.org/v1/ --out .
         test "$(sha256sum --check SHA256SUMS | wc -l)" = 4
         archive=$(ls *.tar.gz)

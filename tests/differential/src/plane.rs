@@ -28,28 +28,22 @@ pub struct Plane {
 }
 
 impl Plane {
-    /// The one that the settings name, if they name one; says so where there is none.
-    pub fn named() -> Option<Self> {
+    /// The one that the environment names.
+    pub fn named() -> Self {
         Self::with(&[])
     }
 
     /// The same with what puts the cluster's certificate into each namespace, as in a whole cluster.
-    pub fn whole() -> Option<Self> {
+    pub fn whole() -> Self {
         Self::with(&[PUBLISHER])
     }
 
-    fn with(arguments: &[&str]) -> Option<Self> {
+    fn with(arguments: &[&str]) -> Self {
         if let Some(path) = setting(KUBECONFIG) {
-            return Some(Self { kubeconfig: path.into(), own: None });
+            return Self { kubeconfig: path.into(), own: None };
         }
-        let Some(binary) = setting(BINARY) else {
-            println!("{BINARY} names no control plane: the embedded cluster is compared with none");
-            return None;
-        };
-        Some(
-            Self::up(Path::new(&binary), arguments)
-                .expect("the control plane that is named comes up"),
-        )
+        let binary = setting(BINARY).unwrap_or_else(|| panic!("set {BINARY} or {KUBECONFIG}"));
+        Self::up(Path::new(&binary), arguments).expect("the control plane comes up")
     }
 
     /// Brings one up with further arguments for its components, or says why it can't.

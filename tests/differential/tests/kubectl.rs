@@ -1,8 +1,8 @@
 //! Sessions of a stock `kubectl`, on the embedded cluster, and on a real one where
 //! `SLUICE_CONTROLPLANE` names its binary.
 //!
-//! `kubectl` is what `SLUICE_KUBECTL` names, or the one that `tests/controlplane/build.sh` made;
-//! without either nothing is played. `SLUICE_KUBECTL_ONLY` picks sessions by a part of their name;
+//! `kubectl` is what `SLUICE_KUBECTL` names, or the one that `tests/controlplane/build.sh` made.
+//! `SLUICE_KUBECTL_ONLY` picks sessions by a part of their name;
 //! `SLUICE_KUBECTL_WRITE=1` writes down what the real cluster says now.
 
 use std::path::{Path, PathBuf};
@@ -22,14 +22,10 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("kubectl")
 }
 
-fn kubectl() -> Option<PathBuf> {
+fn kubectl() -> PathBuf {
     let named = setting("SLUICE_KUBECTL").map(PathBuf::from);
     let built = || folder().join("../../../target/controlplane/kubectl").canonicalize().ok();
-    let found = named.or_else(built).filter(|path| path.exists());
-    if found.is_none() {
-        println!("no kubectl: no session is played");
-    }
-    found
+    named.or_else(built).expect("a kubectl from tests/controlplane/build.sh, or SLUICE_KUBECTL")
 }
 
 /// Name, file and steps of the chosen sessions.
@@ -93,11 +89,9 @@ fn runtime() -> tokio::runtime::Runtime {
 }
 
 #[test]
+#[ignore = "needs kubectl"]
 fn the_embedded_cluster_says_what_the_real_one_says() {
-    let Some(kubectl) = kubectl() else { return };
-    if setting("SLUICE_KUBECTL_WRITE").is_some() {
-        return;
-    }
+    let kubectl = kubectl();
     let files = folder().join("files");
     let failed: Vec<String> = runtime().block_on(async {
         let runs = sessions().into_iter().map(|(name, _, steps)| {
@@ -127,9 +121,10 @@ fn the_embedded_cluster_says_what_the_real_one_says() {
 }
 
 #[test]
+#[ignore = "needs kubectl and a control plane"]
 fn the_real_cluster_says_what_is_written() {
-    let Some(kubectl) = kubectl() else { return };
-    let Some(plane) = Plane::whole() else { return };
+    let kubectl = kubectl();
+    let plane = Plane::whole();
     let kubeconfig = plane.kubeconfig();
     let address = Address { server: String::new(), kubeconfig };
     let files = folder().join("files");

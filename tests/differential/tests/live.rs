@@ -22,8 +22,9 @@ use kube::Client;
 const AGAIN_AT_ONCE: usize = 4;
 
 #[test]
+#[ignore = "needs a control plane"]
 fn both_clusters_answer_alike() {
-    let Some(plane) = Plane::named() else { return };
+    let plane = Plane::named();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let failed = runtime.expect("a runtime").block_on(async {
         let client = plane.client().await;

@@ -1,7 +1,7 @@
 //! The sequences written by hand, on the embedded cluster alone: each step has to be answered as the
 //! real one answered it when `fixtures/sequences.txt` was written.
 //!
-//! `SLUICE_DIFFERENTIAL_WRITE=1` writes it anew, with what the control plane says that
+//! The ignored test `record` writes it anew, with what the control plane says that
 //! `SLUICE_CONTROLPLANE` or `SLUICE_DIFFERENTIAL_KUBECONFIG` names; `SLUICE_DIFFERENTIAL_ONLY` picks
 //! sequences by a part of their name, and leaves the others as they are.
 
@@ -30,10 +30,8 @@ async fn embedded(namespace: &str, steps: &[Step]) -> Vec<Vec<Answer>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_step_is_answered_as_the_real_cluster_answered_it() {
-    if setting("SLUICE_DIFFERENTIAL_WRITE").is_some() {
-        return;
-    }
     let recorded = played::parse(RECORDED);
     let all = sequences::all();
     let names: Vec<&str> = all.iter().map(|(name, _)| *name).collect();
@@ -59,15 +57,13 @@ fn every_step_is_answered_as_the_real_cluster_answered_it() {
 }
 
 #[test]
-fn the_recording_is_written_anew_where_that_is_asked_for() {
-    if setting("SLUICE_DIFFERENTIAL_WRITE").is_none() {
-        return;
-    }
+#[ignore = "writes fixtures"]
+fn record() {
     let only = setting("SLUICE_DIFFERENTIAL_ONLY").unwrap_or_default();
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/sequences.txt");
     let recorded = std::fs::read_to_string(path).expect("the recording can be read");
     let before = played::parse(&recorded);
-    let plane = Plane::named().expect("a control plane to record");
+    let plane = Plane::named();
     let runtime = runtime();
     let client = runtime.block_on(plane.client());
     let (mut text, mut differing) = (String::new(), 0);

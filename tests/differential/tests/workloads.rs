@@ -14,8 +14,9 @@ use futures::StreamExt;
 use kube::Client;
 
 #[test]
+#[ignore = "needs a control plane"]
 fn both_clusters_roll_alike() {
-    let Some(plane) = Plane::named() else { return };
+    let plane = Plane::named();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let failed = runtime.expect("a runtime").block_on(async {
         let client = plane.client().await;

@@ -38,24 +38,34 @@ use tokio::time::Instant;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    if std::env::args().any(|argument| argument == "--list") {
+        all().iter().for_each(|it| println!("{}::{}: test", it.theme, it.name));
+        return ExitCode::SUCCESS;
+    }
     let counts = match setting("KUBECONFIG") {
-        None => {
-            println!("SLUICE_SCENARIOS_KUBECONFIG is not set: no real cluster is tried");
-            Counts::default()
-        }
+        None => skip_all(),
         Some(kubeconfig) => {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.expect("a runtime").block_on(run(Path::new(&kubeconfig)))
         }
     };
     // As libtest words it, for whoever counts tests.
-    let Counts { passed, failed, left_out, seconds } = counts;
+    let Counts { passed, failed, ignored, left_out, seconds } = counts;
     let verdict = if failed == 0 { "ok" } else { "FAILED" };
     println!(
-        "\ntest result: {verdict}. {passed} passed; {failed} failed; 0 ignored; 0 measured; \
+        "\ntest result: {verdict}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; \
          {left_out} filtered out; finished in {seconds:.2}s\n"
     );
     if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Reports every scenario as libtest reports an ignored test.
+fn skip_all() -> Counts {
+    let all = all();
+    for Scenario { theme, name, .. } in &all {
+        println!("test {theme}::{name} ... ignored, needs a control plane");
+    }
+    Counts { ignored: all.len(), ..Counts::default() }
 }
 
 /// The fakes that all scenarios share.
@@ -74,6 +84,7 @@ const SECOND_TRIES: usize = 3;
 struct Counts {
     passed: usize,
     failed: usize,
+    ignored: usize,
     left_out: usize,
     seconds: f64,
 }

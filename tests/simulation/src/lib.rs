@@ -17,3 +17,7 @@ pub mod batches;
 
 pub use harness::{Harness, Operator, in_virtual_time, send, wait_for};
 pub use testbed::{FaultMode, Report};
+
+/// Here rather than in the test binaries, which are not optimised.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

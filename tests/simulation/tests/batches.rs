@@ -9,9 +9,6 @@ use simulation::batches::script::{Script, Start, Step};
 use simulation::batches::{neighbours, run_script, run_seed};
 use simulation::{FaultMode, Report, in_virtual_time};
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Faults come at this rate of each kind.
 const RATE: f64 = 0.02;
 
@@ -27,26 +24,33 @@ fn check(seeds: std::ops::Range<u64>, kinds: &'static [Kind]) {
     }
 }
 
-/// A shard of the seeds; shards run beside each other, and are small, so that no core waits long for the last.
+/// One test for each range of seeds. They run in parallel, and are small so that no core waits long for the last.
 macro_rules! shards {
-    ($($name:ident: $seeds:expr, $kinds:expr;)*) => {
-        $(#[test] fn $name() { check($seeds, $kinds); })*
+    ($($(#[$slow:meta])? $name:ident: $check:expr;)*) => {
+        $(#[test] $(#[$slow])? fn $name() { $check; })*
     };
 }
 
 shards! {
-    seeds_0_to_39_keep_every_promise: 0..40, &NATIVE;
-    seeds_40_to_79_keep_every_promise: 40..80, &NATIVE;
-    seeds_80_to_119_keep_every_promise: 80..120, &NATIVE;
-    seeds_120_to_159_keep_every_promise: 120..160, &NATIVE;
-    seeds_160_to_199_keep_every_promise: 160..200, &NATIVE;
-    seeds_200_to_239_keep_every_promise: 200..240, &NATIVE;
-    seeds_240_to_279_keep_every_promise: 240..280, &NATIVE;
-    seeds_280_to_319_keep_every_promise: 280..320, &NATIVE;
-    seeds_0_to_39_keep_every_promise_on_kruise: 0..40, &KRUISE;
-    seeds_40_to_79_keep_every_promise_on_kruise: 40..80, &KRUISE;
-    seeds_80_to_119_keep_every_promise_on_kruise: 80..120, &KRUISE;
-    seeds_120_to_159_keep_every_promise_on_kruise: 120..160, &KRUISE;
+    seeds_0_to_7: check(0..8, &NATIVE);
+    #[ignore = "slow"] seeds_8_to_39: check(8..40, &NATIVE);
+    #[ignore = "slow"] seeds_40_to_79: check(40..80, &NATIVE);
+    #[ignore = "slow"] seeds_80_to_119: check(80..120, &NATIVE);
+    #[ignore = "slow"] seeds_120_to_159: check(120..160, &NATIVE);
+    #[ignore = "slow"] seeds_160_to_199: check(160..200, &NATIVE);
+    #[ignore = "slow"] seeds_200_to_239: check(200..240, &NATIVE);
+    #[ignore = "slow"] seeds_240_to_279: check(240..280, &NATIVE);
+    #[ignore = "slow"] seeds_280_to_319: check(280..320, &NATIVE);
+    seeds_0_to_3_on_kruise: check(0..4, &KRUISE);
+    #[ignore = "slow"] seeds_4_to_39_on_kruise: check(4..40, &KRUISE);
+    #[ignore = "slow"] seeds_40_to_79_on_kruise: check(40..80, &KRUISE);
+    #[ignore = "slow"] seeds_80_to_119_on_kruise: check(80..120, &KRUISE);
+    #[ignore = "slow"] seeds_120_to_159_on_kruise: check(120..160, &KRUISE);
+    seeds_0_to_3_among_neighbours: check_among_neighbours(0..4, &NATIVE);
+    #[ignore = "slow"] seeds_4_to_39_among_neighbours: check_among_neighbours(4..40, &NATIVE);
+    seeds_0_to_1_among_neighbours_on_kruise: check_among_neighbours(0..2, &KRUISE);
+    #[ignore = "slow"] seeds_2_to_19_among_neighbours_on_kruise: check_among_neighbours(2..20, &KRUISE);
+    seeds_0_to_1_under_min_ready_seconds: check_min_ready(0..2);
 }
 
 #[test]
@@ -112,36 +116,43 @@ fn check_crashes(script: &Script) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_deployment() {
     check_crashes(&short("Deployment"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_statefulset() {
     check_crashes(&short("StatefulSet"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_daemonset() {
     check_crashes(&short("DaemonSet"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_cloneset() {
     check_crashes(&short("CloneSet"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_statefulset() {
     check_crashes(&short("AdvancedStatefulSet"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_daemonset() {
     check_crashes(&short("AdvancedDaemonSet"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_at_any_write_loses_nothing_under_min_ready_seconds() {
     let mut script = short("Deployment");
     script.start.min_ready_gate = true;
@@ -149,9 +160,13 @@ fn a_crash_at_any_write_loses_nothing_under_min_ready_seconds() {
 }
 
 #[test]
-fn seeds_keep_every_promise_under_min_ready_seconds() {
-    let seeds = if std::env::var_os("SLUICE_TEST_ALL").is_some() { 64 } else { 12 };
-    for seed in 0..seeds {
+#[ignore = "slow"]
+fn later_seeds_under_min_ready_seconds() {
+    check_min_ready(2..if std::env::var_os("SLUICE_TEST_ALL").is_some() { 64 } else { 12 });
+}
+
+fn check_min_ready(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let report = in_virtual_time(run_script(
             seed,
             &Script::min_ready(seed),
@@ -166,6 +181,7 @@ fn seeds_keep_every_promise_under_min_ready_seconds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_thousand_replicas_keep_every_promise_under_min_ready_seconds() {
     let mut script = short("Deployment");
     script.start.min_ready_gate = true;
@@ -186,14 +202,4 @@ fn check_among_neighbours(seeds: std::ops::Range<u64>, kinds: &'static [Kind]) {
             if kinds[0].is_kruise() { " --kruise" } else { "" }
         );
     }
-}
-
-#[test]
-fn seeds_keep_every_promise_among_neighbours() {
-    check_among_neighbours(0..40, &NATIVE);
-}
-
-#[test]
-fn seeds_keep_every_promise_among_neighbours_on_kruise() {
-    check_among_neighbours(0..20, &KRUISE);
 }

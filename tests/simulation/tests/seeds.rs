@@ -7,9 +7,6 @@ use simulation::bedrock::script::{Script, Start, Step};
 use simulation::bedrock::{neighbours, run_script, run_seed};
 use simulation::{FaultMode, Report, in_virtual_time};
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Faults come at this rate of each kind.
 const RATE: f64 = 0.02;
 
@@ -24,25 +21,27 @@ fn check(seeds: std::ops::Range<u64>) {
     }
 }
 
-/// A shard of the seeds; shards run beside each other.
+/// One test for each range of seeds. They run in parallel, and are small so that no core waits long for the last.
 macro_rules! shards {
-    ($($name:ident: $seeds:expr;)*) => {
-        $(#[test] fn $name() { check($seeds); })*
+    ($($(#[$slow:meta])? $name:ident: $check:expr;)*) => {
+        $(#[test] $(#[$slow])? fn $name() { $check; })*
     };
 }
 
 shards! {
-    seeds_0_to_49_keep_every_promise: 0..50;
-    seeds_50_to_99_keep_every_promise: 50..100;
-    seeds_100_to_149_keep_every_promise: 100..150;
-    seeds_150_to_199_keep_every_promise: 150..200;
-    seeds_200_to_249_keep_every_promise: 200..250;
-    seeds_250_to_319_keep_every_promise: 250..320;
+    seeds_0_to_9: check(0..10);
+    #[ignore = "slow"] seeds_10_to_49: check(10..50);
+    #[ignore = "slow"] seeds_50_to_99: check(50..100);
+    #[ignore = "slow"] seeds_100_to_149: check(100..150);
+    #[ignore = "slow"] seeds_150_to_199: check(150..200);
+    #[ignore = "slow"] seeds_200_to_249: check(200..250);
+    #[ignore = "slow"] seeds_250_to_319: check(250..320);
+    seeds_0_to_3_among_neighbours: check_among_neighbours(0..4);
+    #[ignore = "slow"] seeds_4_to_39_among_neighbours: check_among_neighbours(4..40);
 }
 
-#[test]
-fn seeds_keep_every_promise_among_neighbours() {
-    for seed in 0..40 {
+fn check_among_neighbours(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let script = neighbours::script(seed);
         let report = in_virtual_time(run_script(seed, &script, FaultMode::Rate(seed, RATE)));
         assert!(
@@ -111,11 +110,13 @@ fn check_crashes(leak: &'static str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_before_or_after_any_write_loses_nothing() {
     check_crashes("Report");
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_before_or_after_any_write_loses_nothing_under_a_partition() {
     check_crashes("Prevent");
 }

@@ -11,6 +11,7 @@ mod services;
 
 use crate::command::{self, Output};
 use crate::guard;
+use crate::ignored::Group;
 use crate::run::{Run, Skipped};
 use anyhow::{Context, bail};
 use processes::{Operator, Plane, Scope, tail};
@@ -43,15 +44,14 @@ pub(crate) fn oldest(run: &Run) -> anyhow::Result<()> {
 
 /// `assets` is a directory with the components of another Kubernetes release.
 fn on_release(run: &Run, name: &str, assets: Option<OsString>) -> anyhow::Result<()> {
-    crate::suite::on_control_plane(run, name, Output::Shown, |directory| {
-        let binaries = run.binaries()?;
-        let mut task = Command::new(guard::this_program()?);
-        task.envs(assets.map(|directory| ("KUBEBUILDER_ASSETS", directory)));
-        task.arg(TASK).arg(run.control_plane()?).arg(directory).arg(&binaries.sluice);
-        task.arg(&binaries.test("tests/scenarios/tests/real.rs")?.executable);
-        Ok(task)
+    let mut task = Command::new(guard::this_program()?);
+    task.envs(assets.map(|directory| ("KUBEBUILDER_ASSETS", directory)));
+    let [scenarios] = &run.select(Group::Real)?[..] else { bail!("the scenarios are one binary") };
+    crate::suite::on_control_plane(run, name, task, |task, directory| {
+        task.arg(TASK).arg(run.control_plane()?).arg(directory).arg(&run.binaries()?.sluice);
+        run.record(scenarios);
+        run.test(task.arg(&scenarios.binary.executable), Output::Shown).map(drop)
     })
-    .map(drop)
 }
 
 /// The task's arguments.

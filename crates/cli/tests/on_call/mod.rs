@@ -34,8 +34,8 @@ fn object(version: &str, kind: &str, spec: &Value) -> Value {
 }
 
 /// Two Pods of v1, under a Rollout whose first step needs an approval.
-async fn by_steps(kind: &str, path: &str) -> Option<Shell> {
-    let shell = Shell::start().await?;
+async fn by_steps(kind: &str, path: &str) -> Shell {
+    let shell = Shell::start().await;
     shell.create(path.trim_end_matches("/web"), &workload(kind)).await;
     let spec = json!({
         "workloadRef": {"apiVersion": "apps/v1", "kind": kind, "name": "web"},
@@ -48,19 +48,19 @@ async fn by_steps(kind: &str, path: &str) -> Option<Shell> {
         )
         .await;
     shell.shows(&["✔ Healthy", "stable"]).await;
-    Some(shell)
+    shell
 }
 
 /// A Deployment whose `change` is being released.
-async fn releasing(change: &Value) -> Option<Shell> {
-    let shell = by_steps("Deployment", DEPLOYMENT).await?;
+async fn releasing(change: &Value) -> Shell {
+    let shell = by_steps("Deployment", DEPLOYMENT).await;
     shell.patch(DEPLOYMENT, change).await;
-    Some(shell)
+    shell
 }
 
 /// Two Pods of v1 under a StatefulsetRollout.
-async fn by_percent() -> Option<Shell> {
-    let shell = Shell::start().await?;
+async fn by_percent() -> Shell {
+    let shell = Shell::start().await;
     let spec = json!({"statefulset": workload("StatefulSet")});
     shell
         .create(
@@ -69,7 +69,7 @@ async fn by_percent() -> Option<Shell> {
         )
         .await;
     shell.shows(&["✔ RolloutDone"]).await;
-    Some(shell)
+    shell
 }
 
 async fn add_budget(shell: &Shell, max_unavailable: u32) {
@@ -84,8 +84,9 @@ async fn add_budget(shell: &Shell, max_unavailable: u32) {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn the_image_cannot_be_pulled() {
-    let Some(shell) = by_percent().await else { return };
+    let shell = by_percent().await;
     shell.patch(BY_PERCENT, &json!({"spec": {"statefulset": image("broken")}})).await;
     let text = shell.shows(&["Pod web-1 is not ready", "ImagePull", "app:broken"]).await;
     shell.paste(&text, 0);
@@ -94,8 +95,9 @@ async fn the_image_cannot_be_pulled() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn the_budget_allows_no_disruption() {
-    let Some(shell) = by_percent().await else { return };
+    let shell = by_percent().await;
     add_budget(&shell, 0).await;
     shell.patch(BY_PERCENT, &json!({"spec": {"percent": 50, "statefulset": image("v2")}})).await;
     shell.paste(&shell.shows(&["never allows a disruption"]).await, 0);
@@ -104,12 +106,13 @@ async fn the_budget_allows_no_disruption() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_pod_never_becomes_ready_and_the_deadline_passes() {
     let mut change = image("v2");
     change["spec"]["template"]["metadata"] =
         json!({"annotations": {"simcluster.sluice.dev/ready-after": "1h"}});
     change["spec"]["progressDeadlineSeconds"] = json!(1);
-    let Some(shell) = releasing(&change).await else { return };
+    let shell = releasing(&change).await;
     let pod = eventually(async || {
         let pods = shell.api.list(PODS, "pods").await.unwrap();
         pods.into_iter()
@@ -154,11 +157,12 @@ async fn between_two_kills(shell: &Shell, name: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_pod_is_ready_between_two_restarts_after_its_percentage_was_reached() {
     for (percent, phase, activity) in
         [(50, "✖ RolloutDone", "stuck"), (100, "! RolloutDone", "unready")]
     {
-        let Some(shell) = by_percent().await else { return };
+        let shell = by_percent().await;
         let change = json!({"spec": {"percent": percent, "statefulset": image("v2")}});
         shell.patch(BY_PERCENT, &change).await;
         assert!(shell.run("sluice status web --timeout 2m").0);
@@ -178,15 +182,17 @@ async fn a_pod_is_ready_between_two_restarts_after_its_percentage_was_reached() 
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_pod_is_ready_between_two_restarts_after_its_release() {
-    let Some(shell) = by_steps("StatefulSet", STATEFULSET).await else { return };
+    let shell = by_steps("StatefulSet", STATEFULSET).await;
     between_two_kills(&shell, "web-1").await;
     shell.shows(&["! Healthy", "! Restarted", "before container main ended: Liveness"]).await;
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn an_approval_is_missing() {
-    let Some(shell) = releasing(&image("v2")).await else { return };
+    let shell = releasing(&image("v2")).await;
     shell.paste(&shell.shows(&["an approval of step 1"]).await, 0);
     shell.ends_at("v2").await;
     assert!(shell.run("sluice undo web").0);
@@ -194,8 +200,9 @@ async fn an_approval_is_missing() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn the_operator_is_down() {
-    let Some(mut shell) = releasing(&image("v2")).await else { return };
+    let mut shell = releasing(&image("v2")).await;
     shell.shows(&["an approval of step 1"]).await;
     shell.kill_operator();
     let expired = json!({"spec": {"renewTime": "2020-01-01T00:00:00.000000Z"}});
@@ -208,8 +215,9 @@ async fn the_operator_is_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn the_webhook_is_down() {
-    let Some(mut shell) = releasing(&image("broken")).await else { return };
+    let mut shell = releasing(&image("broken")).await;
     shell.shows(&["ImagePull"]).await;
     // Its Lease stays valid, so only a write can tell.
     shell.kill_operator();
@@ -220,17 +228,19 @@ async fn the_webhook_is_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn no_node_fits() {
     let mut change = image("v2");
     change["spec"]["template"]["spec"]["nodeSelector"] = json!({"disk": "tape"});
-    let Some(shell) = releasing(&change).await else { return };
+    let shell = releasing(&change).await;
     shell.paste(&shell.shows(&["Unschedulable: 0/3 nodes are available"]).await, 0);
     shell.ends_at("v1").await;
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn an_autoscaler_scales_in() {
-    let Some(shell) = releasing(&image("v2")).await else { return };
+    let shell = releasing(&image("v2")).await;
     shell.shows(&["an approval of step 1"]).await;
     let scale = format!("{DEPLOYMENT}/scale");
     shell.patch(&scale, &json!({"spec": {"replicas": 1}})).await;
@@ -242,8 +252,9 @@ async fn an_autoscaler_scales_in() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_colleague_edits_a_deployment() {
-    let Some(shell) = releasing(&image("v2")).await else { return };
+    let shell = releasing(&image("v2")).await;
     shell.shows(&["an approval of step 1"]).await;
     assert!(shell.run("kubectl set image deployment/web main=app:hotfix").0);
     let text =
@@ -253,8 +264,9 @@ async fn a_colleague_edits_a_deployment() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_colleague_edits_a_managed_statefulset() {
-    let Some(shell) = by_percent().await else { return };
+    let shell = by_percent().await;
     shell.patch(STATEFULSET, &image("hotfix")).await;
     shell.paste(
         &shell.shows(&["is reverting the change of spec.template", "✔ RolloutDone"]).await,
@@ -264,8 +276,9 @@ async fn a_colleague_edits_a_managed_statefulset() {
 }
 
 #[tokio::test]
+#[ignore = "needs kubectl"]
 async fn a_fix_waits_behind_pods_that_are_down() {
-    let Some(shell) = by_steps("StatefulSet", STATEFULSET).await else { return };
+    let shell = by_steps("StatefulSet", STATEFULSET).await;
     add_budget(&shell, 1).await;
     for pod in ["web-0", "web-1"] {
         let down = json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}});

@@ -55,13 +55,8 @@ pub(super) async fn eventually<T, E: std::fmt::Display>(
 }
 
 impl Shell {
-    /// `None` if there is no kubectl.
-    pub(super) async fn start() -> Option<Self> {
-        let Some(kubectl) = kubectl() else {
-            assert!(std::env::var_os("CI").is_none(), "no kubectl: set SLUICE_KUBECTL");
-            println!("skipped: no kubectl");
-            return None;
-        };
+    pub(super) async fn start() -> Self {
+        let kubectl = kubectl().expect("kubectl, on PATH or in SLUICE_KUBECTL");
         let home = tempfile::tempdir().expect("a folder");
         for (name, program) in
             [("kubectl", kubectl), ("sluice", env!("CARGO_BIN_EXE_sluice").into())]
@@ -101,7 +96,7 @@ impl Shell {
             Some(Process(operator.stdout(Stdio::null()).spawn().expect("an operator")));
         let webhook = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/sluice";
         eventually(async || shell.api.get(webhook, "webhook").await).await;
-        Some(shell)
+        shell
     }
 
     pub(super) fn kill_operator(&mut self) {

@@ -35,8 +35,9 @@ fn parse(args: &Value) -> operator::Flags {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn the_chart_installs_what_sluice_install_does() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     shell.run("helm lint --strict deploy/chart/sluice");
     let chart = render(&shell, "--set crds.keep=false,priorityClassName=");
     let install = Install { namespace: "ops".into(), only: None, image: IMAGE.into(), crds: true };
@@ -60,8 +61,9 @@ fn the_chart_installs_what_sluice_install_does() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn gates_survive_the_comma_in_set() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     let both = "AdvancedDeployment=true,MinReadySecondsStrategy=true";
     for (set, gates) in [
         (both, both),
@@ -75,8 +77,9 @@ fn gates_survive_the_comma_in_set() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn replacing_any_argument_with_gates_changes_only_the_gates() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     let args = container(&render(&shell, ""))["args"].clone();
     let rest = |mut flags: operator::Flags| {
         flags.feature_gates.clear();
@@ -91,8 +94,9 @@ fn replacing_any_argument_with_gates_changes_only_the_gates() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn every_option_renders_and_sets_variables_that_the_operator_reads() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     let flags = "--set slack.existingSecret=a,callback.existingSecret=b,networkPolicy.enabled=true \
         --set consul.address=consul:8500,consul.existingSecret=c,consul.caSecret=d \
         --set serviceMonitor.enabled=true,serviceMonitor.additionalLabels.release=prometheus \
@@ -113,8 +117,9 @@ fn every_option_renders_and_sets_variables_that_the_operator_reads() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn consuls_ca_is_mounted_from_the_chosen_key() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     for (flags, key) in [("", "ca.crt"), ("--set consul.caSecretKey=tls.crt", "tls.crt")] {
         let chart = render(&shell, &format!("--set consul.caSecret=consul-ca-cert {flags}"));
         let pod = &find(&chart, "Deployment", "sluice")["spec"]["template"]["spec"];
@@ -124,8 +129,9 @@ fn consuls_ca_is_mounted_from_the_chosen_key() {
 }
 
 #[test]
+#[ignore = "needs helm"]
 fn bad_values_are_refused_by_name() {
-    let Some(shell) = Shell::with("helm") else { return };
+    let shell = Shell::new();
     for (flags, message) in [
         ("--set replicas=3", "replicas"),
         ("--set rollout.webhook.port=9876", "webhook"),

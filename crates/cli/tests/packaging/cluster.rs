@@ -18,13 +18,9 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    /// `None` without `$SLUICE_CONTROLPLANE`.
-    pub(crate) fn start() -> Option<Self> {
-        let Some(program) = std::env::var_os("SLUICE_CONTROLPLANE") else {
-            eprintln!("skipped: SLUICE_CONTROLPLANE is not set");
-            return None;
-        };
-        let mut shell = Shell::with("helm")?;
+    pub(crate) fn start() -> Self {
+        let program = std::env::var_os("SLUICE_CONTROLPLANE").expect("SLUICE_CONTROLPLANE is set");
+        let mut shell = Shell::new();
         shell.link("controlplane", program.as_ref());
         shell.link("kubectl", program.as_ref());
         for name in ["WEBHOOK", "HEALTH", "METRICS", "API"] {
@@ -42,7 +38,7 @@ impl Cluster {
         let mut cluster = Self { shell, control_plane, kubelet: None, _silent: silent };
         cluster.shell.eventually(r#"grep -E '"ready": ?true' $WORK/run/state.json"#);
         cluster.kubelet = Some(Kubelet::start(cluster.shell.clone()));
-        Some(cluster)
+        cluster
     }
 }
 

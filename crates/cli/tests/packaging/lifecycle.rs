@@ -72,8 +72,9 @@ fn follow_uninstall_plan(shell: &Shell) {
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn a_release_survives_upgrade_uninstall_and_migration_in_both_directions() {
-    let Some(mut cluster) = Cluster::start() else { return };
+    let mut cluster = Cluster::start();
     cluster.shell.env.insert("KRUISE_CHART", format!("{FIXTURES}/kruise-rollout"));
     let shell = &cluster.shell;
     shell.follow("install/helm", "With Helm");
@@ -116,8 +117,9 @@ sleep 2; done";
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
-    let Some(cluster) = Cluster::start() else { return };
+    let cluster = Cluster::start();
     let shell = &cluster.shell;
     shell.run(&format!("kubectl apply -f {FIXTURES}/install-c3b40d5.json"));
     // The release is started under today's roles, which this binary needs.
@@ -151,8 +153,9 @@ fn helm_adopts_the_manifests_of_c3b40d5_in_mid_release() {
 const USES_MIN_READY: &str = "kubectl get deployment web -o yaml | grep original-min-ready-seconds";
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn the_published_patch_turns_the_gate_on() {
-    let Some(cluster) = Cluster::start() else { return };
+    let cluster = Cluster::start();
     let shell = &cluster.shell;
     shell.follow_twice("install/migration", "Under the names of OpenKruise Rollouts");
     begin_release(shell);
@@ -160,8 +163,9 @@ fn the_published_patch_turns_the_gate_on() {
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn gates_integrations_and_the_release_api_work_under_the_charts_roles() {
-    let Some(mut cluster) = Cluster::start() else { return };
+    let mut cluster = Cluster::start();
     let env = &mut cluster.shell.env;
     env.insert("CONSUL_ADDRESS", env["SILENT"].clone());
     env.insert("SLACK_TOKEN", "xoxb-test".to_owned());
@@ -222,8 +226,9 @@ services:
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn the_crds_can_be_applied_again_under_an_operator_outside_the_cluster() {
-    let Some(cluster) = Cluster::start() else { return };
+    let cluster = Cluster::start();
     let shell = &cluster.shell;
     shell.run("sluice crds | kubectl apply -f -");
     let operator = "exec sluice operator --metrics-bind-address 0 --health-probe-bind-address 0 \
@@ -250,12 +255,9 @@ fn the_crds_can_be_applied_again_under_an_operator_outside_the_cluster() {
 }
 
 #[test]
+#[ignore = "very slow"]
 fn the_program_and_the_image_are_built_as_documented() {
-    // Two release builds.
-    if ["SLUICE_TEST_ALL", "SLUICE_CONTROLPLANE"].iter().any(|it| std::env::var_os(it).is_none()) {
-        return;
-    }
-    let Some(mut shell) = Shell::with("crane") else { return };
+    let mut shell = Shell::new();
     shell.link("kubectl", std::env::var("SLUICE_CONTROLPLANE").unwrap().as_ref());
     shell.env.insert("REPOSITORY", format!("file://{ROOT}"));
     shell.env.insert("CARGO_INSTALL_ROOT", shell.env["WORK"].clone());

@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 const DIRECTORY: &str = "deploy/chart/sluice/monitoring";
 
 #[test]
+#[ignore = "needs promtool"]
 fn every_alert_has_a_passing_test() {
-    let Some(shell) = Shell::with("promtool") else { return };
+    let shell = Shell::new();
     shell.run(&format!(
         r#"cd {DIRECTORY}
         promtool test rules alerts.test.yaml
@@ -16,8 +17,9 @@ fn every_alert_has_a_passing_test() {
 }
 
 #[test]
+#[ignore = "needs promtool"]
 fn every_panel_shows_data_and_only_registered_metrics_are_used() {
-    let Some(shell) = Shell::with("promtool") else { return };
+    let shell = Shell::new();
     // A test in `controller` compares this table with the registry.
     let table = shell.run("grep -oP '^[|] `\\Ksluice_\\w+' docs/operate/monitoring.md");
     let series: Vec<&str> = table.lines().collect();

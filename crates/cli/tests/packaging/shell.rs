@@ -18,13 +18,7 @@ pub(crate) struct Shell {
 }
 
 impl Shell {
-    /// `None` if `program` is missing, which is an error in CI.
-    pub(crate) fn with(program: &str) -> Option<Self> {
-        if Command::new(program).arg("--help").output().is_err() {
-            assert!(std::env::var_os("CI").is_none(), "{program} is required in CI");
-            eprintln!("skipped: {program} is not on PATH");
-            return None;
-        }
+    pub(crate) fn new() -> Self {
         // Short, because it will hold a socket.
         let directory = Arc::new(tempfile::tempdir_in("/tmp").unwrap());
         let work = directory.path().display();
@@ -37,7 +31,7 @@ impl Shell {
         ]);
         let shell = Self { directory, env };
         shell.link("sluice", Path::new(env!("CARGO_BIN_EXE_sluice")));
-        Some(shell)
+        shell
     }
 
     /// A path in `$WORK`.

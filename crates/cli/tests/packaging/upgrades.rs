@@ -146,8 +146,9 @@ fn with_client_side_helm(app: &App<'_>) {
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn helm_and_kubectl_upgrade_and_roll_back_without_force() {
-    let Some(cluster) = Cluster::start() else { return };
+    let cluster = Cluster::start();
     let shell = &cluster.shell;
     shell.follow("install/helm", "With Helm");
     operator_leads(shell);

@@ -142,8 +142,9 @@ fn start_kruise(shell: &Shell) -> oneshot::Sender<()> {
 }
 
 #[test]
+#[ignore = "needs helm and a control plane"]
 fn helm_waits_as_the_gitops_page_says() {
-    let Some(cluster) = Cluster::start() else { return };
+    let cluster = Cluster::start();
     let shell = &cluster.shell;
     let _kruise = start_kruise(shell);
     shell.follow("install/helm", "With Helm");

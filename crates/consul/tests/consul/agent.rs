@@ -22,12 +22,11 @@ pub(crate) struct Agent {
 }
 
 impl Agent {
-    /// `None` if `consul` is not installed.
-    pub(crate) async fn start(acls: bool) -> Option<Self> {
+    pub(crate) async fn start(acls: bool) -> Self {
         let mut log = String::new();
         // Consul cannot pick its own ports, and another process may take ours first.
         for _ in 0..3 {
-            let mut agent = Self::spawn(acls)?;
+            let mut agent = Self::spawn(acls);
             for _ in 0..600 {
                 if agent.process.try_wait().expect("a child process").is_some() {
                     break;
@@ -37,7 +36,7 @@ impl Agent {
                 if own.is_ok_and(|it| it[0].is_object())
                     && (!acls || agent.send("PUT", "acl/token", &json!({})).await.is_ok())
                 {
-                    return Some(agent);
+                    return agent;
                 }
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -46,7 +45,7 @@ impl Agent {
         panic!("Consul did not start:\n{log}");
     }
 
-    fn spawn(acls: bool) -> Option<Self> {
+    fn spawn(acls: bool) -> Self {
         let directory = tempfile::tempdir().expect("a directory");
         let path = |name: &str| directory.path().join(name);
         let tls = rcgen::generate_simple_self_signed([SERVER_NAME.to_owned()]).expect("a key");
@@ -75,14 +74,10 @@ impl Agent {
             .stderr(log)
             .kill_on_drop(true)
             .spawn()
-            .inspect_err(|error| {
-                assert!(std::env::var_os("CI").is_none(), "cannot run consul: {error}");
-                eprintln!("skipped: cannot run consul: {error}");
-            })
-            .ok()?;
+            .expect("consul is on PATH");
         let connection = Connection { socket: Some(path("socket")), ..Connection::default() };
         let admin = Client::with(&connection).expect("a client");
-        Some(Self { process, https_port, directory, admin })
+        Self { process, https_port, directory, admin }
     }
 
     pub(crate) fn path(&self, name: &str) -> String {

@@ -30,8 +30,9 @@ async fn expect(watch: &mut HealthWatch, expect: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs consul"]
 async fn a_watch_follows_a_pod_to_another_node() {
-    let Some(mut agent) = Agent::start(false).await else { return };
+    let mut agent = Agent::start(false).await;
     let consul = agent.client(&[]);
     expect(&mut watch(&consul, "dc1", "web"), "missing").await;
     expect(&mut watch(&consul, "DC1", "web"), "datacenter \"DC1\" (it knows dc1)").await;
@@ -55,8 +56,9 @@ async fn a_watch_follows_a_pod_to_another_node() {
 
 /// The instances have the shape that consul-k8s's catalog sync gives them.
 #[tokio::test]
+#[ignore = "needs consul"]
 async fn a_gate_that_cannot_work_is_explained() {
-    let Some(agent) = Agent::start(false).await else { return };
+    let agent = Agent::start(false).await;
     let consul = agent.client(&[]);
     let sync = async |address: &str, checks: serde_json::Value| {
         let meta = json!({"external-k8s-ref-name": "web-0", "external-k8s-ns": "shop"});
@@ -82,8 +84,9 @@ async fn a_gate_that_cannot_work_is_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs consul"]
 async fn a_missing_permission_never_looks_like_a_missing_service() {
-    let Some(agent) = Agent::start(true).await else { return };
+    let agent = Agent::start(true).await;
     register(&agent, "one", "new", "passing").await;
     expect(&mut watch(&agent.client(&[]), "dc1", "web"), "lacks service:read").await;
     std::fs::write(agent.path("token"), "revoked").unwrap();
@@ -111,8 +114,9 @@ async fn a_missing_permission_never_looks_like_a_missing_service() {
 }
 
 #[tokio::test]
+#[ignore = "needs consul"]
 async fn tls_needs_the_authority_the_server_name_and_a_client_certificate() {
-    let Some(agent) = Agent::start(false).await else { return };
+    let agent = Agent::start(false).await;
     let variables = [
         ("CONSUL_HTTP_ADDR", format!("https://127.0.0.1:{}", agent.https_port)),
         ("CONSUL_CACERT", agent.path("cert")),

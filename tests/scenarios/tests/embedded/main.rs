@@ -15,6 +15,3 @@ mod rules;
 mod suite;
 mod upgrade;
 mod webhooks;
-
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

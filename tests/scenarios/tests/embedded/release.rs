@@ -249,26 +249,31 @@ fn a_deployment_survives_a_crash_at_any_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_statefulset_survives_a_crash_at_any_write() {
     survives(SETS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_daemonset_survives_a_crash_at_any_write() {
     survives(DAEMONSETS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cloneset_survives_a_crash_at_any_write() {
     survives(CLONESETS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_advanced_statefulset_survives_a_crash_at_any_write() {
     survives(ADVANCED_SETS);
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_advanced_daemonset_survives_a_crash_at_any_write() {
     survives(ADVANCED_DAEMONSETS);
 }

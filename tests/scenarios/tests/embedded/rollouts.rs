@@ -428,16 +428,19 @@ fn check_crashes(after: bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rollout_survives_a_crash_before_any_write() {
     check_crashes(false);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rollout_survives_a_crash_after_any_write() {
     check_crashes(true);
 }
 
 #[test]
+#[ignore = "slow"]
 fn rollouts_of_other_kinds_survive_a_crash_at_any_write() {
     for kind in kinds::all().filter(|kind| *kind != DEPLOYMENTS) {
         let (writes, calm) = calm(kind);

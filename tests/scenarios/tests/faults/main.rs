@@ -1,8 +1,8 @@
 //! Faults on a real control plane. The operator runs as a process, and an independent watch checks its
 //! guarantees.
 //!
-//! `SLUICE_CONTROLPLANE` names the binary built by `tests/controlplane/build.sh`; without it the tests are
-//! skipped. `SLUICE_BIN` names the operator binary (`target/debug/sluice`). `SLUICE_FAULTS_SEED` runs one
+//! `SLUICE_CONTROLPLANE` names the binary built by `tests/controlplane/build.sh`.
+//! `SLUICE_BIN` names the operator binary (`target/debug/sluice`). `SLUICE_FAULTS_SEED` runs one
 //! seed. `SLUICE_FAULTS_ONLY` selects faults whose name contains one of its comma-separated words.
 
 mod min_ready;
@@ -18,20 +18,19 @@ use plane::Plane;
 use play::Ending;
 
 #[test]
+#[ignore = "needs a control plane"]
 fn every_promise_is_kept_whatever_part_of_the_cluster_fails() {
     check(run);
 }
 
 #[test]
+#[ignore = "needs a control plane"]
 fn the_min_ready_seconds_strategy_survives_outages() {
     check(min_ready::run);
 }
 
 fn check(run: impl AsyncFnOnce(PathBuf, PathBuf) -> Vec<String>) {
-    let Some(controlplane) = setting("SLUICE_CONTROLPLANE") else {
-        println!("SLUICE_CONTROLPLANE is not set: no faults on a real control plane");
-        return;
-    };
+    let controlplane = setting("SLUICE_CONTROLPLANE").expect("SLUICE_CONTROLPLANE is set");
     let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/debug/sluice");
     let sluice = setting("SLUICE_BIN").map_or(built, PathBuf::from);
     assert!(sluice.is_file(), "{}: build it first (`cargo build -p sluice`)", sluice.display());
@@ -70,7 +69,7 @@ async fn run(controlplane: PathBuf, sluice: PathBuf) -> Vec<String> {
         if !wrong.is_empty() {
             let again = format!(
                 "SLUICE_FAULTS_SEED={seed} SLUICE_FAULTS_ONLY={name} \
-                 cargo test -p scenarios --test faults -- --nocapture"
+                 cargo test -p scenarios --test faults -- --ignored --nocapture"
             );
             println!("        {}\n        replay: {again}", wrong.join("\n        "));
             println!("        logs: {}", plane.keep_logs().display());

@@ -10,13 +10,9 @@ use std::time::Instant;
 const FIXTURES: &str = "crates/cli/tests/packaging/fixtures/node";
 const NAMESPACE: &str = "sluice-node";
 
-/// A shell for the cluster of `$SLUICE_NODE_KUBECONFIG`, in the test's namespace. `None` without one.
-fn connect() -> Option<Shell> {
-    if std::env::var_os("SLUICE_NODE_KUBECONFIG").is_none() {
-        eprintln!("skipped: SLUICE_NODE_KUBECONFIG is not set");
-        return None;
-    }
-    let mut shell = Shell::with("helm").expect("helm is required");
+/// A shell for the cluster of `$SLUICE_NODE_KUBECONFIG`, in the test's namespace.
+fn connect() -> Shell {
+    let mut shell = Shell::new();
     let tools = std::env::var("SLUICE_NODE_TOOLS").expect("SLUICE_NODE_TOOLS, from .ci/tools");
     shell.link("kubectl", &Path::new(&tools).join("kubectl"));
     shell.env.insert("REGISTRY", "local.test".to_owned());
@@ -25,7 +21,7 @@ fn connect() -> Option<Shell> {
         kubectl config view --kubeconfig "$SLUICE_NODE_KUBECONFIG" --minify --flatten >$KUBECONFIG
         kubectl config set-context --current --namespace {NAMESPACE}"#
     ));
-    Some(shell)
+    shell
 }
 
 /// Prints the cluster's state if the test fails.
@@ -98,8 +94,9 @@ fn release_to_half(shell: &Shell, tag: u32) {
 }
 
 #[test]
+#[ignore = "needs helm and a node"]
 fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
-    let Some(shell) = &connect() else { return };
+    let shell = &connect();
     let _postmortem = Postmortem(shell);
     let started = Instant::now();
     let done = |what: &str| println!("{what} ({} s)", started.elapsed().as_secs());

@@ -50,7 +50,7 @@ impl Watched {
 }
 
 fn play(collection: &str, story: impl AsyncFnOnce(&Watched)) {
-    let Some(page) = Page::read() else { return };
+    let page = Page::read();
     in_virtual_time(async {
         let harness = Harness::start(1).await;
         let settings = controller::ControllerSettings::default();
@@ -65,6 +65,7 @@ fn template(image: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs lua5.1"]
 fn the_checks_and_actions_of_a_rollout_follow_its_release() {
     let (rollouts, deployments) = (RELEASED.path("default"), DEPLOYMENTS.path("default"));
     play(&rollouts, async |web| {
@@ -116,6 +117,7 @@ fn the_checks_and_actions_of_a_rollout_follow_its_release() {
 }
 
 #[test]
+#[ignore = "needs lua5.1"]
 fn the_checks_of_a_statefulset_rollout_follow_its_phases() {
     let rollouts = ROLLOUTS.path("default");
     play(&rollouts, async |web| {

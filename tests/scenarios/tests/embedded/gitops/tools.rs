@@ -29,18 +29,12 @@ print(json(run()))
 pub(super) struct Page(Vec<Value>);
 
 impl Page {
-    /// `None` if Lua is missing, which is an error in CI.
-    pub(super) fn read() -> Option<Self> {
-        if Command::new(LUA).arg("-v").output().is_err() {
-            assert!(std::env::var_os("CI").is_none(), "{LUA} is required in CI");
-            eprintln!("skipped: {LUA} is not on PATH");
-            return None;
-        }
+    pub(super) fn read() -> Self {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guides/gitops.md");
         let text = std::fs::read_to_string(path).unwrap();
         let blocks = text.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());
         let blocks = blocks.filter(|block| !block.contains("{{"));
-        Some(Self(blocks.map(|block| serde_saphyr::from_str(block).unwrap()).collect()))
+        Self(blocks.map(|block| serde_saphyr::from_str(block).unwrap()).collect())
     }
 
     /// The entry of `argocd-cm` for the object's kind.
