@@ -1,4 +1,4 @@
-//! The table of themes and clusters in `docs/contributing/testing.md` is made from the registry.
+//! The table of themes and clusters in `tests/scenarios/README.md` is made from the registry.
 
 use std::fmt::Write;
 
@@ -42,10 +42,10 @@ fn webhook(scenario: &Scenario) -> &'static str {
 
 #[test]
 fn the_table_of_scenarios_and_clusters_is_current() {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/contributing/testing.md");
-    let page = std::fs::read_to_string(page).expect("docs/contributing/testing.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
+    let page = std::fs::read_to_string(page).expect("tests/scenarios/README.md");
     let found = page.split_once(BEGIN).and_then(|(_, rest)| rest.split_once(END));
     let found = found.map_or("", |(table, _)| table);
     let table = table();
-    assert!(found == table, "docs/contributing/testing.md has to hold this:\n{BEGIN}{table}{END}");
+    assert!(found == table, "tests/scenarios/README.md has to hold this:\n{BEGIN}{table}{END}");
 }
