@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
+use engine::shell::quoted;
 use outbound::Secret;
 use release::ErrorCode;
 use release::access::secure_url;
 use release::client::{ClientError, ReleaseClient};
 use release::http::printable;
-use verbs::commands::quoted;
 
 use crate::exit::Failure;
 use crate::out::print_error;

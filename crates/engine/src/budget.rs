@@ -187,7 +187,7 @@ fn exhausted(kind: &'static str, budget: &Budget, account: &Account<'_>) -> Caus
 
 fn ambiguous(facts: &Facts<'_>, several: &[Budget]) -> Hold {
     let names = several.iter().map(|budget| budget.name.clone()).collect();
-    Cause::SeveralBudgets { names }.about(facts.object()).remedy(Remedy::KeepOneBudget)
+    Cause::SeveralBudgets { names }.about(facts.object()).with_remedy()
 }
 
 /// The Pods that the rollout is waiting for.

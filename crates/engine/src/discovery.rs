@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::account::PodRow;
-use crate::explain::{Cause, Explain, Hold, Remedy};
+use crate::explain::{Cause, Explain, Hold};
 use crate::inputs::Inputs;
 use crate::world::{Discovery, Listing, Pod, ServiceCheck};
 
@@ -74,13 +74,12 @@ pub(crate) fn hold(inputs: &Inputs<'_>) -> Option<Hold> {
         Discovery::Unreachable { message, since } => Some(
             about(Cause::DiscoveryUnreachable { error: message.clone() })
                 .since(*since)
-                .remedy(Remedy::RestoreDiscovery),
+                .with_remedy(),
         ),
         Discovery::Unread => Some(about(Cause::DiscoveryUnread)),
         Discovery::Read { services, .. } => {
-            let gone =
-                vanished(inputs, services).map(|it| about(it).remedy(Remedy::RestoreService));
-            gone.or_else(|| unmatched(inputs).map(|it| about(it).remedy(Remedy::RegisterPods)))
+            let gone = vanished(inputs, services).map(|it| about(it).with_remedy());
+            gone.or_else(|| unmatched(inputs).map(|it| about(it).with_remedy()))
         }
         Discovery::NotAsked | Discovery::NotConfigured => None,
     }

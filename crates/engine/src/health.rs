@@ -140,7 +140,7 @@ impl<'a> HealthCheck<'a> {
             cause
                 .about(ObjectName::new("Pod", self.namespace, &worst.name))
                 .since(worst.unready_since)
-                .remedy(Remedy::DescribePod),
+                .with_remedy(),
         )
     }
 

@@ -27,3 +27,6 @@ pub mod rollback;
 pub mod front;
 pub mod mover;
 pub mod admit;
+pub mod shell;
+
+pub use names::Named;

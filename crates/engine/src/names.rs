@@ -1,5 +1,14 @@
 //! Enums for status strings, each printed and parsed from one table.
 
+/// An enum whose variants have names in a status.
+pub trait Named: Copy + Eq {
+    /// As it stands in a status.
+    fn name(self) -> &'static str;
+
+    /// The one of this name; `None` for a name that is not known.
+    fn of(name: &str) -> Option<Self>;
+}
+
 /// An enum of words. Each is written as it is called here, unless another text is given.
 macro_rules! names {
     ($(#[$doc:meta])* $type:ident { $($(#[$name_doc:meta])* $name:ident $(= $text:literal)?,)+ }) => {
@@ -20,6 +29,11 @@ macro_rules! names {
             pub fn of(name: &str) -> Option<Self> {
                 Self::ALL.iter().copied().find(|it| it.name() == name)
             }
+        }
+
+        impl $crate::Named for $type {
+            fn name(self) -> &'static str { self.name() }
+            fn of(name: &str) -> Option<Self> { Self::of(name) }
         }
     };
     (@text $name:ident) => { stringify!($name) };

@@ -1,5 +1,6 @@
 //! Reason codes shared by the movers and the fronts.
 
+use crate::explain::Remedy;
 use crate::names::names;
 
 names!(
@@ -182,54 +183,108 @@ impl Reason {
 
     /// Whether a block usually clears by itself, and so may come and go with every Pod.
     pub fn is_transient(self) -> bool {
-        matches!(self, Self::BudgetExhausted | Self::BudgetNotReady | Self::ApiServerBusy)
+        self.effect() == Effect::BlocksBriefly
     }
 
     /// Whether a block lasts until somebody changes an object, so that waiting is pointless.
     pub fn needs_person(self) -> bool {
-        matches!(
-            self,
-            Self::BudgetNeverAllows
-                | Self::AmbiguousBudget
-                | Self::OwnedByAnother
-                | Self::CannotHold
-                | Self::HoldLost
-                | Self::LeakFound
-                | Self::StableRevisionUnknown
-                | Self::ServiceUnmatched
-                | Self::MinReadyDegradedMissingAnnotations
-                | Self::MinReadyDegradedDriftDetected
-                | Self::WorkloadPaused
-        )
+        match self.effect() {
+            Effect::BlocksUntilFixed | Effect::PausesUntilAccepted => true,
+            Effect::None | Effect::BlocksBriefly | Effect::Blocks => false,
+        }
     }
 
     /// Whether Pods are due for an update and something outside the rollout prevents it.
     pub fn blocks(self) -> bool {
-        matches!(
-            self,
-            Self::BudgetExhausted
-                | Self::BudgetNeverAllows
-                | Self::BudgetNotReady
-                | Self::AmbiguousBudget
-                | Self::UnhealthyPodsHoldBudget
-                | Self::LowerPodNotReady
-                | Self::EvictionRefused
-                | Self::ApiServerBusy
-                | Self::DiscoveryUnreachable
-                | Self::ServiceVanished
-                | Self::ServiceUnmatched
-                | Self::OwnedByAnother
-                | Self::CannotHold
-                | Self::TooFewReplicas
-                | Self::StableRevisionUnknown
-                | Self::CannotWriteStatefulSet
-                | Self::HoldLost
-                | Self::MinReadyDegradedMissingAnnotations
-                | Self::MinReadyDegradedDriftDetected
-                | Self::CannotWriteWorkload
-                | Self::WorkloadPaused
-                | Self::PodsRestarting
-                | Self::PodsNotReady
-        )
+        match self.effect() {
+            Effect::BlocksBriefly | Effect::Blocks | Effect::BlocksUntilFixed => true,
+            Effect::None | Effect::PausesUntilAccepted => false,
+        }
     }
+
+    // No wildcard here or below: a new reason must not compile until it is classified.
+    #[rustfmt::skip]
+    fn effect(self) -> Effect {
+        use Reason::*;
+        match self {
+            BudgetExhausted | BudgetNotReady | ApiServerBusy => Effect::BlocksBriefly,
+            UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
+            | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
+            | PodsRestarting | PodsNotReady => Effect::Blocks,
+            BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
+            | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
+            | MinReadyDegradedDriftDetected | WorkloadPaused => Effect::BlocksUntilFixed,
+            LeakFound => Effect::PausesUntilAccepted,
+            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
+            | WaitingForInterval | PauseRequested | Completed | ProgressDeadlineExceeded
+            | RolledBack | StatefulSetDeleted | InvalidStatefulSet | WaitingForDiscovery
+            | ServiceNotFound | AllPodsAvailable | PodsNotAvailable | NotBlocked | PodsLeaked
+            | NoLeak | NotConfigured | Initializing | InRolling | Paused | Finalising | Cancelling
+            | InTerminating | Disabled | Waiting | NotServed | InvalidPlan | WorkloadTaken
+            | UnsupportedWorkload | OtherManager | ReleaseTaken | NoWebhook | LabelRemoved
+            | WorkloadNotFound | NoStableRevision | Beginning | TakingOver | Moving | Sizing
+            | Labelling | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack
+            | UnsupportedStyle | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt
+            | MinReadyBatching | Self::None => Effect::None,
+        }
+    }
+
+    /// What a user can do about it. A status puts that in words, and the commands turn it into a command
+    /// line. A cause that knows more than its reason may name a more exact remedy.
+    #[rustfmt::skip]
+    pub fn remedy(self) -> Option<Remedy> {
+        use Reason::*;
+        Some(match self {
+            PodsRestarting => Remedy::ReadCrashLog,
+            PodsNotReady => Remedy::DescribePod,
+            LeakFound | HoldLost => Remedy::AcceptLeak,
+            ProgressDeadlineExceeded => Remedy::RollBackOrRetry,
+            StatefulSetDeleted => Remedy::Recreate,
+            InvalidStatefulSet => Remedy::CorrectStatefulSet,
+            BudgetExhausted => Remedy::FixPodOrRaiseMaxUnavailable,
+            BudgetNeverAllows => Remedy::RaiseMaxUnavailable,
+            AmbiguousBudget => Remedy::KeepOneBudget,
+            UnhealthyPodsHoldBudget => Remedy::AllowUnhealthyOrDelete,
+            LowerPodNotReady => Remedy::FixPod,
+            DiscoveryUnreachable => Remedy::RestoreDiscovery,
+            ServiceVanished => Remedy::RestoreService,
+            ServiceUnmatched => Remedy::RegisterPods,
+            OwnedByAnother => Remedy::DeleteOwner,
+            CannotHold => Remedy::StopPreventingLeaks,
+            TooFewReplicas => Remedy::ScaleUpOrRollBack,
+            StableRevisionUnknown => Remedy::NameTarget,
+            WorkloadTaken => Remedy::KeepOneRollout,
+            OtherManager => Remedy::StopOtherManager,
+            ReleaseTaken => Remedy::DeleteOrRenameRollout,
+            NoWebhook => Remedy::EnableWebhook,
+            LabelRemoved => Remedy::AddLabelToManifest,
+            WorkloadPaused => Remedy::UnpauseWorkload,
+            TemplateChanged => Remedy::ReplaceRelease,
+            UnsupportedStyle => Remedy::UsePartitionStyle,
+            AnnotationSpoilt => Remedy::ReapplyStrategy,
+            MinReadyDegradedMissingAnnotations => Remedy::RestoreAnnotations,
+            MinReadyDegradedDriftDetected => Remedy::UseRollingUpdate,
+            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
+            | WaitingForInterval | PauseRequested | Completed | RolledBack | CannotWriteStatefulSet
+            | BudgetNotReady | EvictionRefused | ApiServerBusy | WaitingForDiscovery
+            | ServiceNotFound | AllPodsAvailable | PodsNotAvailable | NotBlocked | PodsLeaked
+            | NoLeak | NotConfigured | Initializing | InRolling | Paused | Finalising | Cancelling
+            | InTerminating | Disabled | Waiting | NotServed | InvalidPlan | UnsupportedWorkload
+            | CannotWriteWorkload | WorkloadNotFound | NoStableRevision | Beginning | TakingOver
+            | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
+            | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | Self::None
+            => return Option::None,
+        })
+    }
+}
+
+/// How a reason holds up the Pods that are due for an update.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Effect {
+    None,
+    BlocksBriefly,
+    /// It may clear by itself.
+    Blocks,
+    BlocksUntilFixed,
+    PausesUntilAccepted,
 }

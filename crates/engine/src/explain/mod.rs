@@ -59,6 +59,12 @@ impl<C: Explain> Explanation<C> {
         Self { since: since.into(), ..self }
     }
 
+    /// Adds the remedy of its reason.
+    pub(crate) fn with_remedy(self) -> Self {
+        Self { remedy: self.reason().remedy(), ..self }
+    }
+
+    /// Sets a remedy that depends on more than the reason.
     pub(crate) fn remedy(self, remedy: impl Into<Option<Remedy>>) -> Self {
         Self { remedy: remedy.into(), ..self }
     }

@@ -14,7 +14,7 @@ use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
 use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
 use super::{take, verified};
-use crate::explain::{Hold, PodProblem, Remedy};
+use crate::explain::{Hold, PodProblem};
 
 /// The next write of the batch, or what it waits for.
 pub(super) fn advance(
@@ -113,9 +113,7 @@ fn paused(
     let remark = if world.release.paused {
         world.explain(ReleaseCause::Paused { updated, target })
     } else {
-        world
-            .explain(ReleaseCause::WorkloadPaused { updated, target })
-            .remedy(Remedy::UnpauseWorkload)
+        world.explain(ReleaseCause::WorkloadPaused { updated, target }).with_remedy()
     };
     if updated < target {
         begun(status);

@@ -14,7 +14,6 @@ use super::take::original;
 use super::world::{Control, Target, World};
 use crate::account::may_take_effect;
 use crate::action::{Action as PodAction, Victim};
-use crate::explain::Remedy;
 use crate::reason::Reason;
 use crate::world::{Pod, Uid};
 
@@ -66,7 +65,7 @@ fn lost(world: &World) -> Option<Remark> {
     let annotation = body.corrupt_annotation.as_ref().filter(|_| body.control == Control::Ours)?;
     let cause =
         ReleaseCause::StrategyLost { annotation: annotation.clone(), fallback: original(body) };
-    Some(world.explain(cause).remedy(Remedy::ReapplyStrategy))
+    Some(world.explain(cause).with_remedy())
 }
 
 /// The conditions that follow from where the release stands.

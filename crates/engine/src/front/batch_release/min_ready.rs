@@ -12,7 +12,7 @@ use super::limits::{revert_to, target};
 use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::world::{Mechanism, Rolling, Target, TargetWorkload, World};
-use crate::explain::{Cause, Remedy};
+use crate::explain::Cause;
 use crate::mover::replica_sets::{Bounds, DeploymentSizes, ReplicaSet, Wait};
 use crate::mover::window::{self, Window};
 use crate::quantity::IntOrPercent;
@@ -158,13 +158,13 @@ pub(super) fn window(
 pub(super) fn degraded(world: &World, body: &TargetWorkload) -> Option<Remark> {
     let Mechanism::MinReady(deployment) = &body.mechanism else { return None };
     if deployment.window.is_none() {
-        return Some(world.explain(ReleaseCause::Recreates).remedy(Remedy::UseRollingUpdate));
+        return Some(world.explain(ReleaseCause::Recreates).with_remedy());
     }
     let cause = ReleaseCause::SavedValuesLost {
         error: deployment.error.clone()?,
         fallback: deployment.restore,
     };
-    Some(world.explain(cause).remedy(Remedy::RestoreAnnotations))
+    Some(world.explain(cause).with_remedy())
 }
 
 /// How many Pods the current batch updates, for the condition `StrategyBatching`.

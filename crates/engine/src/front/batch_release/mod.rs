@@ -28,7 +28,6 @@ mod clock;
 mod describe;
 mod notice;
 
-use crate::explain::Remedy;
 use jiff::Timestamp;
 
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
@@ -101,7 +100,7 @@ fn served(world: &World, phase: Phase) -> Result<&TargetWorkload, Remark> {
         Target::Found(body) => match (&body.control, wrong(world)) {
             (Control::Other { owner }, _) => {
                 let cause = ReleaseCause::Owned { owner: owner.clone() };
-                Err(world.explain(cause).remedy(Remedy::DeleteOwner))
+                Err(world.explain(cause).with_remedy())
             }
             (Control::Original, _) => Err(world.explain(ReleaseCause::RestoredCopy)),
             // Always hand back a workload that we took over, even if the plan has become invalid.
@@ -116,11 +115,7 @@ fn served(world: &World, phase: Phase) -> Result<&TargetWorkload, Remark> {
 fn wrong(world: &World) -> Option<Remark> {
     let release = &world.release;
     if let Some(style) = release.other_style.clone() {
-        return Some(
-            world
-                .explain(ReleaseCause::UnsupportedStyle { style })
-                .remedy(Remedy::UsePartitionStyle),
-        );
+        return Some(world.explain(ReleaseCause::UnsupportedStyle { style }).with_remedy());
     }
     // A release without a partition is handing back and requests no batch.
     release.batch_partition?;
@@ -199,7 +194,7 @@ fn superseded(
     let mover = BatchMover::new(world, &seen, body, 0, now);
     status.batch_state = Some(BatchState::Upgrading);
     status.batch_ready_time = None;
-    let mut progress = Progress::new(world.explain(cause).remedy(Remedy::ReplaceRelease));
+    let mut progress = Progress::new(world.explain(cause).with_remedy());
     progress.action = mover.freeze().map(|(_, action)| action);
     progress
 }

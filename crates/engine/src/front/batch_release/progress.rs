@@ -23,20 +23,32 @@ pub(super) enum ProgressState {
 }
 
 impl Remark {
+    #[rustfmt::skip]
     pub(super) fn progress_state(&self) -> ProgressState {
-        match self.reason() {
-            Reason::UnsupportedWorkload
-            | Reason::WorkloadNotFound
-            | Reason::OwnedByAnother
-            | Reason::UnsupportedStyle
-            | Reason::InvalidPlan
-            | Reason::NoBatches
-            | Reason::CannotWriteWorkload => ProgressState::Degraded,
-            reason if reason.is_min_ready_degraded() => ProgressState::Degraded,
-            Reason::BatchReady | Reason::Completed => ProgressState::Rest,
-            Reason::Paused | Reason::TemplateChanged => ProgressState::Held,
-            reason if reason.blocks() => ProgressState::Held,
-            _ => ProgressState::On,
+        use Reason::*;
+        let reason = self.reason();
+        match reason {
+            UnsupportedWorkload | WorkloadNotFound | OwnedByAnother | UnsupportedStyle | InvalidPlan
+            | NoBatches | CannotWriteWorkload | MinReadyDegradedMissingAnnotations
+            | MinReadyDegradedDriftDetected => ProgressState::Degraded,
+            BatchReady | Completed => ProgressState::Rest,
+            Paused | TemplateChanged => ProgressState::Held,
+            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
+            | PodsRestarting | PodsNotReady | WaitingForInterval | PauseRequested | LeakFound
+            | HoldLost | ProgressDeadlineExceeded | RolledBack | StatefulSetDeleted
+            | InvalidStatefulSet | CannotWriteStatefulSet | BudgetExhausted | BudgetNeverAllows
+            | BudgetNotReady | AmbiguousBudget | UnhealthyPodsHoldBudget | LowerPodNotReady
+            | EvictionRefused | ApiServerBusy | WaitingForDiscovery | DiscoveryUnreachable
+            | ServiceVanished | ServiceUnmatched | ServiceNotFound | CannotHold | TooFewReplicas
+            | StableRevisionUnknown | AllPodsAvailable | PodsNotAvailable | NotBlocked | PodsLeaked
+            | NoLeak | NotConfigured | Initializing | InRolling | Finalising | Cancelling
+            | InTerminating | Disabled | Waiting | NotServed | WorkloadTaken | OtherManager
+            | ReleaseTaken | NoWebhook | LabelRemoved | WorkloadPaused | NoStableRevision
+            | Beginning | TakingOver | Moving | Sizing | Labelling | NextBatch | LettingGo
+            | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
+            | Reason::None => {
+                if reason.blocks() { ProgressState::Held } else { ProgressState::On }
+            }
         }
     }
 

@@ -14,7 +14,7 @@ use super::min_ready::without_surge;
 use super::progress::Progress;
 use super::status::{Phase, Status};
 use super::world::{Control, Mechanism, TargetWorkload, World};
-use crate::explain::{Cause, Remedy};
+use crate::explain::Cause;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::reason::Reason;
 use crate::world::Pod;
@@ -75,7 +75,7 @@ pub(super) fn conclude(
     let no_pod = status.updated == 0 && ceiling(world, status, body, now) == Some(0);
     if reason == Reason::WaitingForPods && status.failing && wanted && no_pod {
         let cause = Cause::TooFewReplicas { replicas: body.workload.replicas };
-        progress.remark = world.explain(cause).remedy(Remedy::ScaleUpOrRollBack).into();
+        progress.remark = world.explain(cause).with_remedy().into();
     }
 }
 

@@ -5,7 +5,7 @@ use super::count::Count;
 use super::progress::Remark;
 use super::status::Status;
 use super::world::{TargetWorkload, World};
-use crate::explain::{Cause, Remedy};
+use crate::explain::Cause;
 
 /// Forgets the verified batch when another one gets Pods, or when updated Pods are down. Pods that are merely
 /// missing change nothing: the caches may show a scale-down in the Pods before they show it in the workload.
@@ -30,6 +30,6 @@ pub(super) fn confirm(
     let stable = status.stable(body) == Some(&body.workload.update_revision);
     (status.verified_batch.is_none() && !stable).then(|| {
         let cause = Cause::TooFewReplicas { replicas: body.workload.replicas };
-        world.explain(cause).remedy(Remedy::ScaleUpOrRollBack).into()
+        world.explain(cause).with_remedy().into()
     })
 }

@@ -93,9 +93,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
 
 /// Says that somebody else drives this Rollout, and leaves all else as it is.
 pub(super) fn stand_aside(cx: &mut Reconcile<'_>, manager: &str) {
-    let why = cx
-        .explain(Obstacle::OtherManager { holder: manager.to_owned() })
-        .remedy(Remedy::StopOtherManager);
+    let why = cx.explain(Obstacle::OtherManager { holder: manager.to_owned() }).with_remedy();
     cx.status.set_condition(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
 }
 
@@ -111,7 +109,7 @@ fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     if let Some(rival) = &rollout.rival {
         let cause =
             Obstacle::WorkloadTaken { rival: rival.clone(), workload: rollout.workload.clone() };
-        return Some(cx.explain(cause).remedy(Remedy::KeepOneRollout));
+        return Some(cx.explain(cause).with_remedy());
     }
     let workload = cx.workload()?;
     if let Some(why) = &workload.unsupported {
@@ -125,7 +123,7 @@ fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     let foreign = cx.world.release.as_ref().is_some_and(|release| !release.ours);
     (foreign && workload.marked).then(|| {
         let release = ObjectName::new("BatchRelease", &rollout.namespace, &rollout.name);
-        Obstacle::ReleaseTaken.about(release).remedy(Remedy::DeleteOrRenameRollout)
+        Obstacle::ReleaseTaken.about(release).with_remedy()
     })
 }
 

@@ -7,7 +7,7 @@ use super::cause::UnheldCause;
 use super::status::{ConditionKind, Phase};
 use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile};
-use crate::explain::{Explanation, Remedy};
+use crate::explain::Explanation;
 
 /// Whether the label has to be written before anything else happens.
 pub(super) fn label_first(cx: &Reconcile<'_>, workload: &WorkloadSummary, phase: Phase) -> bool {
@@ -83,9 +83,9 @@ fn gap(cx: &Reconcile<'_>) -> Option<Explanation<UnheldCause>> {
         return None;
     }
     if !cx.world.settings.webhook {
-        return Some(cx.explain(UnheldCause::NoWebhook { workload }).remedy(Remedy::EnableWebhook));
+        return Some(cx.explain(UnheldCause::NoWebhook { workload }).with_remedy());
     }
-    cx.world.label_contested.then(|| {
-        cx.explain(UnheldCause::LabelRemoved { workload }).remedy(Remedy::AddLabelToManifest)
-    })
+    cx.world
+        .label_contested
+        .then(|| cx.explain(UnheldCause::LabelRemoved { workload }).with_remedy())
 }

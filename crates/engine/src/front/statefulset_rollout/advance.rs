@@ -172,5 +172,5 @@ fn stopped_by_leak(
         }
         _ => None,
     };
-    Some(world.explain(cause?).remedy(Remedy::AcceptLeak))
+    Some(world.explain(cause?).with_remedy())
 }

@@ -34,7 +34,7 @@ use jiff::Timestamp;
 use crate::account::Account;
 use crate::action::Action;
 use crate::budget;
-use crate::explain::{Explanation, Remedy};
+use crate::explain::Explanation;
 use crate::mover::{MoveContext, Mover};
 use crate::reason::Reason;
 use crate::world::Claim;
@@ -151,7 +151,7 @@ fn assess(
     }
     if let Some(refused) = apply_refused(world).filter(|refused| refused.invalid) {
         let why = world.explain(PhaseCause::Invalid { error: refused.message.clone() });
-        return Assessment::new(Phase::Failed, why.remedy(Remedy::CorrectStatefulSet));
+        return Assessment::new(Phase::Failed, why.with_remedy());
     }
     let (Some(workload), Some(context)) = (&world.workload, context) else {
         return absent(world, now);

@@ -4,7 +4,6 @@ use super::cause::PhaseCause;
 use super::{Assessment, Phase, Status, World};
 use crate::action::Action;
 use crate::checkpoint::Checkpoint;
-use crate::explain::Remedy;
 use crate::mover::{MoveContext, Mover};
 use crate::reason::Reason;
 use crate::world::Workload;
@@ -37,7 +36,7 @@ pub(super) fn unknown(
         || world.status.reason_code == Some(Reason::StableRevisionUnknown);
     (lost && !context.inputs.limits.all).then(|| Assessment {
         phase: Phase::Paused,
-        why: world.explain(PhaseCause::StableUnknown).remedy(Remedy::NameTarget),
+        why: world.explain(PhaseCause::StableUnknown).with_remedy(),
         action: Mover::of(context.inputs).freeze(context),
     })
 }

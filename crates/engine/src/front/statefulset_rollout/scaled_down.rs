@@ -3,7 +3,7 @@
 
 use super::{Assessment, Phase, Status, World};
 use crate::account::Account;
-use crate::explain::{Cause, Remedy};
+use crate::explain::Cause;
 use crate::mover::{MoveContext, Mover};
 
 /// Records the size of the set while the target's Pods are awaited.
@@ -25,7 +25,7 @@ pub(super) fn hold(
         let cause = Cause::TooFewReplicas { replicas: context.account.replicas() };
         Assessment {
             phase: Phase::InProgress,
-            why: world.explain(cause).remedy(Remedy::ScaleUpOrRollBack).into(),
+            why: world.explain(cause).with_remedy().into(),
             action: Mover::of(context.inputs).freeze(context),
         }
     })

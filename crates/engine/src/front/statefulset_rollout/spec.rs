@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::cause::PhaseCause;
 use super::{Assessment, Phase, VersionLeak, World};
 use crate::action::Action;
-use crate::explain::{Explanation, Remedy};
+use crate::explain::Explanation;
 use crate::mover::{self, MoveContext, partition};
 use crate::world::{Applied, ApplyRefused, Claim, Strategy};
 
@@ -56,7 +56,7 @@ pub(super) fn absent(world: &World, now: Timestamp) -> Assessment {
         return Assessment::new(Phase::InProgress, world.explain(PhaseCause::Created));
     }
     if was_there {
-        let why = world.explain(PhaseCause::Deleted).remedy(Remedy::Recreate);
+        let why = world.explain(PhaseCause::Deleted).with_remedy();
         return Assessment::new(Phase::Failed, why);
     }
     let strategy = match rollout.version_leak {

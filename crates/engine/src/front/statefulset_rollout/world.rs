@@ -55,7 +55,7 @@ impl World {
     /// Why this rollout cannot have its StatefulSet, or the StatefulSet its Pods.
     pub(crate) fn conflict(&self) -> Option<Explanation<PhaseCause>> {
         if let Some(owner) = self.other_owner().map(str::to_owned) {
-            return Some(self.explain(PhaseCause::Owned { owner }).remedy(Remedy::DeleteOwner));
+            return Some(self.explain(PhaseCause::Owned { owner }).with_remedy());
         }
         // If the StatefulSet has Pods already, it is the other workload that can have none.
         let other = self.namesake.clone().filter(|_| self.pods.is_empty())?;
