@@ -186,26 +186,11 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a String>) -> Option<&'
             let lower = other.to_lowercase();
             let form = name.len().min(lower.len()) >= 4
                 && (name.starts_with(&lower) || lower.starts_with(&name));
-            let edits = distance(&name, &lower);
+            let edits = strsim::levenshtein(&name, &lower);
             (form || (edits <= 2 && edits < lower.len())).then_some((edits, other.as_str()))
         })
         .min()
         .map(|(_, other)| other)
-}
-
-fn distance(left: &str, right: &str) -> usize {
-    let right: Vec<char> = right.chars().collect();
-    let mut row: Vec<usize> = (0..=right.len()).collect();
-    for (i, a) in left.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, b) in right.iter().enumerate() {
-            let swap = diagonal + usize::from(a != *b);
-            diagonal = row[j + 1];
-            row[j + 1] = swap.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[right.len()]
 }
 
 #[cfg(test)]

@@ -5,12 +5,11 @@
 //! - [`names`] lists the labels, annotations and finalizers.
 //! - [`replicas`] and [`plan`] parse counts and steps.
 //! - [`convert()`] converts between API versions, and [`engine`] to and from the engine's types.
-//! - [`validate()`] checks an object, and [`defaults`] applies the CRD's defaults.
+//! - [`validate()`] checks an object.
 
 pub mod batch_release;
 pub mod convert;
 mod crds;
-pub mod defaults;
 pub mod engine;
 pub mod names;
 pub mod plan;
@@ -28,7 +27,6 @@ pub use batch_release::{
 };
 pub use convert::{ConvertError, Version, convert, convert_review, to_stored};
 pub use crds::{CONVERT_PATH, crds};
-pub use defaults::defaulted;
 pub use plan::{PlanError, PlanStep, StepPause, StepPlan, plan_hash, release_plan_hash};
 pub use replicas::{IntOrString, NotACount, count};
 pub use rollout::{

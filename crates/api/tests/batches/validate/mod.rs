@@ -6,7 +6,7 @@ mod steps;
 mod update;
 
 use api::batches::{
-    Rollout, StepPlan, ValidationContext, Version, WorkloadClaim, convert, defaulted, validate,
+    Rollout, StepPlan, ValidationContext, Version, WorkloadClaim, convert, validate,
 };
 use api::{Severity, parse};
 use proptest::prelude::*;
@@ -86,13 +86,11 @@ fn old_steps(steps: Value) -> Value {
 }
 
 #[test]
-fn the_published_manifests_are_sound_and_one_plan() {
+fn the_published_manifests_are_valid_and_have_the_same_plan() {
     for manifest in [beta(), alpha()] {
         accept(&manifest);
         assert_eq!(warnings(&manifest), []);
-        let filled = defaulted(&manifest);
-        assert_eq!(filled["spec"]["disabled"], false);
-        let stored = convert(&filled, Version::V1beta1).unwrap();
+        let stored = convert(&manifest, Version::V1beta1).unwrap();
         accept(&stored);
         let typed: Rollout = serde_json::from_value(stored).unwrap();
         assert_eq!(typed.spec.workload_ref.kind, "Deployment");
@@ -123,7 +121,6 @@ proptest! {
             let context = ValidationContext { before: Some(before), others: &others, ..ValidationContext::default() };
             let _ = validate(after, &context);
         }
-        let _ = defaulted(&object);
         for version in [Version::V1alpha1, Version::V1beta1] {
             let _ = convert(&object, version);
         }
@@ -147,5 +144,19 @@ fn find(value: &Value, path: &str, found: &mut Vec<String>) {
             }
         }
         _ => {}
+    }
+}
+
+#[test]
+fn the_crd_has_defaults_for_disabled_and_the_grace_period() {
+    let mut crds =
+        api::batches::crds(("sluice", "sluice-system")).into_iter().map(|crd| json!(crd));
+    let crd = crds.find(|crd| crd["spec"]["names"]["kind"] == "Rollout").unwrap();
+    for version in crd["spec"]["versions"].as_array().unwrap() {
+        let spec = &version["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"];
+        let canary = &spec["strategy"]["properties"]["canary"]["properties"];
+        let routing = &canary["trafficRoutings"]["items"]["properties"];
+        assert_eq!(spec["disabled"]["default"], false);
+        assert_eq!(routing["gracePeriodSeconds"]["default"], 3);
     }
 }
