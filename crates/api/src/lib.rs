@@ -2,7 +2,7 @@
 //!
 //! [`bedrock`] holds the group `bedrock.operator.slack.com`, and [`batches`] the group
 //! `rollouts.kruise.io`. [`crds`] builds the CRDs, [`parse`] reads YAML, and [`finding`] defines
-//! validation results. This crate uses no client and no clock.
+//! validation results. [`progress`] reads a status. This crate uses no client and no clock.
 
 pub mod batches;
 pub mod bedrock;
@@ -14,6 +14,7 @@ mod notice;
 mod on_failure;
 pub mod history;
 pub mod parse;
+pub mod progress;
 pub mod slack;
 pub mod structural;
 
@@ -22,3 +23,8 @@ pub use finding::{Finding, Severity};
 pub use notice::StoredNotice;
 pub use on_failure::FailurePolicy;
 pub use parse::{ParseError, parse};
+
+/// Clamps a Pod count to the range of `u32`.
+fn narrow(number: i64) -> u32 {
+    u32::try_from(number.max(0)).unwrap_or(u32::MAX)
+}

@@ -135,10 +135,11 @@ pub fn queue_callback(status: &mut StatefulsetRolloutStatus, resource: &Stateful
 }
 
 fn report(status: &StatefulsetRolloutStatus) -> Option<CallbackReport> {
-    let ended = matches!(status.phase?, RolloutPhase::RolloutDone | RolloutPhase::RolloutFailed);
+    let ended =
+        matches!(status.phase.as_ref()?, RolloutPhase::RolloutDone | RolloutPhase::RolloutFailed);
     ended.then(|| CallbackReport {
         rollout_identity: status.rollout_identity.clone(),
-        phase: status.phase,
+        phase: status.phase.clone(),
         reason: status.reason.clone(),
         percent: status.percent_requested.unwrap_or_default(),
         replicas: status.replicas,

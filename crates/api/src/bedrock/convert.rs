@@ -19,6 +19,8 @@ use super::status::{
     StatusCondition,
 };
 use super::version::pod_version;
+use crate::narrow;
+use crate::progress::Reported;
 
 /// From this many Pods on, rows of settled Pods omit values that the rest of the status implies. A
 /// thousand full rows would take 256 KiB.
@@ -84,13 +86,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         origin: status.build_metadata.origin.clone(),
     };
     inner::Status {
-        phase: status.phase.map(|phase| match phase {
-            RolloutPhase::RolloutPending => inner::Phase::Pending,
-            RolloutPhase::RolloutInProgress => inner::Phase::InProgress,
-            RolloutPhase::RolloutPaused => inner::Phase::Paused,
-            RolloutPhase::RolloutDone => inner::Phase::Done,
-            RolloutPhase::RolloutFailed => inner::Phase::Failed,
-        }),
+        phase: status.phase.as_ref().and_then(|phase| Reported::from(phase).known()),
         percent_requested: status.percent_requested.and_then(|percent| u8::try_from(percent).ok()),
         reason: status.reason.clone(),
         reason_code: progressing.map(|condition| condition.reason).filter(|it| *it != Reason::None),
@@ -321,11 +317,6 @@ pub fn selector(selector: Option<&Value>) -> String {
         });
     }
     parts.join(",")
-}
-
-/// Clamps a Pod count to the range of `u32`.
-fn narrow(number: i64) -> u32 {
-    u32::try_from(number.max(0)).unwrap_or(u32::MAX)
 }
 
 impl From<VersionLeakPolicy> for engine::front::statefulset_rollout::VersionLeak {

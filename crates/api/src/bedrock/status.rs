@@ -1,8 +1,11 @@
 //! The status of a `StatefulsetRollout`: the published fields under their exact names, then
 //! Sluice's own. It holds all the state that a restarted operator needs.
 
+use std::borrow::Cow;
+
+use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use super::schema;
@@ -181,13 +184,28 @@ pub struct StatefulsetRolloutStatus {
 }
 
 /// The phase of a rollout. RolloutDone and RolloutFailed are final.
-#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+#[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 pub enum RolloutPhase {
     RolloutPending,
     RolloutInProgress,
     RolloutPaused,
     RolloutDone,
     RolloutFailed,
+    /// A phase of a newer operator. It is read, but never written.
+    #[serde(untagged)]
+    Unknown(String),
+}
+
+// Derived, it would be a `oneOf` because of `Unknown`, even if that is skipped.
+impl JsonSchema for RolloutPhase {
+    fn schema_name() -> Cow<'static, str> {
+        "RolloutPhase".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let names: Vec<&str> = Phase::ALL.iter().map(|phase| phase.name()).collect();
+        json_schema!({ "type": "string", "enum": names })
+    }
 }
 
 /// One Pod of the set.

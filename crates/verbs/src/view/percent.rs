@@ -88,7 +88,9 @@ impl PercentSummary {
             kind: Front::StatefulsetRollout.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             name: meta.name.clone().unwrap_or_default(),
-            phase: status.phase.map_or("RolloutPending".to_owned(), |phase| format!("{phase:?}")),
+            phase: status.phase.as_ref().map_or("RolloutPending".to_owned(), |phase| {
+                api::progress::Reported::from(phase).to_string()
+            }),
             reason: status.reason.clone(),
             current: status.observed_generation >= generation
                 && status.rollout_identity == spec.rollout_identity(),

@@ -11,11 +11,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use super::rollout_status::RolloutCondition;
-
-/// Clamps a Pod count to the range of `u32`.
-fn narrow(number: i64) -> u32 {
-    u32::try_from(number.max(0)).unwrap_or(u32::MAX)
-}
+use crate::narrow;
 
 /// Whether an annotation says `true`.
 fn says_true(annotations: Option<&BTreeMap<String, String>>, name: &str) -> bool {

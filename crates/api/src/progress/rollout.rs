@@ -1,0 +1,115 @@
+//! The progress of a `Rollout`.
+
+use engine::front::rollout::{ConditionKind, Phase, StepState};
+use engine::reason::Reason;
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::{Condition, Conditions, Reported, non_empty, positive, status_of};
+use crate::batches::{CanaryStatus, Rollout, RolloutStatus};
+use crate::narrow;
+
+/// What the status of a Rollout says.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RolloutProgress {
+    /// The generation that the status describes.
+    pub observed_generation: Option<i64>,
+    pub phase: Option<Reported<Phase>>,
+    pub message: String,
+    pub conditions: Conditions<ConditionKind>,
+    /// The current or last release.
+    pub canary: Option<CanaryProgress>,
+}
+
+/// `status.canaryStatus`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CanaryProgress {
+    /// The generation of the workload whose revision is released.
+    pub observed_workload_generation: Option<i64>,
+    pub rollout_id: Option<String>,
+    pub stable_revision: Option<String>,
+    pub canary_revision: Option<String>,
+    /// The current step, from 1.
+    pub step: Option<i64>,
+    /// The step that comes next. It is a jump unless it follows `step`.
+    pub next_step: Option<i64>,
+    pub state: Option<Reported<StepState>>,
+    /// When `state` last changed. A pause counts from then.
+    pub since: Option<Timestamp>,
+    /// Pods of the new revision.
+    pub updated: u32,
+    /// Those of them that are ready.
+    pub updated_ready: u32,
+    pub message: String,
+}
+
+impl RolloutProgress {
+    pub fn of(rollout: &Rollout) -> Self {
+        rollout.status.as_ref().map(Self::from).unwrap_or_default()
+    }
+
+    /// From a Rollout as the API server returns it. Only its status has to be readable.
+    pub fn read(rollout: &Value) -> Result<Self, serde_json::Error> {
+        Ok(Self::from(&status_of::<RolloutStatus>(rollout)?))
+    }
+
+    /// The phase, if there is one that this version knows.
+    pub fn known_phase(&self) -> Option<Phase> {
+        self.phase.as_ref()?.known()
+    }
+
+    /// How far the release is, from `Initializing` to `Completed`: the reason of the condition `Progressing`.
+    pub fn stage(&self) -> Option<Reason> {
+        self.conditions.get(ConditionKind::Progressing)?.known_reason()
+    }
+
+    /// The current step, from 1.
+    pub fn step(&self) -> Option<i64> {
+        self.canary.as_ref()?.step
+    }
+
+    /// The state of the current step, if there is one that this version knows.
+    pub fn step_state(&self) -> Option<StepState> {
+        self.canary.as_ref()?.state.as_ref()?.known()
+    }
+
+    /// The condition `Blocked`, if it is true.
+    pub fn blocked(&self) -> Option<&Condition<ConditionKind>> {
+        self.conditions.if_true(ConditionKind::Blocked)
+    }
+
+    /// The condition `Stuck`, if it is true. A Rollout that is blocked for long is also stuck.
+    pub fn stuck(&self) -> Option<&Condition<ConditionKind>> {
+        self.conditions.if_true(ConditionKind::Stuck)
+    }
+}
+
+impl From<&RolloutStatus> for RolloutProgress {
+    fn from(status: &RolloutStatus) -> Self {
+        Self {
+            observed_generation: positive(status.observed_generation),
+            phase: Reported::read(&status.phase),
+            message: status.message.clone(),
+            conditions: status.conditions.as_slice().into(),
+            canary: status.canary_status.as_ref().map(CanaryProgress::from),
+        }
+    }
+}
+
+impl From<&CanaryStatus> for CanaryProgress {
+    fn from(canary: &CanaryStatus) -> Self {
+        Self {
+            observed_workload_generation: positive(canary.observed_workload_generation),
+            rollout_id: non_empty(&canary.observed_rollout_id),
+            stable_revision: non_empty(&canary.stable_revision),
+            canary_revision: non_empty(&canary.canary_revision),
+            step: positive(canary.current_step_index),
+            next_step: positive(canary.next_step_index),
+            state: Reported::read(&canary.current_step_state),
+            since: canary.last_update_time,
+            updated: narrow(canary.canary_replicas),
+            updated_ready: narrow(canary.canary_ready_replicas),
+            message: canary.message.clone(),
+        }
+    }
+}
