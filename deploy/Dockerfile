@@ -8,4 +8,5 @@ RUN cargo build --release --locked --bin sluice
 # glibc and nothing to log in to; its user 65532 is the one of the Deployment.
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /sluice/target/release/sluice /sluice
+COPY LICENSE /LICENSE
 ENTRYPOINT ["/sluice"]

@@ -35,6 +35,7 @@ fn the_image_is_reproducible_and_survives_a_registry() {
         crane export "$REGISTRY/sluice:test" files.tar
         tar xf files.tar
         test "$(./sluice runs)" = runs
+        grep 'Apache License' LICENSE
         test -s etc/ssl/certs/ca-certificates.crt"#,
     );
 }
@@ -50,6 +51,8 @@ fn release_files_match_their_checksums_and_list_no_test_dependency() {
         grep "sha256: $(sha256sum <"$archive" | cut -c-64)" sluice.yaml
         tar xf "$archive"
         test "$(./sluice runs)" = runs
+        grep 'Apache License' LICENSE
+        tar xOf sluice-*.tgz sluice/LICENSE | cmp - LICENSE
         helm template sluice-*.tgz | grep 'kind: CustomResourceDefinition'
         grep pkg:cargo/rustls@ *.cdx.json
         ! grep -E 'pkg:cargo/(proptest|engine)@' *.cdx.json"#,

@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// `url` is where the files will be published.
 pub(super) fn write(binaries: &[Binary], url: &str, out: &Path) -> anyhow::Result<()> {
-    let readme = workspace::root().join("README.md");
+    let [readme, license] = ["README.md", "LICENSE"].map(|name| workspace::root().join(name));
     let mut files = vec!["sluice.yaml".to_owned(), format!("sluice-{VERSION}.tgz")];
     let mut krew = format!(
         "apiVersion: krew.googlecontainertools.github.com/v1alpha2
@@ -24,7 +24,7 @@ spec:
     for Binary { path, target, arch } in binaries {
         let name = format!("sluice-{VERSION}-{target}");
         let tar = out.join(format!("{name}.tar"));
-        archive(&[("sluice", path), ("README.md", &readme)], &tar)?;
+        archive(&[("sluice", path), ("README.md", &readme), ("LICENSE", &license)], &tar)?;
         let digest = sha256(&gzip(&tar)?)?;
         krew.push_str(&format!(
             "  - selector:

@@ -1,6 +1,7 @@
-//! An OCI image layout with one layer: the binary, and root certificates for Slack and OIDC.
+//! An OCI image layout with one layer: the binary, its licence, and root certificates for Slack and OIDC.
 
 use super::{Binary, VERSION, archive, gzip, sha256};
+use crate::workspace;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -13,7 +14,11 @@ pub(super) fn write(binary: &Binary, out: &Path) -> anyhow::Result<()> {
     let certificates = std::env::var_os("SSL_CERT_FILE");
     let certificates = certificates.map_or_else(|| Path::new("/").join(CERTIFICATES), Into::into);
     let tar = out.join("layer.tar");
-    archive(&[("sluice", &binary.path), (CERTIFICATES, &certificates)], &tar)?;
+    let license = workspace::root().join("LICENSE");
+    archive(
+        &[("sluice", &binary.path), ("LICENSE", &license), (CERTIFICATES, &certificates)],
+        &tar,
+    )?;
     let config = json!({
         "os": "linux",
         "architecture": binary.arch,
