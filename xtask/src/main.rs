@@ -20,7 +20,7 @@ mod suite;
 mod tally;
 mod workspace;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -33,7 +33,7 @@ const USAGE: &str = "usage: cargo xtask TASK
        --only STAGE    only this stage, of either tier (docs/contributing/testing.md lists them)
        --skip STAGE    without this stage; both take the start of a name and can be repeated
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md
-  generate             write the files that are made from code (CRDs, manifests); tests compare them
+  generate             write the files that are made from code (CRDs, manifests, reference pages)
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags
   cluster up [ARGS...] a real control plane in target/controlplane/dev, for kubectl; ARGS as in `up -h` of
                        tests/controlplane
@@ -73,10 +73,23 @@ fn run(arguments: &[OsString]) -> anyhow::Result<ExitCode> {
             println!("the floors hold");
         }
         ["floors", "--write"] => floors::write()?,
-        ["generate"] => return command::forward(&["operator", "--example", "generate"], &[]),
+        ["generate"] => generate()?,
         ["help" | "--help" | "-h"] => println!("{USAGE}"),
         [] => bail!("{USAGE}"),
         [unknown, ..] => bail!("no such task or flag: {unknown}\n{USAGE}"),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Makes the test that compares the generated files write them. `--workspace` selects the same
+/// features as the other tests, so that no dependency is built twice.
+fn generate() -> anyhow::Result<()> {
+    let status = command::compile("test")
+        .args(["--workspace", "--bin", "sluice", "--quiet", "--", "--nocapture", "--exact"])
+        .arg("generated::the_generated_files_are_current")
+        .env("SLUICE_GENERATE", "1")
+        .status()
+        .context("cargo test")?;
+    ensure!(status.success(), "cannot generate the files");
+    Ok(())
 }

@@ -6,6 +6,8 @@ mod connection;
 mod demo;
 mod embedded;
 mod exit;
+#[cfg(test)]
+mod generated;
 mod invocation;
 mod manifests;
 mod out;

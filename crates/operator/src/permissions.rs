@@ -2,6 +2,7 @@
 //!
 //! [`crate::manifests`] builds the roles from this list, and a test runs the operator under exactly
 //! those roles. It fails on a request that no rule allows, and on a rule that no request needs.
+//! `docs/reference/permissions.md` is generated from it too.
 //!
 //! The operator also reads `/version` and discovery at startup. Every authenticated account may do
 //! that, so they are not listed.
@@ -362,21 +363,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_rule_has_a_line_in_the_docs() {
-        let docs = include_str!("../../../docs/install/helm.md");
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
-            let resource = match rule.group {
-                "" => rule.resource.to_owned(),
-                group => format!("{} ({group})", rule.resource),
-            };
-            let name = rule.name.map(|name| format!(" `{name}`")).unwrap_or_default();
-            let row = format!("| {resource}{name} | {} | {} |", rule.verbs.join(", "), rule.why);
-            assert!(docs.contains(&row), "docs/install/helm.md has no line {row}");
-        }
-    }
-
-    #[test]
-    fn no_rule_holds_for_everything() {
+    fn no_rule_has_a_wildcard() {
         for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");

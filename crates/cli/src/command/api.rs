@@ -262,8 +262,6 @@ fn failed(error: impl Display) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use clap::Args;
-
     use super::*;
     use crate::testing::flags;
 
@@ -272,13 +270,6 @@ mod tests {
     fn documented_settings() -> SettingsFile {
         let blocks = MANUAL.split("```").filter_map(|block| block.strip_prefix("yaml\n"));
         serde_saphyr::from_str(&blocks.collect::<String>()).unwrap()
-    }
-
-    #[test]
-    fn every_flag_is_documented() {
-        for flag in ApiArgs::augment_args(clap::Command::new("api")).get_arguments() {
-            assert!(MANUAL.contains(&format!("`--{}", flag.get_long().unwrap())), "{flag:?}");
-        }
     }
 
     #[test]

@@ -135,7 +135,7 @@ mod tests {
         let mut text = command.render_long_help().to_string();
         let names: Vec<String> =
             command.get_subcommands().map(|one| one.get_name().to_owned()).collect();
-        // The operator's flags have a test of their own, beside their page in the docs.
+        // The operator's help is compared as `docs/reference/flags.md`.
         for name in names.iter().filter(|name| *name != "operator") {
             let one = command.find_subcommand_mut(name).unwrap();
             let help = one.clone().term_width(100).render_help();

@@ -280,21 +280,13 @@ mod tests {
     }
 
     #[test]
-    fn every_flag_has_a_twin_in_the_environment_a_help_text_and_a_line_in_the_docs() {
-        let docs = include_str!("../../../../docs/reference/flags.md");
-        let command = Line::command();
-        for flag in command.get_arguments().filter(|flag| flag.get_id() != "help") {
+    fn every_flag_has_an_environment_variable_and_a_help_text() {
+        // The hidden ones are those of OpenKruise Rollouts, which are accepted and ignored.
+        for flag in Line::command().get_arguments().filter(|flag| !flag.is_hide_set()) {
             let name = flag.get_long().unwrap();
-            if flag.is_hide_set() {
-                // An OpenKruise Rollouts flag that is accepted and ignored.
-                assert!(docs.contains(&format!("`--{name}`")), "docs/reference/flags.md: {name}");
-                continue;
-            }
-            let twin = format!("SLUICE_{}", name.to_uppercase().replace('-', "_"));
-            assert_eq!(flag.get_env().and_then(|env| env.to_str()), Some(twin.as_str()), "{name}");
+            let variable = format!("SLUICE_{}", name.to_uppercase().replace('-', "_"));
+            assert_eq!(flag.get_env(), Some(variable.as_ref()), "{name}");
             assert!(flag.get_help().is_some(), "{name}");
-            let row = format!("| `--{name}` | `{twin}` |");
-            assert!(docs.contains(&row), "docs/reference/flags.md has no line {row}");
         }
     }
 

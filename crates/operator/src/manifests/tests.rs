@@ -233,12 +233,3 @@ fn the_yaml_says_what_has_to_be_known_first_and_is_the_same_objects() {
         assert_eq!(text.split("---\n").count(), install.manifests().len());
     }
 }
-
-#[test]
-fn the_generated_files_in_the_repository_are_current() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    for (path, content) in generated_files() {
-        let found = std::fs::read_to_string(root.join(&path)).unwrap_or_default();
-        assert!(found == content, "{path} is stale: run `cargo xtask generate`");
-    }
-}

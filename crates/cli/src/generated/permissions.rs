@@ -1,0 +1,39 @@
+//! `docs/reference/permissions.md`: the operator's RBAC rules.
+
+use operator::permissions::{AUTHORITY, ELECTION, OWNERSHIP, REGISTRATION, Rule, SERVED};
+
+const INTRODUCTION: &str = "\
+# Permissions
+
+Everything that the operator's ServiceAccount `sluice` may do, and why. A test runs the operator under \
+exactly these roles, and fails on a forbidden request or an unused permission.";
+
+/// Heading, role and rules.
+const SECTIONS: [(&str, &str, &[Rule]); 5] = [
+    ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
+    ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
+    ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
+    ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),
+    ("Added by the chart", "ClusterRole `sluice`.", OWNERSHIP),
+];
+
+/// The page's paragraphs.
+pub(super) fn page() -> Vec<String> {
+    let mut page = vec![INTRODUCTION.to_owned()];
+    for (heading, role, rules) in SECTIONS {
+        let items: Vec<String> = rules.iter().map(item).collect();
+        page.extend([format!("## {heading}"), role.to_owned(), items.join("\n")]);
+    }
+    page
+}
+
+fn item(rule: &Rule) -> String {
+    // As kubectl writes it: `rollouts.rollouts.kruise.io/status`.
+    let mut resource = rule.resource.to_owned();
+    if !rule.group.is_empty() {
+        let end = resource.find('/').unwrap_or(resource.len());
+        resource.insert_str(end, &format!(".{}", rule.group));
+    }
+    let name = rule.name.map(|name| format!(" named `{name}`")).unwrap_or_default();
+    format!("- `{resource}`{name} ({}): {}.", rule.verbs.join(", "), rule.why)
+}
