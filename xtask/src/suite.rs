@@ -10,9 +10,10 @@ use std::path::Path;
 use std::process::Command;
 
 /// Packages whose tests are CPU-bound and never wait for a real clock, so a lack of CPU cannot fail them.
-const VIRTUAL_TIME: [&str; 6] = [
+const VIRTUAL_TIME: [&str; 7] = [
     "crates/engine",
     "crates/release",
+    "crates/server",
     "crates/simcluster",
     "tests/differential",
     "tests/scenarios",

@@ -13,6 +13,7 @@ pub mod finding;
 mod notice;
 mod on_failure;
 pub mod history;
+pub mod locate;
 pub mod parse;
 pub mod progress;
 pub mod slack;

@@ -19,7 +19,7 @@ enum YamlNode {
     Scalar(String),
 }
 
-/// The objects of a file in the order of [`api::parse`]: documents that are not empty, and the items
+/// The objects of a file in the order of [`crate::parse()`]: documents that are not empty, and the items
 /// of a `List`. What cannot be parsed has none.
 pub fn objects(yaml: &str) -> Vec<Located> {
     let mut reader = YamlReader { events: Parser::new_from_str(yaml) };

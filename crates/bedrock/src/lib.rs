@@ -3,7 +3,6 @@
 //! [`parse`] checks a file against its [`schema`], then against the rules that a schema cannot
 //! express. [`render`] builds the objects for one cluster. Nothing here does I/O.
 
-pub mod locate;
 mod render;
 mod rules;
 mod shape;
@@ -11,7 +10,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use api::ParseError;
+use api::{ParseError, locate};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -19,13 +18,12 @@ pub use render::{
     ATTEMPT_ANNOTATION, Objects, RenderError, RenderInput, Stamp, VERSION_LABEL, render,
     workload_name,
 };
-pub use rules::check_phases;
-pub(crate) use rules::{DNS_LABEL_REMEDY, is_dns_label};
+pub use rules::{DNS_LABEL_REMEDY, check_phases, is_dns_label};
 pub use shape::schema;
 pub use spec::{Bedrock, ImageSpec, Orchestration, ServiceKind, ServiceSpec, StageSpec};
 
 /// The published example.
-pub const SAMPLE: &str = include_str!("../../../../examples/bedrock.yaml");
+pub const SAMPLE: &str = include_str!("../../../examples/bedrock.yaml");
 
 /// A mistake in a `bedrock.yaml`. Lines and columns count from 1.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, thiserror::Error)]

@@ -25,7 +25,7 @@ pub fn check_phases(phases: &[u8]) -> Result<(), String> {
     }
 }
 
-pub(super) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
+pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
     if bedrock.services.is_empty() {
         out.add("services", "there is no service", "Add one, with kind, containers and stages.");
     }
@@ -57,7 +57,7 @@ pub(super) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
     workload_names(bedrock, out);
 }
 
-pub(super) fn warn(bedrock: &Bedrock, out: &mut Mistakes) {
+pub(crate) fn warn(bedrock: &Bedrock, out: &mut Mistakes) {
     for (name, service) in &bedrock.services {
         for (stage_name, stage) in &service.stages {
             if let Some(replicas @ 1..) = stage.replicas
@@ -99,10 +99,10 @@ fn dns_label(name: &str, path: &str, out: &mut Mistakes) {
     }
 }
 
-pub(crate) const DNS_LABEL_REMEDY: &str =
+pub const DNS_LABEL_REMEDY: &str =
     "Use a name of up to 63 lower-case letters, digits and inner dashes.";
 
-pub(crate) fn is_dns_label(name: &str) -> bool {
+pub fn is_dns_label(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     (1..=63).contains(&name.len()) && name.chars().all(allowed) && name.trim_matches('-') == name
 }

@@ -45,7 +45,7 @@ fn tighten(schema: &mut Schema) {
 }
 
 /// Reports where `value` departs from `schema`.
-pub(super) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistakes) {
+pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistakes) {
     let key = path.rsplit('.').next().unwrap_or_default();
     let (types, choices) = (strings(&schema["type"]), strings(&schema["enum"]));
     let found = type_of(value);

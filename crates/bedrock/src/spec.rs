@@ -35,22 +35,22 @@ pub struct ServiceSpec {
     pub kind: ServiceKind,
     /// Where releases are announced.
     #[serde(default)]
-    pub(super) notify_settings: NotifySettings,
+    pub(crate) notify_settings: NotifySettings,
     /// How many Pods may be down at once. The default is one.
-    pub(super) disruption_policy: Option<DisruptionPolicy>,
+    pub(crate) disruption_policy: Option<DisruptionPolicy>,
     /// The containers of each Pod.
-    pub(super) containers: Vec<ContainerSpec>,
+    pub(crate) containers: Vec<ContainerSpec>,
     /// The ServiceAccount of the Pods.
-    pub(super) service_account: Option<String>,
+    pub(crate) service_account: Option<String>,
     /// Annotations of the Pods.
     #[serde(default)]
-    pub(super) pod_annotations: BTreeMap<String, String>,
+    pub(crate) pod_annotations: BTreeMap<String, String>,
     /// The volumes of each Pod, as in Kubernetes.
     #[schemars(with = "Option<Vec<core::Volume>>")]
-    pub(super) volumes: Option<Value>,
+    pub(crate) volumes: Option<Value>,
     /// A StatefulSet's claims, as in Kubernetes. They cannot change after the first launch.
     #[schemars(with = "Option<Vec<core::PersistentVolumeClaimTemplate>>")]
-    pub(super) volume_claim_templates: Option<Value>,
+    pub(crate) volume_claim_templates: Option<Value>,
     /// The stages, by name.
     pub stages: BTreeMap<String, StageSpec>,
 }
@@ -62,33 +62,33 @@ pub enum ServiceKind {
 }
 
 #[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
-pub(super) struct NotifySettings {
+pub(crate) struct NotifySettings {
     /// The Slack messages about a launch.
     #[serde(default)]
-    pub(super) launch: LaunchNotifications,
+    pub(crate) launch: LaunchNotifications,
 }
 
 #[derive(Debug, Clone, Default, Deserialize, JsonSchema)]
-pub(super) struct LaunchNotifications {
+pub(crate) struct LaunchNotifications {
     /// How much is posted. The default is info.
-    pub(super) level: Option<NotifyLevel>,
+    pub(crate) level: Option<NotifyLevel>,
     /// The Slack channel, in quotes: "#releases".
-    pub(super) channel: Option<String>,
+    pub(crate) channel: Option<String>,
 }
 
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
-pub(super) struct DisruptionPolicy {
+pub(crate) struct DisruptionPolicy {
     /// The number or percentage of Pods that may be down.
-    pub(super) max_unavailable: Option<IntOrString>,
+    pub(crate) max_unavailable: Option<IntOrString>,
     /// The number or percentage of Pods that must stay up.
-    pub(super) min_available: Option<IntOrString>,
+    pub(crate) min_available: Option<IntOrString>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all(serialize = "camelCase"))]
-pub(super) struct ContainerSpec {
+pub(crate) struct ContainerSpec {
     /// A name under images, or a reference with a tag or digest.
-    pub(super) image: String,
+    pub(crate) image: String,
     /// The default is the name of the image.
     name: Option<String>,
     /// Replaces the image's entrypoint.
@@ -119,7 +119,7 @@ pub(super) struct ContainerSpec {
 pub struct StageSpec {
     /// The default is OnDelete for a StatefulSet, and RollingUpdate for a Deployment. With
     /// RollingUpdate, a StatefulSet's lost Pods come back on the version that they had.
-    pub(super) strategy: Option<StageStrategy>,
+    pub(crate) strategy: Option<StageStrategy>,
     /// How a release goes through this stage.
     #[serde(default)]
     pub orchestration: Orchestration,
@@ -129,11 +129,11 @@ pub struct StageSpec {
     pub replicas: Option<u32>,
     /// The Consul services in which a StatefulSet's updated Pods must pass; empty for none. The default is
     /// the service's own name, in clusters that have a datacenter.
-    pub(super) consul_services: Option<BTreeSet<String>>,
+    pub(crate) consul_services: Option<BTreeSet<String>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(super) enum StageStrategy {
+pub(crate) enum StageStrategy {
     OnDelete,
     RollingUpdate,
 }
@@ -150,9 +150,9 @@ pub struct Orchestration {
     pub min_pod_eviction_interval_seconds: Option<u32>,
     /// A release fails after this long without progress. The default is 600.
     #[schemars(range(min = 1))]
-    pub(super) progress_deadline_seconds: Option<u32>,
+    pub(crate) progress_deadline_seconds: Option<u32>,
     /// What to do about a StatefulSet's Pods that come back on the new version too early.
-    pub(super) version_leak: Option<VersionLeakPolicy>,
+    pub(crate) version_leak: Option<VersionLeakPolicy>,
 }
 
 impl Default for Orchestration {
@@ -196,7 +196,7 @@ impl ServiceSpec {
 }
 
 impl ContainerSpec {
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.name.as_deref().unwrap_or_else(|| {
             let last = self.image.rsplit('/').next().unwrap_or_default();
             last.split([':', '@']).next().unwrap_or_default()

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::*;
 
 const SERVICE: &str = "bedrock-tester-sts";
-const MANUAL: &str = include_str!("../../../../docs/releases/bedrock-yaml.md");
+const MANUAL: &str = include_str!("../../../docs/releases/bedrock-yaml.md");
 
 fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Objects, RenderError> {
     let image = "account-id.dkr.ecr.us-east-1.amazonaws.com/bedrock-tester@sha256:SHA";
@@ -42,7 +42,7 @@ fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Obje
 
 #[test]
 fn the_published_file_becomes_the_published_resource() {
-    let published = include_str!("../../../api/tests/manifests/published.yaml");
+    let published = include_str!("../../api/tests/manifests/published.yaml");
     let mut expected = api::parse(published).unwrap().remove(0);
     // The published resource has two slips: 4 replicas for the file's 2, and a map for a list.
     let set = &mut expected["spec"]["statefulset"]["spec"];

@@ -21,7 +21,6 @@ mod webhook;
 use std::process::ExitCode;
 
 use invocation::Invocation;
-use release::bedrock::locate;
 
 fn main() -> ExitCode {
     // Wrong usage ends here with code 2, help and version with 0.

@@ -5,20 +5,20 @@ use std::path::PathBuf;
 use engine::shell::quoted;
 use outbound::Secret;
 use release::ErrorCode;
-use release::access::secure_url;
-use release::client::{ClientError, ReleaseClient};
-use release::http::printable;
+use server::access::secure_url;
+use server::client::{ClientError, ReleaseClient};
+use server::http::printable;
 
 use crate::exit::Failure;
 use crate::out::print_error;
 
 const DEFAULT_URL: &str = "http://127.0.0.1:8088";
 
-/// Shared by every command that talks to `sluice api`.
+/// Shared by every command that talks to `sluice server`.
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "Release server")]
 pub(crate) struct ReleaseServer {
-    /// The address of `sluice api`
+    /// The address of `sluice server`
     #[arg(long, global = true, env = "SLUICE_SERVER", hide_env_values = true, value_name = "URL")]
     #[arg(default_value = DEFAULT_URL, value_parser = origin)]
     server: String,
@@ -82,7 +82,7 @@ impl From<ClientError> for Failure {
             ClientError::Refused(problem) => problem,
             ClientError::Invalid(why) => return Self::Failed(why),
             ClientError::Unreachable(why) => {
-                return Self::Failed(format!("{why}; check --server, or start `sluice api`"));
+                return Self::Failed(format!("{why}; check --server, or start `sluice server`"));
             }
         };
         // The server's remedies for these speak of headers and fields.

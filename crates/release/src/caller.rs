@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::Problem;
+use crate::Refusal;
 use crate::model::{AuditEntry, AuditOutcome, Moment, Through};
 
 /// What a caller may do. A `stage` of `None` means any stage of the service.
@@ -11,7 +11,7 @@ pub trait Permissions: Send + Sync {
     fn may_view(&self, service: &str, stage: Option<&str>) -> bool;
 
     /// Refuses with `RoleMissing` unless the caller may release the service.
-    fn may_release(&self, service: &str, stage: Option<&str>) -> Result<(), Problem>;
+    fn may_release(&self, service: &str, stage: Option<&str>) -> Result<(), Refusal>;
 }
 
 struct Unrestricted;
@@ -21,7 +21,7 @@ impl Permissions for Unrestricted {
         true
     }
 
-    fn may_release(&self, _: &str, _: Option<&str>) -> Result<(), Problem> {
+    fn may_release(&self, _: &str, _: Option<&str>) -> Result<(), Refusal> {
         Ok(())
     }
 }

@@ -3,19 +3,19 @@
 
 use std::collections::BTreeMap;
 
+use bedrock::workload_name;
 use serde::{Deserialize, Serialize};
 
-use crate::bedrock::workload_name;
 use crate::model::{
     GitLinks, GitSource, Moment, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb,
     StateReason, Through,
 };
 
 /// The clusters of each stage of a service.
-pub(crate) type StageClusters = BTreeMap<String, Vec<String>>;
+pub type StageClusters = BTreeMap<String, Vec<String>>;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct VersionRecord {
+pub struct VersionRecord {
     pub service: String,
     pub name: String,
     pub bedrock: String,
@@ -27,7 +27,7 @@ pub(crate) struct VersionRecord {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ReleaseRecord {
+pub struct ReleaseRecord {
     pub id: String,
     pub service: String,
     pub stage: String,
@@ -44,7 +44,7 @@ pub(crate) struct ReleaseRecord {
 
 /// An accepted request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct AcceptedRequest {
+pub struct AcceptedRequest {
     /// `None` for the launch.
     pub verb: Option<ReleaseVerb>,
     pub by: String,
@@ -58,7 +58,7 @@ pub(crate) struct AcceptedRequest {
 /// Facts that are fixed at launch.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ReleaseDetails {
+pub struct ReleaseDetails {
     pub is_deployment: bool,
     pub title: Option<String>,
     pub run: Option<String>,
@@ -67,7 +67,7 @@ pub(crate) struct ReleaseDetails {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct TargetRecord {
+pub struct TargetRecord {
     pub cluster: String,
     pub from_version: Option<String>,
     /// The hash of the document to write.
@@ -93,7 +93,7 @@ pub(crate) struct TargetRecord {
 /// What the plan found in a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct TargetSetup {
+pub struct TargetSetup {
     pub namespace: String,
     pub context: String,
     pub goes_first: bool,
@@ -110,7 +110,7 @@ pub(crate) struct TargetSetup {
 /// The last known facts about a target.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct TargetProgress {
+pub struct TargetProgress {
     /// The state and reason that follow from the other fields, ignoring silence.
     pub status: Option<(ReleaseState, StateReason)>,
     pub report: ClusterReport,
@@ -135,7 +135,7 @@ pub(crate) struct TargetProgress {
 
 /// What the cluster says about the current attempt.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) enum ClusterReport {
+pub enum ClusterReport {
     #[default]
     Moving,
     PodsInTrouble(StateReason),
@@ -147,7 +147,7 @@ pub(crate) enum ClusterReport {
 
 /// What a write left in the cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct WriteReceipt {
+pub struct WriteReceipt {
     /// The generation of the StatefulsetRollout or Rollout.
     pub generation: i64,
     /// The hash of the Pod spec, with the API server's defaults.
@@ -157,7 +157,7 @@ pub(crate) struct WriteReceipt {
 
 /// One try to bring a target to a phase.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Attempt {
+pub struct Attempt {
     pub id: String,
     pub percent: u8,
     pub rolling_back: bool,
@@ -173,14 +173,14 @@ pub(crate) struct Attempt {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum AttemptResult {
+pub enum AttemptResult {
     Reached,
     Failed,
     Replaced,
 }
 
 impl AttemptResult {
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Reached => "reached",
             Self::Failed => "failed",
@@ -196,11 +196,11 @@ impl AcceptedRequest {
 }
 
 impl ReleaseRecord {
-    pub(crate) fn workload(&self) -> String {
+    pub fn workload(&self) -> String {
         workload_name(&self.service, &self.stage)
     }
 
-    pub(crate) fn launch(&self) -> &AcceptedRequest {
+    pub fn launch(&self) -> &AcceptedRequest {
         &self.asked[0]
     }
 
@@ -208,29 +208,29 @@ impl ReleaseRecord {
         &self.asked[self.asked.len() - 1]
     }
 
-    pub(crate) fn phase(&self) -> u8 {
+    pub fn phase(&self) -> u8 {
         self.last_ask().phase
     }
 
-    pub(crate) fn next_phase(&self) -> Option<u8> {
+    pub fn next_phase(&self) -> Option<u8> {
         self.phases.iter().copied().find(|phase| *phase > self.phase())
     }
 
-    pub(crate) fn target(&self, cluster: &str) -> Option<&TargetRecord> {
+    pub fn target(&self, cluster: &str) -> Option<&TargetRecord> {
         self.targets.iter().find(|target| target.cluster == cluster)
     }
 
-    pub(crate) fn unfinished(&self) -> impl Iterator<Item = &TargetRecord> {
+    pub fn unfinished(&self) -> impl Iterator<Item = &TargetRecord> {
         self.targets.iter().filter(|target| target.outcome.is_none())
     }
 
     /// `None` while any target is unfinished.
-    pub(crate) fn outcome(&self) -> Option<ReleaseOutcome> {
+    pub fn outcome(&self) -> Option<ReleaseOutcome> {
         self.targets.iter().map(|target| target.outcome).min().flatten()
     }
 
     /// Whether the driver still has work to do.
-    pub(crate) fn is_active(&self) -> bool {
+    pub fn is_active(&self) -> bool {
         self.targets.iter().any(|target| target.outcome.is_none() || target.needs_write())
     }
 
@@ -238,7 +238,7 @@ impl ReleaseRecord {
         self.outcome().is_none() && self.unfinished().all(|target| target.rolling_back)
     }
 
-    pub(crate) fn state(&self) -> ReleaseState {
+    pub fn state(&self) -> ReleaseState {
         use ReleaseState::{Blocked, Done, Failed, Held, Paused, Running, Silent, Waiting};
         let any = |state| self.targets.iter().any(|target| target.state() == state);
         [Failed, Waiting, Paused, Blocked, Running, Silent, Held]
@@ -274,17 +274,17 @@ impl ReleaseRecord {
 }
 
 impl TargetRecord {
-    pub(crate) fn attempt(&self) -> Option<&Attempt> {
+    pub fn attempt(&self) -> Option<&Attempt> {
         self.attempts.last()
     }
 
     /// The percentage of the current attempt; 0 before the first.
-    pub(crate) fn percent(&self) -> u8 {
+    pub fn percent(&self) -> u8 {
         self.attempt().map_or(0, |attempt| attempt.percent)
     }
 
     /// When the new version first reached `percent` or more.
-    pub(crate) fn reached(&self, percent: u8) -> Option<Moment> {
+    pub fn reached(&self, percent: u8) -> Option<Moment> {
         let mut forward =
             self.attempts.iter().filter(|it| !it.rolling_back && it.percent >= percent);
         forward.find(|it| it.result == Some(AttemptResult::Reached))?.ended
@@ -300,7 +300,7 @@ impl TargetRecord {
     }
 
     /// Silence hides every state but a failure and the end.
-    pub(crate) fn state(&self) -> ReleaseState {
+    pub fn state(&self) -> ReleaseState {
         match self.known_state() {
             state @ (ReleaseState::Failed | ReleaseState::Done) => state,
             _ if self.observed.silent_since.is_some() => ReleaseState::Silent,
@@ -313,7 +313,7 @@ impl TargetRecord {
         !self.attempts.is_empty() || self.setup.inherits_rollout
     }
 
-    pub(crate) fn needs_write(&self) -> bool {
+    pub fn needs_write(&self) -> bool {
         self.latest
             && self.written < self.wanted
             && matches!(self.outcome, None | Some(ReleaseOutcome::Cancelled))

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use bedrock::{DNS_LABEL_REMEDY, is_dns_label};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::access::{check_pattern, matches};
-use crate::bedrock::{DNS_LABEL_REMEDY, is_dns_label};
+use crate::pattern::{check_pattern, matches};
 
 /// The settings of a release service.
 #[derive(Clone, Debug)]
@@ -45,7 +45,7 @@ impl ReleaseSettings {
         }
     }
 
-    pub(crate) fn release_url(&self, id: &str) -> String {
+    pub fn release_url(&self, id: &str) -> String {
         format!("{}/releases/{id}", self.public_url)
     }
 

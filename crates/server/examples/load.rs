@@ -7,11 +7,12 @@ use std::error::Error;
 use cluster::Clock;
 use futures::future::try_join_all;
 use outbound::Secret;
-use release::client::{ClientError, ReleaseClient, StreamItem};
-use release::http::{Server, ServerSettings};
-use release::{Database, Fleet, ReleaseSettings, Releases};
+use release::ReleaseSettings;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
+use server::client::{ClientError, ReleaseClient, StreamItem};
+use server::http::{Server, ServerSettings};
+use server::{Database, Fleet, Releases};
 use tokio::time::Instant;
 
 const ADMIN: &str = "token-for-this-benchmark";
@@ -26,7 +27,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let register = async |version: String| {
         let build = json!({
             "service": "bedrock-tester-sts", "version": version,
-            "bedrock": release::bedrock::SAMPLE, "images": {"bedrock-tester": "tester:1"},
+            "bedrock": bedrock::SAMPLE, "images": {"bedrock-tester": "tester:1"},
         });
         client.post::<IgnoredAny>("/v1/versions", &build).await
     };

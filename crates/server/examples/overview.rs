@@ -9,13 +9,14 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::IntoResponse;
 use axum::{Json, Router};
+use bedrock::RenderInput;
 use cluster::Clock;
 use http::Uri;
-use release::bedrock::{self, RenderInput};
 use release::model::{LaunchRequest, ListQuery, ReleaseVerb, Through, VerbRequest, VersionRequest};
 use release::settings::ClusterSettings;
-use release::{Call, Caller, Database, Fleet, ReleaseSettings, Releases};
+use release::{Call, Caller, ReleaseSettings};
 use serde_json::{Value, json};
+use server::{Database, Fleet, Releases};
 use tokio::time::Instant;
 
 const SERVICES: usize = 150;

@@ -1,26 +1,21 @@
-//! The release API and page: bedrock.yaml, launches and phases over many clusters.
+//! The release server: everything around the decisions of the crate `release`.
+//!
+//! A request enters through [`http`] or `page`, and [`Releases`] answers it from the [`Database`]
+//! and the [`Fleet`]'s caches. [`Releases::run`] carries accepted changes to the clusters.
 
 pub mod access;
-pub mod caller;
 pub mod client;
-pub mod http;
-mod decide;
 mod driver;
 mod fleet;
-mod ids;
-pub mod model;
+pub mod http;
 mod page;
-pub mod problem;
-mod record;
+mod problem;
+mod random;
+mod router;
 mod service;
-pub mod settings;
 mod store;
 
-pub use caller::{Call, Caller, IdempotencyKey, Permissions};
-pub use fleet::Fleet;
-pub use problem::{ErrorCode, FieldError, Problem};
-pub use service::{LiveUpdate, ReleaseStats, Releases};
-pub use settings::ReleaseSettings;
-pub use store::Database;
-
-pub mod bedrock;
+pub use fleet::{ConnectError, Fleet};
+pub use problem::{Problem, ProblemDetails};
+pub use service::{LiveUpdate, ReleaseStats, Releases, ServiceError};
+pub use store::{DataError, Database, OpenError, StoreError};

@@ -1,77 +1,20 @@
-//! The error type: an RFC 9457 problem with a code and a remedy.
+//! The body of an error response (RFC 9457), and the wording of each error as one.
+//!
+//! Only `http`, `page` and `client` know this type.
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
+use bedrock::RenderError;
+use cluster::chain;
+use release::model::{LaunchPlan, ReleaseView};
+use release::{ErrorCode, Evidence, FieldError, Refusal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{LaunchPlan, ReleaseView};
-
-macro_rules! error_codes {
-    ($($code:ident $status:literal $title:literal,)+) => {
-        /// Why a request was refused. Clients treat an unknown code by its HTTP status.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-        pub enum ErrorCode {
-            $($code,)+
-            #[serde(other)]
-            Internal,
-        }
-
-        impl ErrorCode {
-            /// Every code.
-            pub const ALL: &[Self] = &[$(Self::$code,)+ Self::Internal];
-
-            /// The HTTP status.
-            pub fn status(self) -> u16 {
-                match self { $(Self::$code => $status,)+ Self::Internal => 500 }
-            }
-
-            /// A heading that is the same for every occurrence.
-            pub fn title(self) -> &'static str {
-                match self { $(Self::$code => $title,)+ Self::Internal => "The server has a problem" }
-            }
-        }
-    };
-}
-
-error_codes! {
-    Unreadable 400 "The request can't be read",
-    SignInRequired 401 "Sign in first",
-    RoleMissing 403 "You don't have the role for this",
-    CrossSite 403 "The request came from another site",
-    NotFound 404 "Not found",
-    MethodNotAllowed 405 "The method is not allowed here",
-    PlanChanged 409 "The plan has changed",
-    ReleaseInTheWay 409 "Another release is in the way",
-    VersionTaken 409 "The version name is taken",
-    PhaseChanged 409 "The release is in another phase",
-    VersionChanged 409 "The rollback would go to another version",
-    NothingReached 409 "No cluster has reached the phase",
-    ClusterFailed 409 "A cluster has failed",
-    RollingBack 409 "The release is rolling back",
-    AlreadyPaused 409 "The release is already paused",
-    NotPaused 409 "The release isn't paused",
-    NoEarlierVersion 409 "There is no earlier version",
-    NotLatest 409 "A newer release was launched",
-    NotFailed 409 "There is nothing to retry",
-    Finished 409 "The release is over",
-    PreconditionFailed 412 "The release has changed",
-    TooLarge 413 "The request is too large",
-    UnknownHost 421 "The host name is not allowed",
-    InvalidRequest 422 "The request has an error",
-    InvalidBedrock 422 "bedrock.yaml has an error",
-    NoteRequired 422 "This needs a note",
-    KeyReused 422 "The idempotency key was used for another request",
-    TooManyRequests 429 "Too many requests",
-    StoreUnavailable 503 "The database is unavailable",
-}
-
-impl fmt::Display for ErrorCode {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(self, f)
-    }
-}
+use crate::access::AccessError;
+use crate::service::ServiceError;
+use crate::store::StoreError;
 
 /// A refused or failed request. Boxed to keep results small.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -105,24 +48,6 @@ pub struct ProblemDetails {
     pub release: Option<ReleaseView>,
 }
 
-/// A mistake at one place in a request.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct FieldError {
-    /// A JSON pointer into the request.
-    pub pointer: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub line: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub column: Option<u32>,
-    /// The path inside `bedrock.yaml`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub path: Option<String>,
-    pub message: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub remedy: Option<String>,
-}
-
 impl Problem {
     /// A problem described by a full sentence. The HTTP layer fills in the request id.
     pub fn new(code: ErrorCode, detail: impl Into<String>) -> Self {
@@ -143,14 +68,7 @@ impl Problem {
 
     /// An `InvalidRequest` about the field at `pointer`.
     pub fn invalid(pointer: &str, detail: impl Into<String>) -> Self {
-        let mut problem = Self::new(ErrorCode::InvalidRequest, detail);
-        let message = problem.detail.clone();
-        problem.errors.push(FieldError {
-            pointer: pointer.to_owned(),
-            message,
-            ..FieldError::default()
-        });
-        problem
+        Refusal::invalid(pointer, detail).into()
     }
 
     /// Adds what the caller can do about it.
@@ -159,6 +77,74 @@ impl Problem {
         self.remedy = Some(remedy.into());
         self
     }
+}
+
+impl From<Refusal> for Problem {
+    fn from(refusal: Refusal) -> Self {
+        let mut problem = Self::new(refusal.code, refusal.detail);
+        problem.remedy = refusal.remedy;
+        match refusal.evidence.map(|evidence| *evidence) {
+            Some(Evidence::Fields(errors)) => problem.errors = errors,
+            Some(Evidence::NewPlan(plan)) => problem.plan = Some(*plan),
+            Some(Evidence::InTheWay(releases)) => problem.releases = releases,
+            Some(Evidence::CurrentRelease(release)) => problem.release = Some(*release),
+            None => {}
+        }
+        problem
+    }
+}
+
+impl From<ServiceError> for Problem {
+    fn from(error: ServiceError) -> Self {
+        let code = error.code();
+        match error {
+            ServiceError::Refused(refusal) => refusal.into(),
+            // The cause may name hosts and statements, so only the log gets it.
+            ServiceError::Store(error @ StoreError::Request(_)) => {
+                tracing::error!(error = chain(&error), "database request failed");
+                Self::new(code, "The database did not complete the request.")
+                    .with_remedy("Try again. The server's log has the cause.")
+            }
+            ServiceError::Store(error) => Self::new(code, sentence(&error)),
+        }
+    }
+}
+
+impl From<StoreError> for Problem {
+    fn from(error: StoreError) -> Self {
+        ServiceError::from(error).into()
+    }
+}
+
+impl From<AccessError> for Problem {
+    fn from(error: AccessError) -> Self {
+        let internal = |detail| Self::new(ErrorCode::Internal, detail);
+        match error {
+            AccessError::Service(error) => error.into(),
+            AccessError::NoKeys { .. } => {
+                internal(sentence(&error)).with_remedy("Try again in a minute.")
+            }
+            AccessError::Provider(_) => internal(sentence(&error)),
+            // It starts with a cluster's name, which keeps its case.
+            AccessError::TokenReview { .. } => internal(format!("{}.", chain(&error)))
+                .with_remedy("Check that the release server may create tokenreviews there."),
+        }
+    }
+}
+
+impl From<RenderError> for Problem {
+    fn from(error: RenderError) -> Self {
+        Refusal::from(error).into()
+    }
+}
+
+/// An error and its causes as a sentence.
+fn sentence(error: &(dyn std::error::Error + 'static)) -> String {
+    let mut text = chain(error);
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text + "."
 }
 
 impl Deref for Problem {

@@ -204,7 +204,7 @@ api:
     requests:
       cpu: 50m
       memory: 64Mi
-  # More flags of `sluice api`.
+  # More flags of `sluice server`.
   extraArgs: []
   # More environment variables of the release API.
   extraEnv: []

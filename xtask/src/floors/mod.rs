@@ -1,5 +1,6 @@
 //! `cargo xtask floors`: checks the crates' actual dependencies against the layering rules.
 
+mod modules;
 mod picture;
 mod source;
 mod table;
@@ -7,7 +8,7 @@ mod table;
 use crate::workspace::{self, Member};
 use anyhow::{Context, bail};
 use std::collections::BTreeMap;
-use table::{FLOORS, Floor};
+use table::{FLOORS, Floor, MODULE_ORDER};
 
 const PAGE: &str = "ARCHITECTURE.md";
 
@@ -17,6 +18,9 @@ pub(crate) fn check() -> anyhow::Result<()> {
     let mut wrong = misplaced(&members);
     for floor in FLOORS.iter().filter(|floor| members.contains_key(floor.name)) {
         wrong.extend(walls(floor, &members[floor.name])?);
+    }
+    for (name, order) in MODULE_ORDER {
+        wrong.extend(module_order(&members[*name], order)?);
     }
     for member in members.values() {
         wrong.extend(lengths(member)?);
@@ -91,6 +95,19 @@ fn walls(floor: &Floor, member: &Member) -> anyhow::Result<Vec<String>> {
         if let Some((line, word)) = source::says(&workspace::read(&path)?, floor.must_not_say) {
             wrong.push(format!("{path}:{line}: {name} must not say {word}"));
         }
+    }
+    Ok(wrong)
+}
+
+/// Uses between a crate's modules that don't lead down.
+fn module_order(member: &Member, order: &[&str]) -> anyhow::Result<Vec<String>> {
+    let folder = format!("{}/src", member.folder);
+    let root = workspace::read(&format!("{folder}/lib.rs"))?;
+    let mut wrong = Vec::new();
+    for path in workspace::sources(&folder)?.iter().filter(|path| !source::is_test_file(path)) {
+        let inside = &path[folder.len() + 1..];
+        let uses = modules::upward_uses(order, &root, inside, &workspace::read(path)?);
+        wrong.extend(uses.iter().map(|mistake| format!("{path}: {mistake}")));
     }
     Ok(wrong)
 }

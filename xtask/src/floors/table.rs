@@ -15,6 +15,39 @@ pub(crate) struct Floor {
     pub(crate) must_not_say: &'static [&'static str],
 }
 
+/// I/O, clocks, randomness, and maps whose order varies.
+const IMPURE: &[&str] = &[
+    "HashMap",
+    "HashSet",
+    "Timestamp::now",
+    "Zoned::now",
+    "SystemTime",
+    "Instant",
+    "SystemRandom",
+    "std::env",
+    "std::fs",
+    "std::io",
+    "std::net",
+    "std::thread",
+    "println!",
+    "async fn",
+];
+
+/// The top-level modules of a crate, highest first. A module may only use those after it.
+pub(crate) const MODULE_ORDER: &[(&str, &[&str])] = &[
+    (
+        "server",
+        &[
+            "router", "page", "http", "client", "problem", "access", "driver", "service", "fleet",
+            "store", "random",
+        ],
+    ),
+    (
+        "release",
+        &["decide", "live", "record", "caller", "settings", "refusal", "pattern", "ids", "model"],
+    ),
+];
+
 /// Highest floor first, as the picture shows them.
 pub(crate) const FLOORS: &[Floor] = &[
     Floor {
@@ -35,12 +68,29 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &[],
     },
     Floor {
-        name: "release",
+        name: "server",
         floor: 4,
-        holds: "the release API and page: launches and phases over many clusters",
+        holds: "the release server: store, clusters, access, HTTP API, page",
         must_not_reach: &["controller", "simcluster", "clap", "aws-lc-rs", "openssl"],
-        must_not_name: &[],
+        // Decisions are made in `release`.
+        must_not_name: &["engine"],
         must_not_say: &["std::env", "println!"],
+    },
+    Floor {
+        name: "release",
+        floor: 3,
+        holds: "pure decisions about releases over many clusters",
+        must_not_reach: &[
+            "kube-client",
+            "kube-runtime",
+            "sqlx",
+            "axum",
+            "tokio",
+            "hyper",
+            "tracing",
+        ],
+        must_not_name: &[],
+        must_not_say: IMPURE,
     },
     Floor {
         name: "controller",
@@ -65,6 +115,22 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_reach: &["axum", "clap", "simcluster", "aws-lc-rs"],
         must_not_name: &[],
         must_not_say: &["std::net", "tokio::net", "std::env"],
+    },
+    Floor {
+        name: "bedrock",
+        floor: 2,
+        holds: "the bedrock.yaml format: read, check, render",
+        must_not_reach: &[
+            "kube-client",
+            "kube-runtime",
+            "sqlx",
+            "axum",
+            "tokio",
+            "hyper",
+            "tracing",
+        ],
+        must_not_name: &[],
+        must_not_say: IMPURE,
     },
     Floor {
         name: "api",
@@ -109,21 +175,7 @@ pub(crate) const FLOORS: &[Floor] = &[
             "getrandom",
         ],
         must_not_name: &[],
-        must_not_say: &[
-            "HashMap",
-            "HashSet",
-            "Timestamp::now",
-            "Zoned::now",
-            "SystemTime",
-            "Instant",
-            "std::env",
-            "std::fs",
-            "std::io",
-            "std::net",
-            "std::thread",
-            "println!",
-            "async fn",
-        ],
+        must_not_say: IMPURE,
     },
     Floor {
         name: "outbound",

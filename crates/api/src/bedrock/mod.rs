@@ -32,8 +32,8 @@ pub use spec::{
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{
-    BuildMetadata, PodEntry, RolloutPhase, StatefulsetApplied, StatefulsetRolloutStatus,
-    StatusCondition,
+    BuildMetadata, GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, PodEntry, RolloutPhase, StatefulsetApplied,
+    StatefulsetRolloutStatus, StatusCondition,
 };
 pub use validate::{Capabilities, denies, immutable_changes, validate};
 pub use version::{PodVersion, image_version, pod_version};

@@ -270,6 +270,13 @@ pub struct StatusCondition {
     pub observed_generation: i64,
 }
 
+/// Annotation: the branch that the version was built from.
+pub const GIT_BRANCH: &str = "slack.com/bedrock.git.branch";
+/// Annotation: its commit.
+pub const GIT_COMMIT: &str = "slack.com/bedrock.git.commit";
+/// Annotation: its repository.
+pub const GIT_ORIGIN: &str = "slack.com/bedrock.git.origin";
+
 /// Where the build came from.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
@@ -297,15 +304,14 @@ impl BuildMetadata {
     /// From the annotations `slack.com/bedrock.git.{branch,commit,origin}` and the label
     /// `app.kubernetes.io/version` of a resource; what is missing stays empty.
     pub fn of(meta: &kube::core::ObjectMeta) -> Self {
-        let annotation = |name: &str| {
-            let key = format!("slack.com/bedrock.git.{name}");
-            meta.annotations.as_ref().and_then(|all| all.get(&key)).cloned().unwrap_or_default()
+        let annotation = |key: &str| {
+            meta.annotations.as_ref().and_then(|all| all.get(key)).cloned().unwrap_or_default()
         };
         let labels = meta.labels.as_ref();
         Self {
-            branch: annotation("branch"),
-            commit: annotation("commit"),
-            origin: annotation("origin"),
+            branch: annotation(GIT_BRANCH),
+            commit: annotation(GIT_COMMIT),
+            origin: annotation(GIT_ORIGIN),
             version: labels
                 .and_then(|all| all.get("app.kubernetes.io/version"))
                 .cloned()

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-use release::bedrock::{self, Bedrock};
+use bedrock::Bedrock;
 use release::model::{GitSource, LaunchPlan, LaunchRequest};
 
 use super::releases::wait::WaitFlags;

@@ -3,7 +3,7 @@
 
 mod abort;
 mod adopt;
-mod api;
+
 mod approve;
 mod change;
 mod cluster;
@@ -24,6 +24,7 @@ mod releases;
 mod restart;
 mod resume;
 mod retry;
+mod server;
 mod status;
 mod undo;
 mod version;
@@ -76,7 +77,8 @@ enum Command {
     Install(install::InstallArgs),
     // It has many times the flags of the others.
     Operator(Box<operator::OperatorArgs>),
-    Api(Box<api::ApiArgs>),
+    #[command(visible_alias = "api")]
+    Server(Box<server::ServerArgs>),
     Cluster(cluster::ClusterArgs),
     Demo(demo::DemoArgs),
     Completion(completion::CompletionArgs),
@@ -107,7 +109,7 @@ impl CommandLine {
             Command::Crds(flags) => crds::run(&flags, out),
             Command::Install(flags) => install::run(&flags, out).await,
             Command::Operator(flags) => operator::run(*flags).await,
-            Command::Api(flags) => api::run(&flags, out).await,
+            Command::Server(flags) => server::run(&flags, out).await,
             Command::Cluster(flags) => cluster::run(&flags, out).await,
             Command::Demo(flags) => demo::run(&flags, out).await,
             Command::Completion(flags) => completion::run(&flags, out),
@@ -142,6 +144,16 @@ mod tests {
             text.push_str(&format!("\n---- sluice {name}\n{help}"));
         }
         insta::assert_snapshot!(text);
+    }
+
+    #[test]
+    fn api_is_an_alias_of_server() {
+        let parsed = |name| {
+            let line = ["sluice", name, "--cluster=a=b", "--database=x.db", "-ojson"];
+            format!("{:?}", CommandLine::try_parse_from(line).unwrap())
+        };
+        assert!(parsed("api").contains("x.db"));
+        assert_eq!(parsed("api"), parsed("server"));
     }
 
     #[test]

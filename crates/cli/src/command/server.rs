@@ -1,4 +1,4 @@
-//! `sluice api`: the release server.
+//! `sluice server`: the release server.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -6,16 +6,17 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use cluster::Clock;
+use cluster::{Clock, chain};
 use futures::FutureExt;
 use operator::drain::Drain;
 use operator::flags::{Address, LogFormat, go};
-use release::access::AccessSettings;
-use release::http::{Server, ServerSettings};
+use release::ReleaseSettings;
 use release::settings::{ClusterSettings, StageSettings};
-use release::{Database, Fleet, ReleaseSettings, Releases};
 use serde::Deserialize;
 use serde_json::json;
+use server::access::AccessSettings;
+use server::http::{Server, ServerSettings};
+use server::{Database, Fleet, Releases};
 use tokio::net::TcpListener;
 
 use crate::exit::{CommandResult, Exit, Failure};
@@ -25,7 +26,7 @@ use crate::release_server::origin;
 /// Run the release API and its web page
 #[derive(clap::Args, Debug)]
 #[command(mut_args = |flag| flag.hide_env_values(true))]
-pub(crate) struct ApiArgs {
+pub(crate) struct ServerArgs {
     /// A YAML file with stages, clusters and access
     #[arg(long, env = "SLUICE_SETTINGS", value_name = "FILE")]
     settings: Option<PathBuf>,
@@ -99,7 +100,7 @@ pub(crate) struct ApiArgs {
     #[arg(long, env = "SLUICE_LOG_FORMAT", value_name = "FORMAT", default_value = "text")]
     log_format: LogFormat,
 
-    /// Log level: error, warn, info, debug, trace, or per module, as in info,release=debug
+    /// Log level: error, warn, info, debug, trace, or per module, as in info,server=debug
     #[arg(long, env = "SLUICE_LOG_LEVEL", value_name = "LEVEL", default_value = "info")]
     #[arg(value_parser = operator::logs::level)]
     log_level: String,
@@ -118,7 +119,7 @@ struct SettingsFile {
 }
 
 /// Runs the server until SIGTERM or SIGINT.
-pub(crate) async fn run(flags: &ApiArgs, out: &mut Out) -> CommandResult {
+pub(crate) async fn run(flags: &ServerArgs, out: &mut Out) -> CommandResult {
     operator::logs::start(flags.log_format, &flags.log_level);
     let file = flags.settings.as_deref().map(read_settings).transpose()?.unwrap_or_default();
     flags.check_address(&file.access)?;
@@ -128,10 +129,16 @@ pub(crate) async fn run(flags: &ApiArgs, out: &mut Out) -> CommandResult {
     let probes = listen("--health-probe-bind-address", flags.health_probe_bind_address).await?;
 
     let settings = flags.release_settings(&file, listener.local_addr()?)?;
-    let fleet = Fleet::connect(&settings, Clock::system()).await.map_err(failed)?;
-    let database = Database::open(&flags.database).await.map_err(failed)?;
+    let fleet = Fleet::connect(&settings, Clock::system())
+        .await
+        .map_err(|error| cannot_start(&chain(&error), error.remedy()))?;
+    let database = Database::open(&flags.database).await.map_err(|error| {
+        cannot_start(&format!("Cannot open the database: {}", chain(&error)), error.remedy())
+    })?;
     let releases =
-        Releases::new(settings, database, fleet, Clock::system()).await.map_err(failed)?;
+        Releases::new(settings, database, fleet, Clock::system()).await.map_err(|error| {
+            cannot_start(&format!("Cannot load the releases: {}", chain(&error)), None)
+        })?;
     let settings =
         ServerSettings { access: file.access, allowed_hosts: flags.allowed_hosts.clone() };
     let client = outbound::Client::new().map_err(failed)?;
@@ -159,7 +166,7 @@ async fn serve(
     server: &Server,
     listener: TcpListener,
     signal: impl Future<Output = ()> + Send + 'static,
-    flags: &ApiArgs,
+    flags: &ServerArgs,
 ) -> CommandResult {
     let drain = Drain::new(flags.shutdown_delay, !listener.local_addr()?.ip().is_loopback());
     let router = drain.close_connections(server.router());
@@ -179,7 +186,7 @@ async fn serve(
     }
 }
 
-impl ApiArgs {
+impl ServerArgs {
     fn check_address(&self, access: &AccessSettings) -> Result<(), Failure> {
         let problem = match self.bind_address {
             Address::Off => return Ok(()),
@@ -256,6 +263,10 @@ async fn listen(flag: &str, address: Address) -> Result<Option<TcpListener>, Fai
     })
 }
 
+fn cannot_start(cause: &str, remedy: Option<&str>) -> Failure {
+    failed(remedy.map_or_else(|| format!("{cause}."), |remedy| format!("{cause}. {remedy}")))
+}
+
 fn failed(error: impl Display) -> Failure {
     Failure::Failed(error.to_string())
 }
@@ -275,7 +286,7 @@ mod tests {
     #[test]
     fn mistakes_in_stages_and_clusters_stop_the_start() {
         let settings = |flag, file: &SettingsFile| {
-            flags::<ApiArgs>(&[flag]).release_settings(file, ([127, 0, 0, 1], 8088).into())
+            flags::<ServerArgs>(&[flag]).release_settings(file, ([127, 0, 0, 1], 8088).into())
         };
         assert!(settings("--cluster=a", &documented_settings()).is_ok());
         for (flag, text, expected) in [
@@ -296,8 +307,9 @@ mod tests {
     #[test]
     fn leaving_loopback_needs_sign_in_and_a_url() {
         let (open, closed) = (AccessSettings::default(), documented_settings().access);
-        let allowed =
-            |arguments: &[&str], access| flags::<ApiArgs>(arguments).check_address(access).is_ok();
+        let allowed = |arguments: &[&str], access| {
+            flags::<ServerArgs>(arguments).check_address(access).is_ok()
+        };
         assert!(allowed(&[], &open));
         for address in ["--bind-address=:8088", "--bind-address=0.0.0.0:8088"] {
             assert!(!allowed(&[address, "--url=https://a.invalid"], &open));

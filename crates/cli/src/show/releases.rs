@@ -2,12 +2,12 @@
 
 use jiff::Timestamp;
 use release::ErrorCode;
-use release::http::{printable, summary};
 use release::model::{
     ClusterResult, LaunchPlan, Listing, PlannedChange, ReleaseEvent, ReleaseState, ReleaseVerb,
     ReleaseView,
 };
 use serde_json::Value;
+use server::http::{printable, summary};
 use verbs::view::age::{age, span};
 
 use super::paint::{Paint, Tone};

@@ -1,4 +1,4 @@
-//! `sluice api`, `sluice launch` and `sluice releases` together.
+//! `sluice server`, `sluice launch` and `sluice releases` together.
 #![allow(clippy::unwrap_used, reason = "helpers of tests may panic too")]
 
 mod demo;
@@ -104,7 +104,7 @@ async fn after_a_stop_signal_the_server_answers_and_closes_its_connections() {
 
 /// The published file, without its ten seconds between evictions.
 fn quick_bedrock() -> String {
-    release::bedrock::SAMPLE.replace("interval_seconds: 10", "interval_seconds: 0")
+    bedrock::SAMPLE.replace("interval_seconds: 10", "interval_seconds: 0")
 }
 
 fn launch(version: &str, flags: &str) -> String {
@@ -116,7 +116,11 @@ fn launch(version: &str, flags: &str) -> String {
 #[tokio::test]
 async fn each_end_of_a_launch_has_its_exit_code_and_a_restart_keeps_the_releases() {
     let mut stack = Stack::new();
-    stack.check("api --bind-address 127.0.0.1:0", 2, "no cluster to release to").await;
+    for name in ["server", "api"] {
+        stack
+            .check(&format!("{name} --bind-address 127.0.0.1:0"), 2, "no cluster to release to")
+            .await;
+    }
     let (_operator, api) = stack.start("").await;
     assert_eq!(stack.get("probes", "/readyz").await, "ok\n");
 

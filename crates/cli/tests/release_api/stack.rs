@@ -74,7 +74,7 @@ impl Stack {
     pub(super) fn new() -> Self {
         let (folder, client) = (TempDir::new().unwrap(), outbound::Client::new().unwrap());
         let stack = Self { processes: Vec::new(), folder, client, addresses: Value::Null };
-        stack.write("bedrock.yaml", release::bedrock::SAMPLE);
+        stack.write("bedrock.yaml", bedrock::SAMPLE);
         stack.write("secret", "shared-secret-for-tests");
         stack
     }
@@ -135,7 +135,7 @@ impl Stack {
 
     pub(super) async fn api(&mut self, arguments: &str) -> Running {
         let mut api = Running::start(self.sluice(&format!(
-            "api -o json --bind-address 127.0.0.1:0 --metrics-bind-address 127.0.0.1:0 \
+            "server -o json --bind-address 127.0.0.1:0 --metrics-bind-address 127.0.0.1:0 \
              --health-probe-bind-address 127.0.0.1:0 {arguments}"
         )));
         self.addresses = api.line_with("url").await.parse().unwrap();

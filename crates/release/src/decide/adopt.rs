@@ -1,12 +1,11 @@
 //! Taking over a workload that somebody else wrote.
 
+use bedrock::{Objects, VERSION_LABEL};
 use serde_json::{Value, json};
 
 use super::listed;
-use crate::Problem;
-use crate::bedrock::{Objects, VERSION_LABEL};
-use crate::fleet::WorkloadObjects;
-use crate::fleet::object::LiveObject;
+use crate::Refusal;
+use crate::live::{LiveObject, WorkloadObjects};
 
 /// The operator keeps the containers that others gave a StatefulSet. Under a new name, the new
 /// version would run beside the old one in each Pod.
@@ -14,7 +13,7 @@ pub(super) fn check_containers(
     cluster: &str,
     live: WorkloadObjects<'_>,
     objects: &Objects,
-) -> Result<(), Problem> {
+) -> Result<(), Refusal> {
     let WorkloadObjects { is_deployment: false, rollout: None, workload: Some(set), .. } = live
     else {
         return Ok(());
@@ -29,7 +28,7 @@ pub(super) fn check_containers(
         return Ok(());
     }
     let detail = format!("bedrock.yaml names none of the containers of {} in {cluster}.", set.name);
-    Err(Problem::invalid("/bedrock", detail)
+    Err(Refusal::invalid("/bedrock", detail)
         .with_remedy(format!("Use the names that they have: {}.", listed(&found))))
 }
 

@@ -7,7 +7,7 @@ use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb
 use crate::record::{Attempt, AttemptResult, ClusterReport, ReleaseRecord, TargetRecord};
 
 /// Finishes and starts targets, sets their states, and adds the events since `before`.
-pub(crate) fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment) {
+pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment) {
     for target in &mut release.targets {
         if target.outcome.is_none() && target.percent() == 100 && has_reached(target) {
             let (outcome, code, label) = match &target.from_version {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::fleet::object::{LiveObject, ObjectKind};
+use crate::live::{LiveObject, ObjectKind};
 use crate::model::{ClusterObject, PlannedChange};
 
 /// Set for each attempt, or kept from the live object, unless `bedrock.yaml` has them.

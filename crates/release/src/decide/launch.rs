@@ -4,10 +4,10 @@ use super::advance::{advance, finish};
 use super::listed;
 use crate::model::{GitSource, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason};
 use crate::record::{AcceptedRequest, ReleaseRecord};
-use crate::{Problem, ReleaseSettings};
+use crate::{Refusal, ReleaseSettings};
 
 /// Starts the release of a draft. `earlier` is the commit of the version that it replaces.
-pub(crate) fn start(
+pub fn start(
     draft: &ReleaseRecord,
     id: String,
     git: &GitSource,
@@ -21,7 +21,7 @@ pub(crate) fn start(
 }
 
 /// Takes the clusters of a new release away from an older one.
-pub(crate) fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
+pub fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
     let (mut release, ask) = (old.clone(), new.launch());
     if is_in_the_way(old, new) {
         release.emit_ask("release.superseded", ask, format!("replaced it with {}", new.version));
@@ -75,7 +75,7 @@ pub(super) fn check_cluster(
     settings: &ReleaseSettings,
     release: &ReleaseRecord,
     cluster: &str,
-) -> Result<(), Problem> {
+) -> Result<(), Refusal> {
     let ReleaseRecord { service, stage, .. } = release;
     let owners = settings.stages_of(cluster);
     let reason = match settings.clusters_of(stage) {
@@ -87,7 +87,7 @@ pub(super) fn check_cluster(
     };
     let detail =
         format!("{service} in {stage} may not use the cluster {cluster}: the server {reason}.");
-    Err(Problem::invalid("/clusters", detail).with_remedy(format!(
+    Err(Refusal::invalid("/clusters", detail).with_remedy(format!(
         "Launch without it, or have it added to the clusters of {stage} in the server's settings."
     )))
 }

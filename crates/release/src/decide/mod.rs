@@ -5,18 +5,18 @@
 //! remaining modules turn records and caches into answers.
 
 mod adopt;
-pub(crate) mod advance;
+pub mod advance;
 mod diff;
 mod git;
-pub(crate) mod launch;
-pub(crate) mod observe;
-pub(crate) mod overview;
-pub(crate) mod plan;
-pub(crate) mod pods;
-pub(crate) mod reasons;
-pub(crate) mod verb;
-pub(crate) mod version;
-pub(crate) mod view;
+pub mod launch;
+pub mod observe;
+pub mod overview;
+pub mod plan;
+pub mod pods;
+pub mod reasons;
+pub mod verb;
+pub mod version;
+pub mod view;
 #[cfg(test)]
 mod tests;
 
@@ -52,9 +52,7 @@ fn most_common<'a>(values: impl IntoIterator<Item = &'a str>) -> Option<&'a str>
 }
 
 /// The version that most of these targets ran before.
-pub(crate) fn earlier_version<'a>(
-    targets: impl IntoIterator<Item = &'a TargetRecord>,
-) -> Option<&'a str> {
+pub fn earlier_version<'a>(targets: impl IntoIterator<Item = &'a TargetRecord>) -> Option<&'a str> {
     most_common(targets.into_iter().filter_map(|target| target.from_version.as_deref()))
 }
 

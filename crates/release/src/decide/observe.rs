@@ -2,29 +2,28 @@
 
 use super::reasons::ReasonScope;
 use super::{pods, total};
-use crate::fleet::object::{LiveCondition, LiveObject, ObjectKind};
-use crate::fleet::{FleetCache, WorkloadObjects};
+use crate::live::{FleetCache, LiveCondition, LiveObject, ObjectKind, WorkloadObjects};
 use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode, StateReason};
 use crate::record::{AttemptResult, ClusterReport, ReleaseRecord, TargetRecord, WriteReceipt};
 use crate::settings::ReleaseTimings;
 
 /// Why a write did not complete.
 #[derive(Clone, Debug)]
-pub(crate) enum WriteError {
+pub enum WriteError {
     /// It should work shortly: after a conflict, or once the operator has caught up.
     NotYet,
     Refused(ReasonCode, String),
 }
 
 /// The result of bringing one cluster up to `wanted`.
-pub(crate) struct WriteResult {
+pub struct WriteResult {
     pub cluster: String,
     pub wanted: i64,
     /// A bare pause has no receipt.
     pub result: Result<Option<WriteReceipt>, WriteError>,
 }
 
-pub(crate) fn write(release: &mut ReleaseRecord, write: &WriteResult, now: Moment) {
+pub fn write(release: &mut ReleaseRecord, write: &WriteResult, now: Moment) {
     let Some((scope, target)) = find(release, &write.cluster) else { return };
     let observed = &mut target.observed;
     match &write.result {
@@ -52,7 +51,7 @@ pub(crate) fn write(release: &mut ReleaseRecord, write: &WriteResult, now: Momen
 }
 
 /// Ignores a callback that is a repeat, or that is not about what the current attempt asked for.
-pub(crate) fn callback(
+pub fn callback(
     release: &mut ReleaseRecord,
     cluster: &str,
     id: &str,
@@ -100,7 +99,7 @@ fn find<'a>(
 }
 
 /// Updates the unfinished targets from the caches.
-pub(crate) fn caches(
+pub fn caches(
     release: &mut ReleaseRecord,
     fleet: &FleetCache,
     timings: &ReleaseTimings,

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use bedrock::workload_name;
+
 use super::advance::destination;
 use super::reasons::ReasonScope;
 use super::view::{Viewer, needs_person, release_reason, target_reason};
 use super::{earlier_version, most_common, narrow, observe};
-use crate::bedrock::workload_name;
-use crate::fleet::object::ObjectKind;
-use crate::fleet::{ClusterCache, FleetCache, WorkloadObjects};
+use crate::live::{ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
 use crate::model::{
     ListQuery, Listing, OtherCluster, Overview, OverviewCell, OverviewCounts, OverviewRow,
     ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
@@ -20,7 +20,7 @@ const MAX_NEEDS_YOU: usize = 20;
 
 /// The part of the store that each replica keeps in memory.
 #[derive(Clone, Default)]
-pub(crate) struct Catalog {
+pub struct Catalog {
     pub services: BTreeMap<String, Arc<StageClusters>>,
     /// By id.
     pub active: BTreeMap<String, Arc<ReleaseRecord>>,
@@ -28,7 +28,7 @@ pub(crate) struct Catalog {
 
 /// Answers one query from the catalog and the caches.
 #[derive(Clone, Copy)]
-pub(crate) struct Survey<'a> {
+pub struct Survey<'a> {
     pub catalog: &'a Catalog,
     pub fleet: &'a FleetCache,
     pub viewer: Viewer<'a>,
@@ -47,7 +47,7 @@ struct Placement<'a> {
 }
 
 /// An overview with all its rows, before versions are compared.
-pub(crate) struct OverviewDraft {
+pub struct OverviewDraft {
     overview: Overview,
     needs_person: BTreeSet<String>,
 }
@@ -101,7 +101,7 @@ impl<'a> Survey<'a> {
         )
     }
 
-    pub(crate) fn services(self) -> Listing<ServiceView> {
+    pub fn services(self) -> Listing<ServiceView> {
         let services =
             self.catalog.services.iter().filter(|(name, _)| self.query.matches_text(name)).map(
                 |(name, stages)| {
@@ -117,7 +117,7 @@ impl<'a> Survey<'a> {
     }
 
     /// The clusters of the stages that the query names.
-    pub(crate) fn stage_clusters(self) -> BTreeSet<String> {
+    pub fn stage_clusters(self) -> BTreeSet<String> {
         self.columns()
             .into_iter()
             .filter(|it| passes(&self.query.stage, &it.name))
@@ -201,7 +201,7 @@ impl<'a> Survey<'a> {
         (state, Some(StateReason::new(code, label, rollout.changed, message)))
     }
 
-    pub(crate) fn workloads(self) -> Listing<WorkloadView> {
+    pub fn workloads(self) -> Listing<WorkloadView> {
         let (stages, mut all) = (self.columns(), Vec::new());
         for service in self.catalog.services.keys().filter(|name| self.query.matches_text(name)) {
             for stage in stages.iter().filter(|stage| self.shows(service, &stage.name)) {
@@ -225,7 +225,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    pub(crate) fn overview(self) -> OverviewDraft {
+    pub fn overview(self) -> OverviewDraft {
         let (stages, mut services) = (self.columns(), Vec::new());
         for name in self.catalog.services.keys() {
             if !stages.iter().any(|stage| self.shows(name, &stage.name)) {
@@ -280,7 +280,7 @@ impl<'a> Survey<'a> {
 
 impl OverviewDraft {
     /// The services and versions whose order decides who is behind.
-    pub(crate) fn versions_to_compare(&self) -> Vec<(String, String)> {
+    pub fn versions_to_compare(&self) -> Vec<(String, String)> {
         let mut pairs = Vec::new();
         for row in &self.overview.services {
             let versions: BTreeSet<_> = row.cells.iter().flat_map(|cell| &cell.version).collect();
@@ -294,11 +294,7 @@ impl OverviewDraft {
     }
 
     /// Marks what is behind, then filters, counts and pages.
-    pub(crate) fn finish(
-        self,
-        order: &BTreeMap<(String, String), i64>,
-        query: &ListQuery,
-    ) -> Overview {
+    pub fn finish(self, order: &BTreeMap<(String, String), i64>, query: &ListQuery) -> Overview {
         let Overview { needs_you, mut counts, mut stages, mut services, .. } = self.overview;
         for row in &mut services {
             let mut previous = None;

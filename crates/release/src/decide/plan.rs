@@ -1,8 +1,10 @@
 //! Works out what a launch would do, and the records that carry it out.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::cached::budget::Selector;
+use bedrock::{Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use kube::core::{Selector, SelectorExt};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -11,11 +13,11 @@ use super::launch::{check_cluster, is_in_the_way};
 use super::reasons::ReasonScope;
 use super::view::Viewer;
 use super::{diff, earlier_version, estimate, listed, pods, total};
-use crate::Problem;
-use crate::bedrock::{self, Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
-use crate::fleet::object::{LiveObject, ObjectKind, step_percents};
-use crate::fleet::{ClusterCache, FleetCache, WorkloadObjects};
+use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
+use crate::live::{
+    ClusterCache, FleetCache, LiveObject, ObjectKind, WorkloadObjects, step_percents,
+};
 use crate::model::{
     LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode,
     ReleaseOutcome, passes,
@@ -25,7 +27,7 @@ use crate::record::{
     VersionRecord,
 };
 
-pub(crate) struct PlanInput<'a> {
+pub struct PlanInput<'a> {
     pub request: &'a LaunchRequest,
     pub version: &'a VersionRecord,
     pub file: &'a Bedrock,
@@ -36,24 +38,24 @@ pub(crate) struct PlanInput<'a> {
 }
 
 /// A plan, and what launching it stores.
-pub(crate) struct LaunchDraft {
+pub struct LaunchDraft {
     pub plan: LaunchPlan,
     /// Without an id, and not started.
     pub release: ReleaseRecord,
     pub documents: BTreeSet<String>,
 }
 
-pub(crate) fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Problem> {
+pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
     let PlanInput { request, version, viewer, .. } = input;
     let (service, stage) = input.file.stage(&request.service, &request.stage)?;
     let phases =
         if request.phases.is_empty() { &stage.orchestration.phases } else { &request.phases };
     bedrock::check_phases(phases).map_err(|error| {
-        Problem::invalid("/phases", format!("The phases are invalid: {error}."))
+        Refusal::invalid("/phases", format!("The phases are invalid: {error}."))
             .with_remedy("Give rising percentages that end in 100.")
     })?;
     if let Some(unknown) = request.clusters.iter().find(|name| !stage.clusters.contains(name)) {
-        return Err(Problem::invalid(
+        return Err(Refusal::invalid(
             "/clusters",
             format!("{} has no cluster {unknown:?} in {}.", request.service, request.stage),
         )
@@ -114,11 +116,11 @@ struct Planner<'a> {
 }
 
 impl Planner<'_> {
-    fn add(&mut self, cluster: &str) -> Result<(), Problem> {
+    fn add(&mut self, cluster: &str) -> Result<(), Refusal> {
         let PlanInput { fleet, latest, viewer, .. } = self.input;
         let cache = fleet.get(cluster).ok_or_else(|| {
             let known = if fleet.is_empty() { "none".to_owned() } else { listed(fleet.keys()) };
-            Problem::invalid(
+            Refusal::invalid(
                 "/clusters",
                 format!("The server has no cluster {cluster:?}; it has {known}."),
             )
@@ -177,7 +179,7 @@ impl Planner<'_> {
     }
 
     /// Refuses what no write could achieve.
-    fn check_takeover(&self, cluster: &str, cache: &ClusterCache) -> Result<(), Problem> {
+    fn check_takeover(&self, cluster: &str, cache: &ClusterCache) -> Result<(), Refusal> {
         let Some(live) = cache.find(&self.name) else { return Ok(()) };
         if live.is_deployment != self.release.details.is_deployment {
             let detail = format!(
@@ -185,7 +187,7 @@ impl Planner<'_> {
                 self.name,
                 ObjectKind::workload(live.is_deployment)
             );
-            return Err(Problem::invalid("/bedrock", detail).with_remedy(
+            return Err(Refusal::invalid("/bedrock", detail).with_remedy(
                 "Use another service name, or delete the workload and its rollout first.",
             ));
         }
@@ -194,7 +196,7 @@ impl Planner<'_> {
             .filter(|it| &*it.phase == "Progressing")
             .map(|it| step_percents(&it.manifest()).len());
         match steps.filter(|steps| *steps != self.release.phases.len()) {
-            Some(steps) => Err(Problem::invalid(
+            Some(steps) => Err(Refusal::invalid(
                 "/phases",
                 format!("The Rollout in {cluster} is under way, and must keep its {steps} steps."),
             )
@@ -203,7 +205,7 @@ impl Planner<'_> {
         }
     }
 
-    fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Problem> {
+    fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Refusal> {
         let VersionRecord { service, name, images, git, .. } = self.input.version;
         let manifest = live.workload.map(LiveObject::manifest).unwrap_or_default();
         let input = RenderInput {
@@ -368,10 +370,11 @@ impl Planner<'_> {
         if live.is_deployment || target.setup.first_install || target.observed.replicas == 0 {
             return None;
         }
-        let labels = &desired["spec"]["template"]["metadata"]["labels"];
+        let labels =
+            BTreeMap::deserialize(&desired["spec"]["template"]["metadata"]["labels"]).ok()?;
         let selects = |budget: &LiveObject| {
-            Selector::deserialize(&budget.manifest()["spec"]["selector"])
-                .is_ok_and(|it| it.matches(labels))
+            LabelSelector::deserialize(&budget.manifest()["spec"]["selector"])
+                .is_ok_and(|it| Selector::try_from(it).is_ok_and(|it| it.matches(&labels)))
         };
         if let Some(other) =
             cache.all(ObjectKind::PodDisruptionBudget).find(|it| &*it.name != name && selects(it))

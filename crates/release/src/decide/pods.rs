@@ -8,7 +8,7 @@ use engine::world::{Pod, PodPhase, Restart};
 
 use super::reasons::{ReasonScope, shell_word};
 use super::{listed, narrow};
-use crate::fleet::WorkloadObjects;
+use crate::live::WorkloadObjects;
 use crate::model::{Moment, PodCounts, PodDetail, PodGrid, ReasonCode, StateReason};
 use crate::record::TargetRecord;
 
@@ -145,7 +145,7 @@ pub(super) fn trouble(
 }
 
 /// The Pods of a target. "New" means the release's version, also during a rollback.
-pub(crate) fn grid(
+pub fn grid(
     name: String,
     target: &TargetRecord,
     live: WorkloadObjects<'_>,

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use crate::fleet::object::ObjectKind;
+use crate::live::ObjectKind;
 use crate::model::{ClusterObject, Moment, ReasonCode, StateReason};
 use crate::record::{ReleaseRecord, TargetRecord};
 
@@ -50,7 +50,7 @@ impl StateReason {
 
 impl ReasonCode {
     /// Translates the reason of an operator's condition.
-    pub(crate) fn from_operator(reason: &str) -> Self {
+    pub fn from_operator(reason: &str) -> Self {
         match reason {
             "EvictionRefused" | "CannotWriteStatefulSet" | "CannotWriteWorkload" => {
                 Self::WriteRefused
@@ -67,7 +67,7 @@ impl ReasonCode {
         }
     }
 
-    pub(crate) fn is_pod_trouble(self) -> bool {
+    pub fn is_pod_trouble(self) -> bool {
         use ReasonCode::*;
         matches!(
             self,
@@ -208,7 +208,7 @@ impl ReasonScope {
 
     fn command(&self, code: ReasonCode, kind: ObjectKind, pods: &[&str]) -> String {
         use ReasonCode::*;
-        let object = format!("{}/{}", kind.source().plural, self.name);
+        let object = format!("{}/{}", kind.plural(), self.name);
         let arguments = match (code, pods) {
             (ClusterSilent | PodStuck, _) => vec!["get", "nodes"],
             (AmbiguousBudget, _) => vec!["get", "pdb"],
@@ -230,7 +230,7 @@ pub(super) fn or_roll_back(remedy: &str, to: Option<&str>) -> String {
     to.map_or(format!("{remedy}."), |to| format!("{remedy}, or roll back to {to}."))
 }
 
-pub(crate) fn shell_word(word: &str) -> String {
+pub fn shell_word(word: &str) -> String {
     let plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:@".contains(c));
     if plain && !word.is_empty() {
         word.to_owned()

@@ -9,23 +9,23 @@ use crate::model::{
     TakesEffect, VerbRequest, passes,
 };
 use crate::record::{AcceptedRequest, ClusterReport, ReleaseRecord, TargetRecord};
-use crate::{Caller, ErrorCode, Problem};
+use crate::{Caller, ErrorCode, Refusal};
 
 /// What an accepted verb does.
-pub(crate) struct VerbEffect {
+pub struct VerbEffect {
     pub release: ReleaseRecord,
     pub results: Vec<ClusterResult>,
     /// Where a rollback goes.
     pub to_version: Option<String>,
 }
 
-pub(crate) fn apply(
+pub fn apply(
     before: &ReleaseRecord,
     verb: ReleaseVerb,
     request: &VerbRequest,
     caller: &Caller,
     now: Moment,
-) -> Result<VerbEffect, Problem> {
+) -> Result<VerbEffect, Refusal> {
     check_request(before, verb, request)?;
     let note = super::version::short_text("/note", request.note.as_deref())?;
     let selected =
@@ -92,14 +92,14 @@ fn check_request(
     release: &ReleaseRecord,
     verb: ReleaseVerb,
     request: &VerbRequest,
-) -> Result<(), Problem> {
+) -> Result<(), Refusal> {
     for (field, misplaced) in [
         ("clusters", !request.clusters.is_empty() && verb == ReleaseVerb::Promote),
         ("toPhase", request.to_phase.is_some() && verb != ReleaseVerb::Promote),
         ("toVersion", request.to_version.is_some() && verb != ReleaseVerb::Rollback),
     ] {
         if misplaced {
-            return Err(Problem::invalid(
+            return Err(Refusal::invalid(
                 &format!("/{field}"),
                 format!("{verb} takes no {field}."),
             )
@@ -107,7 +107,7 @@ fn check_request(
         }
     }
     if let Some(unknown) = request.clusters.iter().find(|name| release.target(name).is_none()) {
-        return Err(Problem::invalid(
+        return Err(Refusal::invalid(
             "/clusters",
             format!("The release has no cluster {unknown:?}."),
         )
@@ -119,7 +119,7 @@ fn check_request(
     let phase = release.phase();
     match request.from_phase {
         None if matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Retry) => {
-            Err(Problem::invalid("/fromPhase", format!("{verb} needs fromPhase."))
+            Err(Refusal::invalid("/fromPhase", format!("{verb} needs fromPhase."))
                 .with_remedy("Send the phase that you saw."))
         }
         Some(seen) if seen != phase => Err(outdated(
@@ -132,7 +132,7 @@ fn check_request(
 }
 
 /// Says who was faster.
-fn outdated(release: &ReleaseRecord, code: ErrorCode, fact: &str) -> Problem {
+fn outdated(release: &ReleaseRecord, code: ErrorCode, fact: &str) -> Refusal {
     let promotion = release
         .asked
         .iter()
@@ -145,7 +145,7 @@ fn outdated(release: &ReleaseRecord, code: ErrorCode, fact: &str) -> Problem {
         ask.at,
         release.state()
     );
-    Problem::new(code, detail).with_remedy("Look at the release again before you decide.")
+    Refusal::new(code, detail).with_remedy("Look at the release again before you decide.")
 }
 
 /// Why a verb doesn't apply to a target.
@@ -190,7 +190,7 @@ fn promotion(
     release: &ReleaseRecord,
     request: &VerbRequest,
     has_note: bool,
-) -> Result<u8, Problem> {
+) -> Result<u8, Refusal> {
     if release.state() == ReleaseState::Failed {
         return Err(refusal(release, ErrorCode::ClusterFailed));
     }
@@ -200,21 +200,21 @@ fn promotion(
         .filter(|_| waits)
         .ok_or_else(|| refusal(release, ErrorCode::NothingReached))?;
     match request.to_phase.unwrap_or(next) {
-        to if to < next || !release.phases.contains(&to) => Err(Problem::invalid(
+        to if to < next || !release.phases.contains(&to) => Err(Refusal::invalid(
             "/toPhase",
             format!("{to}% is not a later phase of this release."),
         )
         .with_remedy(format!("Its phases are {:?}.", release.phases))),
         to if to > next && !has_note => {
-            Err(Problem::new(ErrorCode::NoteRequired, format!("Going to {to}% skips {next}%."))
+            Err(Refusal::new(ErrorCode::NoteRequired, format!("Going to {to}% skips {next}%."))
                 .with_remedy("Say why in a note."))
         }
         to => Ok(to),
     }
 }
 
-fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Problem {
-    let refuse = |detail: &str, remedy: &str| Problem::new(code, detail).with_remedy(remedy);
+fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
+    let refuse = |detail: &str, remedy: &str| Refusal::new(code, detail).with_remedy(remedy);
     let launch = "Launch the version that you want.";
     match (code, release.state()) {
         (ErrorCode::ClusterFailed, _) => {
@@ -234,18 +234,18 @@ fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Problem {
         ),
         (ErrorCode::RollingBack, _) => refuse("It is rolling back.", "Let the rollback finish."),
         (ErrorCode::AlreadyPaused, _) => {
-            Problem::new(code, "It is already paused.").with_remedy("Resume it to continue.")
+            Refusal::new(code, "It is already paused.").with_remedy("Resume it to continue.")
         }
-        (ErrorCode::NotPaused, _) => Problem::new(code, "It isn't paused.")
+        (ErrorCode::NotPaused, _) => Refusal::new(code, "It isn't paused.")
             .with_remedy("If it waits at a phase, promote it."),
         (ErrorCode::NotFailed, ReleaseState::Failed) if release.details.is_deployment => refuse(
             "A Deployment goes on by itself once its Pods are ready.",
             "Fix them, or roll back.",
         ),
         (ErrorCode::NotFailed, ReleaseState::Failed) => {
-            Problem::new(code, "It has not failed there.")
+            Refusal::new(code, "It has not failed there.")
         }
-        (ErrorCode::NotFailed, _) => Problem::new(code, "No cluster has failed.")
+        (ErrorCode::NotFailed, _) => Refusal::new(code, "No cluster has failed.")
             .with_remedy("Its state says what it waits for."),
         (ErrorCode::NoEarlierVersion, _) => refuse("No earlier version ran here.", launch),
         (ErrorCode::NotLatest, _) => {

@@ -1,23 +1,23 @@
 //! Checks a new version.
 
+use bedrock::{Bedrock, RenderError, workload_name};
 use serde_json::json;
 
 use super::narrow;
 use super::overview::Catalog;
-use crate::bedrock::{self, Bedrock, RenderError, workload_name};
 use crate::ids::short_hash;
 use crate::model::{Moment, VersionRequest};
 use crate::record::{StageClusters, VersionRecord};
-use crate::{ErrorCode, FieldError, Problem};
+use crate::{ErrorCode, Evidence, FieldError, Refusal};
 
 const MAX_TEXT: usize = 1000;
 
 /// The version that a request describes, and its parsed file.
-pub(crate) fn from_request(
+pub fn from_request(
     request: &VersionRequest,
     by: &str,
     now: Moment,
-) -> Result<(VersionRecord, Bedrock), Problem> {
+) -> Result<(VersionRecord, Bedrock), Refusal> {
     let file = parse(&request.bedrock)?;
     file.check_images(&request.service, &request.images)?;
     let mut git = request.git.clone().unwrap_or_default();
@@ -34,7 +34,7 @@ pub(crate) fn from_request(
         && name.ends_with(edge)
         && name.chars().all(|c| edge(c) || "-_.".contains(c)))
     {
-        return Err(Problem::invalid("/version", "The version is not a valid label value.")
+        return Err(Refusal::invalid("/version", "The version is not a valid label value.")
             .with_remedy("Use up to 63 letters and digits, with '-', '_' or '.' between them."));
     }
     let version = VersionRecord {
@@ -51,7 +51,7 @@ pub(crate) fn from_request(
 }
 
 /// Refuses to give a known name to other content.
-pub(crate) fn check_same(known: &VersionRecord, new: &VersionRecord) -> Result<(), Problem> {
+pub fn check_same(known: &VersionRecord, new: &VersionRecord) -> Result<(), Refusal> {
     let differs = [
         ("another bedrock.yaml", known.bedrock != new.bedrock),
         ("other images", known.images != new.images),
@@ -60,22 +60,22 @@ pub(crate) fn check_same(known: &VersionRecord, new: &VersionRecord) -> Result<(
     let Some((what, _)) = differs.into_iter().find(|(_, differs)| *differs) else { return Ok(()) };
     let VersionRecord { service, name, created_by, created, .. } = known;
     let detail = format!("{created_by} registered {service} {name} at {created} with {what}.");
-    Err(Problem::new(ErrorCode::VersionTaken, detail)
+    Err(Refusal::new(ErrorCode::VersionTaken, detail)
         .with_remedy("Give this version another name."))
 }
 
 /// `web` in `eu-prod` and `web-eu` in `prod` would write to the same objects.
-pub(crate) fn check_names(
+pub fn check_names(
     service: &str,
     stages: &StageClusters,
     catalog: &Catalog,
-) -> Result<(), Problem> {
+) -> Result<(), Refusal> {
     let ours: Vec<_> = stages.keys().map(|stage| workload_name(service, stage)).collect();
     let others = catalog.services.iter().filter(|(other, _)| *other != service);
     let mut theirs =
         others.flat_map(|(other, stages)| stages.keys().map(|stage| workload_name(other, stage)));
     match theirs.find(|name| ours.contains(name)) {
-        Some(name) => Err(Problem::invalid(
+        Some(name) => Err(Refusal::invalid(
             "/service",
             format!("The workload name {name} belongs to another service."),
         )
@@ -84,7 +84,7 @@ pub(crate) fn check_names(
     }
 }
 
-pub(crate) fn stages(file: &Bedrock, service: &str) -> Result<StageClusters, Problem> {
+pub fn stages(file: &Bedrock, service: &str) -> Result<StageClusters, Refusal> {
     Ok(file
         .service(service)?
         .stages
@@ -93,29 +93,28 @@ pub(crate) fn stages(file: &Bedrock, service: &str) -> Result<StageClusters, Pro
         .collect())
 }
 
-pub(crate) fn parse(text: &str) -> Result<Bedrock, Problem> {
+pub fn parse(text: &str) -> Result<Bedrock, Refusal> {
     bedrock::parse(text).map_err(|errors| {
-        let mut problem = Problem::new(
-            ErrorCode::InvalidBedrock,
-            errors.first().map(ToString::to_string).unwrap_or_default(),
-        );
-        problem.remedy = errors.first().map(|error| error.remedy.clone());
-        problem.errors.extend(errors.into_iter().map(|error| FieldError {
+        let first = errors.first();
+        let detail = first.map(ToString::to_string).unwrap_or_default();
+        let remedy = first.map(|error| error.remedy.clone());
+        let fields = errors.into_iter().map(|error| FieldError {
             pointer: "/bedrock".to_owned(),
             line: Some(narrow(error.line)),
             column: Some(narrow(error.column)),
             path: Some(error.path),
             message: error.message,
             remedy: Some(error.remedy),
-        }));
-        problem
+        });
+        Refusal { remedy, ..Refusal::new(ErrorCode::InvalidBedrock, detail) }
+            .with_evidence(Evidence::Fields(fields.collect()))
     })
 }
 
 /// Trims free text. Blank counts as absent.
-pub(super) fn short_text(pointer: &str, text: Option<&str>) -> Result<Option<String>, Problem> {
+pub(super) fn short_text(pointer: &str, text: Option<&str>) -> Result<Option<String>, Refusal> {
     match text.map(str::trim).filter(|text| !text.is_empty()) {
-        Some(text) if text.chars().count() > MAX_TEXT => Err(Problem::invalid(
+        Some(text) if text.chars().count() > MAX_TEXT => Err(Refusal::invalid(
             pointer,
             format!("{} has more than {MAX_TEXT} characters.", &pointer[1..]),
         )
@@ -124,7 +123,7 @@ pub(super) fn short_text(pointer: &str, text: Option<&str>) -> Result<Option<Str
     }
 }
 
-impl From<RenderError> for Problem {
+impl From<RenderError> for Refusal {
     fn from(error: RenderError) -> Self {
         Self::invalid(error.pointer, error.message).with_remedy(error.remedy)
     }

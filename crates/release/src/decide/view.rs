@@ -13,18 +13,18 @@ use crate::{Caller, ReleaseSettings};
 
 /// Who is looking, and when.
 #[derive(Clone, Copy)]
-pub(crate) struct Viewer<'a> {
+pub struct Viewer<'a> {
     pub caller: &'a Caller,
     pub settings: &'a ReleaseSettings,
     pub now: Moment,
 }
 
 impl Viewer<'_> {
-    pub(crate) fn may_view(self, service: &str, stage: &str) -> bool {
+    pub fn may_view(self, service: &str, stage: &str) -> bool {
         self.caller.permissions.may_view(service, Some(stage))
     }
 
-    pub(crate) fn summary(self, release: &ReleaseRecord) -> ReleaseView {
+    pub fn summary(self, release: &ReleaseRecord) -> ReleaseView {
         let (reason, details) = (release_reason(release), &release.details);
         let (launch, ask) = (release.launch(), release.last_ask());
         let also = release.targets.iter().filter(|target| {
@@ -76,7 +76,7 @@ impl Viewer<'_> {
         }
     }
 
-    pub(crate) fn release(self, release: &ReleaseRecord) -> ReleaseView {
+    pub fn release(self, release: &ReleaseRecord) -> ReleaseView {
         let offer = |verb| self.offer(release, verb);
         ReleaseView {
             phases: release.phases.iter().map(|percent| phase(release, *percent)).collect(),
@@ -100,10 +100,10 @@ impl Viewer<'_> {
             .and_then(|()| verb::apply(release, verb, &request, self.caller, self.now))
         {
             Ok(effect) => effect,
-            Err(problem) => {
+            Err(refusal) => {
                 return VerbOffer {
-                    code: Some(problem.code),
-                    message: Some(problem.to_string()),
+                    code: Some(refusal.code),
+                    message: Some(refusal.to_string()),
                     ..VerbOffer::default()
                 };
             }
@@ -134,11 +134,7 @@ impl Viewer<'_> {
     }
 }
 
-pub(crate) fn needs_person(
-    release: &ReleaseRecord,
-    settings: &ReleaseSettings,
-    now: Moment,
-) -> bool {
+pub fn needs_person(release: &ReleaseRecord, settings: &ReleaseSettings, now: Moment) -> bool {
     let troubled = release
         .unfinished()
         .filter(|it| it.state() == ReleaseState::Blocked || has_pod_trouble(it));

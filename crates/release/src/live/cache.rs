@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use cluster::cached::CachedPod;
 use engine::world::Pod;
 
 use super::object::{LiveObject, ObjectKind};
 use crate::model::Moment;
 
-pub(crate) type FleetCache = BTreeMap<String, ClusterCache>;
+pub type FleetCache = BTreeMap<String, ClusterCache>;
 
 /// Pods by workload and name.
-pub(super) type PodIndex = BTreeMap<String, BTreeMap<String, Pod>>;
+pub type PodIndex = BTreeMap<String, BTreeMap<String, Pod>>;
 
 #[derive(Default)]
-pub(crate) struct ClusterCache {
+pub struct ClusterCache {
     pub namespace: String,
     pub context: String,
     pub dc: Option<String>,
@@ -33,7 +32,7 @@ pub(crate) struct ClusterCache {
 
 /// The objects that share a workload's name.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct WorkloadObjects<'a> {
+pub struct WorkloadObjects<'a> {
     pub is_deployment: bool,
     /// The StatefulsetRollout or Rollout.
     pub rollout: Option<&'a LiveObject>,
@@ -43,28 +42,28 @@ pub(crate) struct WorkloadObjects<'a> {
 }
 
 impl ClusterCache {
-    pub(crate) fn is_listed(&self) -> bool {
+    pub fn is_listed(&self) -> bool {
         self.objects.len() == ObjectKind::ALL.len()
     }
 
     /// Whether the caches can be trusted to be current.
-    pub(crate) fn answers(&self) -> bool {
+    pub fn answers(&self) -> bool {
         self.is_listed() && self.errors.is_empty()
     }
 
-    pub(crate) fn silent_since(&self) -> Option<Moment> {
+    pub fn silent_since(&self) -> Option<Moment> {
         self.silent.then_some(self.last_answer)
     }
 
-    pub(crate) fn get(&self, kind: ObjectKind, name: &str) -> Option<&LiveObject> {
+    pub fn get(&self, kind: ObjectKind, name: &str) -> Option<&LiveObject> {
         Some(self.objects.get(&kind)?.get(name)?)
     }
 
-    pub(crate) fn all(&self, kind: ObjectKind) -> impl Iterator<Item = &LiveObject> {
+    pub fn all(&self, kind: ObjectKind) -> impl Iterator<Item = &LiveObject> {
         self.objects.get(&kind).into_iter().flat_map(BTreeMap::values).map(Box::as_ref)
     }
 
-    pub(crate) fn workload(&self, name: &str, is_deployment: bool) -> WorkloadObjects<'_> {
+    pub fn workload(&self, name: &str, is_deployment: bool) -> WorkloadObjects<'_> {
         WorkloadObjects {
             is_deployment,
             rollout: self.get(ObjectKind::rollout(is_deployment), name),
@@ -74,7 +73,7 @@ impl ClusterCache {
     }
 
     /// The workload of this name, of either kind.
-    pub(crate) fn find(&self, name: &str) -> Option<WorkloadObjects<'_>> {
+    pub fn find(&self, name: &str) -> Option<WorkloadObjects<'_>> {
         [false, true]
             .into_iter()
             .map(|kind| self.workload(name, kind))
@@ -84,20 +83,20 @@ impl ClusterCache {
 
 impl<'a> WorkloadObjects<'a> {
     /// The object that has the desired Pod template.
-    pub(crate) fn source(self) -> Option<&'a LiveObject> {
+    pub fn source(self) -> Option<&'a LiveObject> {
         self.rollout.filter(|_| !self.is_deployment).or(self.workload)
     }
 
-    pub(crate) fn version(self) -> Option<&'a str> {
+    pub fn version(self) -> Option<&'a str> {
         self.source().map(|source| &*source.version).filter(|version| !version.is_empty())
     }
 
     /// The desired and the ready number of Pods.
-    pub(crate) fn size(self) -> (u32, u32) {
+    pub fn size(self) -> (u32, u32) {
         self.workload.or(self.source()).map_or((0, 0), |object| (object.replicas, object.ready))
     }
 
-    pub(crate) fn pods(self) -> impl Iterator<Item = &'a Pod> {
+    pub fn pods(self) -> impl Iterator<Item = &'a Pod> {
         self.pods.into_iter().flat_map(BTreeMap::values)
     }
 
@@ -107,15 +106,5 @@ impl<'a> WorkloadObjects<'a> {
             true => self.version() == Some(&pod.version),
             false => self.source().is_some_and(|source| *source.update_revision == pod.revision),
         }
-    }
-}
-
-/// The StatefulSet or Deployment that a Pod belongs to.
-pub(super) fn workload_of(pod: &CachedPod) -> Option<String> {
-    let owner = pod.owner.as_ref()?;
-    match owner.kind.as_str() {
-        "StatefulSet" => Some(owner.name.clone()),
-        "ReplicaSet" => Some(owner.name.rsplit_once('-')?.0.to_owned()),
-        _ => None,
     }
 }

@@ -2,21 +2,19 @@
 //! empty. There are tens of thousands, so the spec is kept as text.
 
 use api::batches::names::IN_PROGRESSING;
-use api::bedrock::{StatefulsetRollout, pod_version};
-use cluster::cached::{CachedBudget, Served};
-use cluster::watch::{Source, Watched};
+use api::bedrock::pod_version;
+use bedrock::{ATTEMPT_ANNOTATION, VERSION_LABEL};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::bedrock::{ATTEMPT_ANNOTATION, VERSION_LABEL};
 use crate::model::Moment;
 
-pub(crate) const RELEASE_URL: &str = "sluice.dev/release-url";
+pub const RELEASE_URL: &str = "sluice.dev/release-url";
 /// The identity of the attempt that wrote the object's spec.
-pub(crate) const IDENTITY: &str = "sluice.dev/release-identity";
+pub const IDENTITY: &str = "sluice.dev/release-identity";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum ObjectKind {
+pub enum ObjectKind {
     StatefulsetRollout,
     Rollout,
     StatefulSet,
@@ -25,7 +23,7 @@ pub(crate) enum ObjectKind {
 }
 
 impl ObjectKind {
-    pub(crate) const ALL: [Self; 5] = [
+    pub const ALL: [Self; 5] = [
         Self::StatefulsetRollout,
         Self::Rollout,
         Self::StatefulSet,
@@ -33,28 +31,23 @@ impl ObjectKind {
         Self::PodDisruptionBudget,
     ];
 
-    pub(crate) fn rollout(is_deployment: bool) -> Self {
+    pub fn rollout(is_deployment: bool) -> Self {
         if is_deployment { Self::Rollout } else { Self::StatefulsetRollout }
     }
 
-    pub(crate) fn workload(is_deployment: bool) -> Self {
+    pub fn workload(is_deployment: bool) -> Self {
         if is_deployment { Self::Deployment } else { Self::StatefulSet }
     }
 
-    pub(crate) fn source(self) -> Source {
+    /// The name of the resource in URLs and commands.
+    pub fn plural(self) -> &'static str {
         match self {
-            Self::StatefulsetRollout => StatefulsetRollout::SOURCE
-                .optional("statefulsetrollouts.bedrock.operator.slack.com"),
-            Self::Rollout => api::batches::Rollout::SOURCE,
-            Self::StatefulSet => Source::of("statefulsets", &["/apis/apps/v1"]),
-            Self::Deployment => Source::of("deployments", &["/apis/apps/v1"]),
-            Self::PodDisruptionBudget => CachedBudget::SOURCE,
+            Self::StatefulsetRollout => "statefulsetrollouts",
+            Self::Rollout => "rollouts",
+            Self::StatefulSet => "statefulsets",
+            Self::Deployment => "deployments",
+            Self::PodDisruptionBudget => "poddisruptionbudgets",
         }
-    }
-
-    pub(crate) fn collection(self, namespace: &str) -> String {
-        let source = self.source();
-        source.collection(source.served[0], Some(namespace))
     }
 }
 
@@ -64,11 +57,10 @@ impl std::fmt::Display for ObjectKind {
     }
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(from = "Value")]
-pub(crate) struct LiveObject {
+#[derive(Clone, Debug, Default)]
+pub struct LiveObject {
     pub name: Box<str>,
-    resource_version: Box<str>,
+
     manifest: Box<str>,
     /// When it was created, or a condition last changed.
     pub changed: Moment,
@@ -107,7 +99,7 @@ pub(crate) struct LiveObject {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct LiveCondition {
+pub struct LiveCondition {
     kind: Box<str>,
     pub reason: Box<str>,
     pub message: Box<str>,
@@ -121,11 +113,11 @@ impl LiveObject {
     }
 
     /// The condition of this type, if it reports a problem.
-    pub(crate) fn problem(&self, kind: &str) -> Option<&LiveCondition> {
+    pub fn problem(&self, kind: &str) -> Option<&LiveCondition> {
         self.problems.iter().find(|condition| &*condition.kind == kind)
     }
 
-    pub(crate) fn read(object: &Value) -> Self {
+    pub fn read(object: &Value) -> Self {
         let (metadata, spec, status) = (&object["metadata"], &object["spec"], &object["status"]);
         let annotations = &metadata["annotations"];
         let workload = spec.pointer("/statefulset/spec").unwrap_or(spec);
@@ -140,7 +132,7 @@ impl LiveObject {
             spec.pointer("/workloadRef/name").or(spec.pointer("/statefulset/metadata/name"));
         Self {
             name: text(&metadata["name"]),
-            resource_version: text(&metadata["resourceVersion"]),
+
             manifest: json!({"spec": spec}).to_string().as_str().into(),
             changed: items(&status["conditions"])
                 .map(|it| time(&it["lastTransitionTime"]))
@@ -182,20 +174,8 @@ impl LiveObject {
     }
 }
 
-impl From<Value> for LiveObject {
-    fn from(object: Value) -> Self {
-        Self::read(&object)
-    }
-}
-
-impl Watched for LiveObject {
-    fn resource_version(&self) -> &str {
-        &self.resource_version
-    }
-}
-
 /// The steps of a Rollout. One that is not a percentage counts as 0.
-pub(crate) fn step_percents(rollout: &Value) -> Vec<u8> {
+pub fn step_percents(rollout: &Value) -> Vec<u8> {
     let percent = |step: &Value| step["replicas"].as_str()?.strip_suffix('%')?.parse().ok();
     items(&rollout["spec"]["strategy"]["canary"]["steps"])
         .map(|step| percent(step).unwrap_or(0))

@@ -1,5 +1,7 @@
 //! Roles, API tokens, and pages of the audit trail.
 
+use std::fmt;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +27,14 @@ pub struct RoleGrant {
     /// All stages if left out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stages: Option<Vec<String>>,
+}
+
+impl fmt::Display for RoleGrant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.role)?;
+        self.services.iter().try_for_each(|services| write!(f, " for {}", services.join(", ")))?;
+        self.stages.iter().try_for_each(|stages| write!(f, " in {}", stages.join(", ")))
+    }
 }
 
 /// Who the caller is.

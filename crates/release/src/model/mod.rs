@@ -1,6 +1,7 @@
 //! The requests and responses of `/v1`. A field without a value is left out, never null.
 
 mod access;
+mod error;
 mod event;
 mod launch;
 mod moment;
@@ -12,6 +13,7 @@ mod release;
 mod verb;
 
 pub use access::*;
+pub use error::*;
 pub use event::*;
 pub use launch::*;
 pub use moment::*;

@@ -4,7 +4,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Moment, ReleaseState, named_enum};
-use crate::Problem;
 
 /// One page of a list.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -66,31 +65,23 @@ pub struct ListQuery {
 }
 
 /// Whether a value passes a repeatable filter.
-pub(crate) fn passes<T: PartialEq<V>, V: ?Sized>(filter: &[T], value: &V) -> bool {
+pub fn passes<T: PartialEq<V>, V: ?Sized>(filter: &[T], value: &V) -> bool {
     filter.is_empty() || filter.iter().any(|wanted| wanted == value)
 }
 
 impl ListQuery {
-    pub(crate) fn matches_text(&self, text: &str) -> bool {
+    pub fn matches_text(&self, text: &str) -> bool {
         self.q.as_ref().is_none_or(|q| text.to_lowercase().contains(&q.trim().to_lowercase()))
     }
 
-    pub(crate) fn matches_commit(&self, commit: Option<&str>) -> bool {
+    pub fn matches_commit(&self, commit: Option<&str>) -> bool {
         self.commit.is_empty()
             || commit
                 .is_some_and(|commit| self.commit.iter().any(|start| commit.starts_with(start)))
     }
 
-    /// The page token of a list that is ordered by number.
-    pub(crate) fn cursor(&self) -> Result<Option<i64>, Problem> {
-        self.page_token.as_deref().map(str::parse).transpose().map_err(|_| {
-            Problem::invalid("/pageToken", "The page token is not from this list.")
-                .with_remedy("Start again without it.")
-        })
-    }
-
     /// Sorts items by a unique key and cuts out the requested page.
-    pub(crate) fn page_of<T>(
+    pub fn page_of<T>(
         &self,
         items: impl IntoIterator<Item = T>,
         key: impl Fn(&T) -> String,

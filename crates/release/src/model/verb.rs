@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ReleaseView, StateReason, named_enum};
-use crate::ErrorCode;
+use super::{ErrorCode, ReleaseView, StateReason, named_enum};
 
 named_enum! {
     /// Something a person does with a release.

@@ -6,15 +6,14 @@ use base64::Engine;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
 use http::{Request, header};
 use outbound::Secret;
+use release::model::Moment;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use url::{Url, form_urlencoded};
 
 use super::issuer::{Issuer, endpoint};
-use super::{Proof, invalid_token};
-use crate::ids::random_hex;
-use crate::model::Moment;
-use crate::{ErrorCode, Problem};
+use super::{AccessError, Proof, invalid_token};
+use crate::random::random_hex;
 
 /// A sign-in in progress. The browser keeps it in a cookie, so any replica can finish it.
 #[derive(Serialize, Deserialize)]
@@ -33,7 +32,11 @@ impl CodeFlow {
     }
 
     /// Where to send the browser.
-    pub(crate) async fn start(&self, issuer: &Arc<Issuer>, redirect: &str) -> Result<Url, Problem> {
+    pub(crate) async fn start(
+        &self,
+        issuer: &Arc<Issuer>,
+        redirect: &str,
+    ) -> Result<Url, AccessError> {
         let discovery = &issuer.published(None).await?.discovery;
         let mut url = endpoint(discovery, "authorization_endpoint").map_err(failed)?;
         let mut scopes = vec!["openid", "email"];
@@ -59,7 +62,7 @@ impl CodeFlow {
         redirect: &str,
         code: &str,
         now: Moment,
-    ) -> Result<Proof, Problem> {
+    ) -> Result<Proof, AccessError> {
         let settings = &issuer.settings;
         let discovery = &issuer.published(None).await?.discovery;
         let mut request =
@@ -85,12 +88,12 @@ impl CodeFlow {
         let tokens = issuer.json(request, form).await.map_err(failed)?;
         let claims = issuer.verify(tokens["id_token"].as_str().unwrap_or_default(), now).await?;
         if claims["nonce"] != self.nonce {
-            return Err(invalid_token("it belongs to another sign-in"));
+            return Err(invalid_token("it belongs to another sign-in").into());
         }
         Ok(Proof::Claims(claims))
     }
 }
 
-fn failed(error: impl std::fmt::Display) -> Problem {
-    Problem::new(ErrorCode::Internal, format!("Sign-in at the identity provider failed: {error}."))
+fn failed(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> AccessError {
+    AccessError::Provider(error.into())
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use http::Request;
 use jsonwebtoken::DecodingKey;
 use jsonwebtoken::jwk::Jwk;
+use release::model::{Moment, RoleGrant};
+use release::pattern;
 use serde_json::Value;
 use tokio::time::Instant;
 use url::{Host, Url};
 
 use super::settings::IssuerSettings;
-use super::{invalid_token, jwt, roles};
-use crate::model::{Moment, RoleGrant};
-use crate::{ErrorCode, Problem};
+use super::{AccessError, invalid_token, jwt};
 
 /// Tokens with unknown keys cause at most one fetch in this time.
 const FETCH_INTERVAL: Duration = Duration::from_secs(60);
@@ -71,7 +71,7 @@ impl Issuer {
         self: &Arc<Self>,
         token: &str,
         now: Moment,
-    ) -> Result<Value, Problem> {
+    ) -> Result<Value, AccessError> {
         let header =
             jsonwebtoken::decode_header(token).map_err(|_| invalid_token("it is malformed"))?;
         let id = header.kid.as_deref();
@@ -99,7 +99,7 @@ impl Issuer {
         let has = |(name, pattern): (&String, &String)| {
             let claim = &claims[name];
             let values = claim.as_array().map_or(std::slice::from_ref(claim), Vec::as_slice);
-            values.iter().filter_map(text).any(|value| roles::matches(pattern, &value))
+            values.iter().filter_map(text).any(|value| pattern::matches(pattern, &value))
         };
         let bound = self.settings.bindings.iter().filter(|binding| binding.claims.iter().all(has));
         bound.flat_map(|binding| binding.roles.clone()).collect()
@@ -109,16 +109,13 @@ impl Issuer {
     pub(super) async fn published(
         self: &Arc<Self>,
         key: Option<&str>,
-    ) -> Result<Arc<Published>, Problem> {
+    ) -> Result<Arc<Published>, AccessError> {
         let cached = || self.published.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if cached().is_none_or(|it| it.key(key).is_none() || it.fetched.elapsed() > KEYS_MAX_AGE) {
             // In a task, so that a client that hangs up does not waste the interval's only fetch.
             let _ = tokio::spawn(self.clone().refresh()).await;
         }
-        cached().ok_or_else(|| {
-            let detail = format!("The keys of {} can't be fetched.", self.settings.url);
-            Problem::new(ErrorCode::Internal, detail).with_remedy("Try again in a minute.")
-        })
+        cached().ok_or_else(|| AccessError::NoKeys { issuer: self.settings.url.clone() })
     }
 
     async fn refresh(self: Arc<Self>) {

@@ -2,6 +2,7 @@
 //! token or a changed binding also affects open sessions and streams.
 
 mod code_flow;
+mod error;
 mod issuer;
 mod jwt;
 mod operators;
@@ -12,21 +13,24 @@ mod tokens;
 use std::sync::Arc;
 use std::time::Duration;
 
+use release::ids::sha256_hex;
+use release::model::{AccessRole, Moment, RoleGrant, Through};
+use release::{Call, Caller, ErrorCode, Refusal};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub(crate) use code_flow::CodeFlow;
+use crate::Releases;
+use crate::random::random_hex;
 use issuer::Issuer;
-pub use issuer::secure_url;
-pub(crate) use operators::CallbackProof;
 use operators::Operators;
 use roles::Roles;
-pub(crate) use roles::{check_pattern, matches};
-pub use settings::AccessSettings;
 
-use crate::ids::{random_hex, sha256_hex};
-use crate::model::{AccessRole, Moment, RoleGrant, Through};
-use crate::{Call, Caller, ErrorCode, Problem, Releases};
+pub(crate) use code_flow::CodeFlow;
+pub(crate) use error::AccessError;
+pub use issuer::secure_url;
+pub(crate) use operators::CallbackProof;
+
+pub use settings::AccessSettings;
 
 /// A session is never extended: it holds the groups that the issuer reported at sign-in.
 pub(crate) const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 3600);
@@ -112,14 +116,16 @@ impl Access {
         &self,
         credential: &Credential,
         through: Through,
-    ) -> Result<Principal, Problem> {
+    ) -> Result<Principal, AccessError> {
         if !self.settings.requires_sign_in() {
             let admin = RoleGrant { role: AccessRole::Admin, services: None, stages: None };
             return Ok(self.principal("local".to_owned(), vec![admin], through));
         }
         let now = self.releases.now();
         match credential {
-            Credential::Missing => Err(sign_in_required("The request has no token or session.")),
+            Credential::Missing => {
+                Err(sign_in_required("The request has no token or session.").into())
+            }
             Credential::Bearer(token) => {
                 // The unverified claims only choose whose keys verify them.
                 let proof = match jsonwebtoken::dangerous::insecure_decode_claims(token) {
@@ -142,7 +148,7 @@ impl Access {
         &self,
         proof: &Proof,
         through: Through,
-    ) -> Result<Principal, Problem> {
+    ) -> Result<Principal, AccessError> {
         match proof {
             Proof::TokenHash(hash) => self.token_holder(hash, through).await,
             Proof::Claims(claims) => {
@@ -158,7 +164,7 @@ impl Access {
     }
 
     /// Only hashes are compared, so the time this takes says nothing about a secret.
-    async fn token_holder(&self, hash: &str, through: Through) -> Result<Principal, Problem> {
+    async fn token_holder(&self, hash: &str, through: Through) -> Result<Principal, AccessError> {
         for token in &self.settings.tokens {
             if settings::read_secret(&token.file).is_ok_and(|it| sha256_hex(it.as_bytes()) == hash)
             {
@@ -169,7 +175,7 @@ impl Access {
         let token =
             database.token(hash).await?.ok_or_else(|| invalid_token("it is unknown or revoked"))?;
         if token.expires <= now {
-            return Err(invalid_token("it has expired"));
+            return Err(invalid_token("it has expired").into());
         }
         if token.last_used.is_none_or(|used| now.since(used) > LAST_USED_PRECISION) {
             database.record_token_use(&token.id, now).await?;
@@ -184,7 +190,7 @@ impl Access {
         &self,
         call: &Call,
         proof: &Proof,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, AccessError> {
         let (secret, now) = (random_hex(32), self.releases.now());
         let hash = sha256_hex(secret.as_bytes());
         let mut tx = self.releases.database().begin().await?;
@@ -194,14 +200,14 @@ impl Access {
         Ok(secret)
     }
 
-    pub(crate) async fn end_session(&self, call: &Call, secret: &str) -> Result<(), Problem> {
+    pub(crate) async fn end_session(&self, call: &Call, secret: &str) -> Result<(), AccessError> {
         let mut tx = self.releases.database().begin().await?;
         if let Some(subject) = tx.delete_session(&sha256_hex(secret.as_bytes())).await? {
             let mut entry = call.audit_entry("signOut", self.releases.now());
             entry.by = subject;
             tx.audit(&entry).await?;
         }
-        tx.commit().await
+        Ok(tx.commit().await?)
     }
 
     /// Stands in for a caller who could not be authenticated. It may do nothing.
@@ -209,7 +215,7 @@ impl Access {
         self.principal("anonymous".to_owned(), Vec::new(), through)
     }
 
-    fn issuer(&self, claims: &Value) -> Result<&Arc<Issuer>, Problem> {
+    fn issuer(&self, claims: &Value) -> Result<&Arc<Issuer>, Refusal> {
         let issuer = self.issuers.iter().find(|issuer| claims["iss"] == issuer.settings.url);
         issuer.ok_or_else(|| invalid_token("its issuer is not in access.issuers"))
     }
@@ -225,11 +231,11 @@ impl Access {
     }
 }
 
-fn sign_in_required(detail: &str) -> Problem {
-    Problem::new(ErrorCode::SignInRequired, detail)
+fn sign_in_required(detail: &str) -> Refusal {
+    Refusal::new(ErrorCode::SignInRequired, detail)
         .with_remedy("Sign in, or send a valid token as \"Authorization: Bearer TOKEN\".")
 }
 
-fn invalid_token(why: &str) -> Problem {
+fn invalid_token(why: &str) -> Refusal {
     sign_in_required(&format!("The token is refused: {why}."))
 }

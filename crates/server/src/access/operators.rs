@@ -5,12 +5,14 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use http::{Request, header};
+use release::ids::sha256_hex;
+use release::{ErrorCode, Refusal};
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout};
 
+use super::AccessError;
 use super::settings::{OperatorAccess, read_secret};
-use crate::ids::sha256_hex;
-use crate::{ErrorCode, Problem, Releases};
+use crate::Releases;
 
 const REVIEW_TIMEOUT: Duration = Duration::from_secs(5);
 const REVIEW_MAX_AGE: Duration = Duration::from_secs(60);
@@ -39,7 +41,7 @@ impl Operators {
         releases: &Releases,
         attempt: &str,
         proof: CallbackProof<'_>,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), AccessError> {
         let Err(why) = self.verify(&proof, releases.now().timestamp().as_second()) else {
             return Ok(());
         };
@@ -49,13 +51,10 @@ impl Operators {
         reviewed().retain(|_, at| at.elapsed() < REVIEW_MAX_AGE);
         if !reviewed().contains_key(&key) {
             let cluster = &key.0;
-            let review = self.review(releases, cluster, token).await.map_err(|error| {
-                Problem::new(
-                    ErrorCode::Internal,
-                    format!("{cluster} can't review the token: {error}."),
-                )
-                .with_remedy("Check that the release server may create tokenreviews there.")
-            })?;
+            let review = self
+                .review(releases, cluster, token)
+                .await
+                .map_err(|source| AccessError::TokenReview { cluster: cluster.clone(), source })?;
             self.check_review(cluster, &review["status"])?;
             reviewed().insert(key, Instant::now());
         }
@@ -78,7 +77,7 @@ impl Operators {
         releases: &Releases,
         cluster: &str,
         token: &str,
-    ) -> Result<Value, String> {
+    ) -> Result<Value, Box<dyn std::error::Error + Send + Sync>> {
         let client = releases.fleet().client(cluster).ok_or("it is no longer configured")?;
         let review = json!({
             "apiVersion": "authentication.k8s.io/v1",
@@ -90,10 +89,10 @@ impl Operators {
             .body(review.to_string().into_bytes())
             .expect("the request's head is constant");
         let response = timeout(REVIEW_TIMEOUT, client.request(request)).await;
-        response.map_err(|_| "it does not answer")?.map_err(|error| cluster::chain(&error))
+        Ok(response.map_err(|_| "it does not answer")??)
     }
 
-    fn check_review(&self, cluster: &str, status: &Value) -> Result<(), Problem> {
+    fn check_review(&self, cluster: &str, status: &Value) -> Result<(), Refusal> {
         // An authenticator that ignores audiences would accept tokens that are meant for others.
         let audiences = status["audiences"].as_array();
         let for_us =
@@ -106,15 +105,15 @@ impl Operators {
         if self.settings.service_accounts.iter().any(|allowed| Some(allowed.as_str()) == account) {
             return Ok(());
         }
-        Err(Problem::new(
+        Err(Refusal::new(
             ErrorCode::RoleMissing,
             format!("{user} in {cluster} is not an operator."),
         )
         .with_remedy("Add it to access.operators.serviceAccounts."))
     }
 
-    fn refusal(&self, why: &str) -> Problem {
-        Problem::new(ErrorCode::SignInRequired, format!("The callback is refused: {why}."))
+    fn refusal(&self, why: &str) -> Refusal {
+        Refusal::new(ErrorCode::SignInRequired, format!("The callback is refused: {why}."))
             .with_remedy(format!(
                 "Give the operator a ServiceAccount token with the audience {}, or the secret of \
              access.operators.secretFile.",

@@ -1,21 +1,8 @@
 //! What a set of roles allows.
 
-use std::fmt;
-
-use crate::model::{AccessRole, RoleGrant};
-use crate::{ErrorCode, Permissions, Problem};
-
-/// Compares a name with a pattern, which is a name or a prefix followed by `*`.
-pub(crate) fn matches(pattern: &str, name: &str) -> bool {
-    pattern.strip_suffix('*').map_or(pattern == name, |prefix| name.starts_with(prefix))
-}
-
-pub(crate) fn check_pattern(pattern: &str) -> Result<(), String> {
-    if pattern.is_empty() || pattern.strip_suffix('*').unwrap_or(pattern).contains('*') {
-        return Err(format!("{pattern:?} must be a name, or a prefix followed by one *"));
-    }
-    Ok(())
-}
+use release::model::{AccessRole, RoleGrant};
+use release::pattern::{check_pattern, matches};
+use release::{ErrorCode, Permissions, Refusal};
 
 pub(super) fn check_roles(roles: &[RoleGrant]) -> Result<(), String> {
     if roles.is_empty() {
@@ -33,14 +20,6 @@ pub(super) fn check_roles(roles: &[RoleGrant]) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-impl fmt::Display for RoleGrant {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.role)?;
-        self.services.iter().try_for_each(|services| write!(f, " for {}", services.join(", ")))?;
-        self.stages.iter().try_for_each(|stages| write!(f, " in {}", stages.join(", ")))
-    }
 }
 
 /// The roles of one caller.
@@ -64,18 +43,18 @@ impl Roles {
         })
     }
 
-    pub(crate) fn require_admin(&self) -> Result<(), Problem> {
+    pub(crate) fn require_admin(&self) -> Result<(), Refusal> {
         let admin = self.grants.iter().any(|grant| grant.role == AccessRole::Admin);
         if admin { Ok(()) } else { Err(self.missing("admin")) }
     }
 
     /// An issuer may vouch for anybody, so a valid token alone shows nothing.
-    pub(crate) fn require_any(&self) -> Result<(), Problem> {
+    pub(crate) fn require_any(&self) -> Result<(), Refusal> {
         if self.grants.is_empty() { Err(self.missing("view")) } else { Ok(()) }
     }
 
-    fn missing(&self, role: &str) -> Problem {
-        Problem::new(ErrorCode::RoleMissing, format!("{} lacks the role {role}.", self.holder))
+    fn missing(&self, role: &str) -> Refusal {
+        Refusal::new(ErrorCode::RoleMissing, format!("{} lacks the role {role}.", self.holder))
             .with_remedy(format!("Ask {} for it.", self.contact))
     }
 }
@@ -85,7 +64,7 @@ impl Permissions for Roles {
         self.allow(AccessRole::View, service, stage)
     }
 
-    fn may_release(&self, service: &str, stage: Option<&str>) -> Result<(), Problem> {
+    fn may_release(&self, service: &str, stage: Option<&str>) -> Result<(), Refusal> {
         if self.allow(AccessRole::Release, service, stage) {
             return Ok(());
         }

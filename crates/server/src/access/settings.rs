@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use outbound::Secret;
+use release::model::RoleGrant;
+use release::pattern::check_pattern;
 use serde::Deserialize;
 
 use super::issuer::secure_url;
-use super::roles::{check_pattern, check_roles};
-use crate::model::RoleGrant;
+use super::roles::check_roles;
 
 /// Who may call. Without tokens and issuers nobody signs in, and the server stays on loopback.
 #[derive(Clone, Debug, Default, Deserialize)]

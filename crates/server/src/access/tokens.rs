@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use release::ids::sha256_hex;
+use release::model::{NewToken, TokenView};
+use release::{Call, ErrorCode, Refusal};
+
 use super::roles::check_roles;
-use super::{Access, Principal};
-use crate::ids::{random_hex, sha256_hex, uuid_v7};
-use crate::model::{NewToken, TokenView};
-use crate::{Call, ErrorCode, Problem};
+use super::{Access, AccessError, Principal};
+use crate::random::{random_hex, uuid_v7};
 
 const DEFAULT_LIFETIME: Duration = Duration::from_secs(90 * 24 * 3600);
 
@@ -16,20 +18,20 @@ impl Access {
         admin: &Principal,
         call: &Call,
         request: NewToken,
-    ) -> Result<TokenView, Problem> {
+    ) -> Result<TokenView, AccessError> {
         admin.roles.require_admin()?;
         let now = self.releases.now();
         let NewToken { name, roles, expires } = request;
         let allowed = |it: char| it.is_ascii_alphanumeric() || "-_.@".contains(it);
         if !(1..=63).contains(&name.len()) || !name.chars().all(allowed) {
             let rule = "A token's name has 1 to 63 letters, digits or characters of \"-_.@\".";
-            return Err(Problem::invalid("/name", rule));
+            return Err(Refusal::invalid("/name", rule).into());
         }
         check_roles(&roles)
-            .map_err(|error| Problem::invalid("/roles", format!("roles: {error}.")))?;
+            .map_err(|error| Refusal::invalid("/roles", format!("roles: {error}.")))?;
         let expires = expires.unwrap_or(now + DEFAULT_LIFETIME);
         if expires <= now {
-            return Err(Problem::invalid("/expires", "expires must be in the future."));
+            return Err(Refusal::invalid("/expires", "expires must be in the future.").into());
         }
 
         let mut tx = self.releases.database().begin().await?;
@@ -63,17 +65,17 @@ impl Access {
         admin: &Principal,
         call: &Call,
         id: &str,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), AccessError> {
         admin.roles.require_admin()?;
         let mut tx = self.releases.database().begin().await?;
         let token = tx.delete_token(id).await?.ok_or_else(|| {
-            Problem::new(ErrorCode::NotFound, format!("There is no token with the id {id}."))
+            Refusal::new(ErrorCode::NotFound, format!("There is no token with the id {id}."))
                 .with_remedy("GET /v1/tokens lists them.")
         })?;
         let mut entry = call.audit_entry("revokeToken", self.releases.now());
         entry.before = Some(describe(&token));
         tx.audit(&entry).await?;
-        tx.commit().await
+        Ok(tx.commit().await?)
     }
 }
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use http::{Method, header};
+use release::model::ReleaseEvent;
 use tokio::time::{sleep, timeout};
 
 use super::{ClientError, RETRY_DELAY, ReleaseClient, invalid, with_query};
-use crate::model::ReleaseEvent;
 
 /// After two missed pings the connection counts as dead.
 const SILENCE: Duration = Duration::from_secs(25);

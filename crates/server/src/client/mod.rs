@@ -9,10 +9,10 @@ use outbound::Secret;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use events::{EventStream, StreamItem};
-
 use crate::Problem;
-use crate::ids::random_hex;
+use crate::random::random_hex;
+
+pub use events::{EventStream, StreamItem};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const ATTEMPTS: u32 = 3;

@@ -7,19 +7,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::chain;
 use futures::FutureExt;
+use release::decide::advance::advance;
+use release::decide::observe::{self, WriteResult};
+use release::decide::overview::Catalog;
+use release::decide::view::needs_person;
+use release::model::{Moment, ReasonCode, ReleaseEvent};
+use release::record::ReleaseRecord;
 use tokio::task::JoinHandle;
 use tracing::{info, warn};
 
-use crate::decide::advance::advance;
-use crate::decide::observe::{self, WriteResult};
-use crate::decide::overview::Catalog;
-use crate::decide::view::needs_person;
-use crate::ids::random_hex;
-use crate::model::{Moment, ReasonCode, ReleaseEvent};
-use crate::record::ReleaseRecord;
+use crate::random::random_hex;
 use crate::service::save;
-use crate::{LiveUpdate, Problem, Releases};
+use crate::store::StoreError;
+use crate::{LiveUpdate, Releases};
 
 const PRUNE_INTERVAL: Duration = Duration::from_secs(600);
 
@@ -98,8 +100,8 @@ impl ReleaseDriver {
         loop {
             let pause = match self.tick().await {
                 Ok(()) => timings.tick,
-                Err(problem) => {
-                    warn!(%problem, "cannot update the releases; retrying");
+                Err(error) => {
+                    warn!(error = chain(&error), "cannot update the releases; retrying");
                     self.writes.clear();
                     timings.retry
                 }
@@ -108,7 +110,7 @@ impl ReleaseDriver {
         }
     }
 
-    async fn tick(&mut self) -> Result<(), Problem> {
+    async fn tick(&mut self) -> Result<(), StoreError> {
         let catalog = self.service.catalog().await?;
         self.announce(&catalog);
         if !self.service.is_leader() {
@@ -157,7 +159,7 @@ impl ReleaseDriver {
         }
     }
 
-    async fn record_silence(&mut self) -> Result<(), Problem> {
+    async fn record_silence(&mut self) -> Result<(), StoreError> {
         let mut news = Vec::new();
         for (name, cache) in self.service.fleet().caches().iter() {
             if (cache.silent || cache.answers()) && self.silent.get(name) != Some(&cache.silent) {
@@ -194,7 +196,7 @@ impl ReleaseDriver {
         &self,
         cached: &ReleaseRecord,
         results: &[WriteResult],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let service = &self.service;
         let step = |before: &ReleaseRecord| {
             let (mut release, now) = (before.clone(), service.now());

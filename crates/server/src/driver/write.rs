@@ -6,6 +6,11 @@
 use std::sync::Arc;
 
 use api::batches::names::WORKLOAD_TYPE;
+use bedrock::{Objects, Stamp};
+use release::decide::observe::{WriteError, WriteResult};
+use release::live::{IDENTITY, LiveObject, ObjectKind, RELEASE_URL, step_percents};
+use release::model::ReasonCode;
+use release::record::{Attempt, ReleaseRecord, TargetRecord, WriteReceipt};
 use serde_json::{Value, json};
 use verbs::change::RolloutVerb;
 use verbs::find::{FoundRollout, find};
@@ -13,11 +18,7 @@ use verbs::name::{NamedKind, RolloutName};
 use verbs::{Session, VerbError, patch};
 
 use crate::Releases;
-use crate::bedrock::{Objects, Stamp};
-use crate::decide::observe::{WriteError, WriteResult};
-use crate::fleet::object::{IDENTITY, LiveObject, ObjectKind, RELEASE_URL, step_percents};
-use crate::model::ReasonCode;
-use crate::record::{Attempt, ReleaseRecord, TargetRecord, WriteReceipt};
+use crate::fleet::collection;
 
 /// Annotations that describe one version, and must not outlive it.
 const VERSION_ANNOTATIONS: &[&str] =
@@ -82,7 +83,9 @@ impl TargetWriter<'_> {
             && (is_ours || target.setup.inherits_rollout)
         {
             self.check_lease()?;
-            verbs::change::apply(&self.session, &self.rollout_name(), RolloutVerb::Pause).await?;
+            verbs::change::apply(&self.session, &self.rollout_name(), RolloutVerb::Pause)
+                .await
+                .map_err(refused)?;
             return if attempt.is_some() { Err(WriteError::NotYet) } else { Ok(None) };
         }
         let Some(attempt) = attempt else {
@@ -228,10 +231,10 @@ impl TargetWriter<'_> {
         }
         let written = self.put(ObjectKind::Rollout, live.as_ref(), &desired).await?;
         if deployment.is_held && !self.target.paused {
-            let found = find(&self.session, &self.rollout_name()).await?;
+            let found = find(&self.session, &self.rollout_name()).await.map_err(refused)?;
             if let Some(request) = approval(&found, percent)? {
                 self.check_lease()?;
-                request.send(&self.session).await?;
+                request.send(&self.session).await.map_err(refused)?;
             }
         }
         Ok(written)
@@ -251,7 +254,7 @@ impl TargetWriter<'_> {
     }
 
     fn path(&self, kind: ObjectKind) -> String {
-        format!("{}/{}", kind.collection(&self.session.namespace), self.name)
+        format!("{}/{}", collection(kind, &self.session.namespace), self.name)
     }
 
     fn title(&self, kind: ObjectKind) -> String {
@@ -262,7 +265,7 @@ impl TargetWriter<'_> {
         match self.session.find(&self.path(kind), &self.title(kind)).await {
             // There is nothing to stop where Sluice is not installed.
             Err(VerbError::NotServed(_)) if self.target.outcome.is_some() => Ok(None),
-            found => Ok(found?),
+            found => found.map_err(refused),
         }
     }
 
@@ -276,10 +279,11 @@ impl TargetWriter<'_> {
     ) -> Result<Value, WriteError> {
         self.check_lease()?;
         let Some(live) = live else {
-            return Ok(self
+            return self
                 .session
-                .create(&kind.collection(&self.session.namespace), desired, &self.title(kind))
-                .await?);
+                .create(&collection(kind, &self.session.namespace), desired, &self.title(kind))
+                .await
+                .map_err(refused);
         };
         let merged = |field: &str| {
             let [mut all, ours] = [live, desired]
@@ -294,7 +298,7 @@ impl TargetWriter<'_> {
             {"op": "add", "path": "/metadata/annotations", "value": merged("annotations")},
             {"op": "add", "path": "/spec", "value": desired["spec"]},
         ]);
-        Ok(self.session.patch(&self.path(kind), &operations, &self.title(kind)).await?)
+        self.session.patch(&self.path(kind), &operations, &self.title(kind)).await.map_err(refused)
     }
 }
 
@@ -354,15 +358,14 @@ fn approval(found: &FoundRollout, percent: u8) -> Result<Option<patch::PatchRequ
     }
 }
 
-impl From<VerbError> for WriteError {
-    fn from(error: VerbError) -> Self {
-        let code = match &error {
-            VerbError::Conflict(_) => return Self::NotYet,
-            VerbError::Unreachable(_) => ReasonCode::ApiServerBusy,
-            VerbError::NotServed(_) | VerbError::WebhookDown { .. } => ReasonCode::NoOperator,
-            VerbError::Failed(_) | VerbError::BadName(_) => ReasonCode::InvalidManifest,
-            _ => ReasonCode::WriteRefused,
-        };
-        Self::Refused(code, error.to_string())
-    }
+#[expect(clippy::needless_pass_by_value, reason = "an argument of map_err")]
+fn refused(error: VerbError) -> WriteError {
+    let code = match &error {
+        VerbError::Conflict(_) => return WriteError::NotYet,
+        VerbError::Unreachable(_) => ReasonCode::ApiServerBusy,
+        VerbError::NotServed(_) | VerbError::WebhookDown { .. } => ReasonCode::NoOperator,
+        VerbError::Failed(_) | VerbError::BadName(_) => ReasonCode::InvalidManifest,
+        _ => ReasonCode::WriteRefused,
+    };
+    WriteError::Refused(code, error.to_string())
 }

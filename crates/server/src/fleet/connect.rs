@@ -5,24 +5,44 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use cluster::{Clock, chain};
+use cluster::Clock;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
+use release::ReleaseSettings;
+use release::ids::sha256_hex;
+use release::settings::ClusterSettings;
 use tracing::{info, warn};
 
 use super::Fleet;
-use crate::ids::sha256_hex;
-use crate::settings::ClusterSettings;
-use crate::{ErrorCode, Problem, ReleaseSettings};
+
+/// Why the clusters of the settings can't be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ConnectError {
+    #[error("The settings name the cluster {0} twice")]
+    Duplicate(String),
+    #[error("Cannot read {}", path.display())]
+    Directory { path: PathBuf, source: std::io::Error },
+    #[error("Cannot use the cluster {name}")]
+    Cluster { name: String, source: Box<dyn Error + Send + Sync> },
+}
+
+impl ConnectError {
+    /// What the person who starts the server can do about it.
+    pub fn remedy(&self) -> Option<&'static str> {
+        match self {
+            Self::Cluster { .. } => Some("Check its context in the settings and the kubeconfig."),
+            Self::Duplicate(_) | Self::Directory { .. } => None,
+        }
+    }
+}
 
 impl Fleet {
     /// Starts watching the clusters of the settings. One that doesn't answer is not an error.
-    pub async fn connect(settings: &ReleaseSettings, clock: Clock) -> Result<Self, Problem> {
-        let invalid = |detail: String| Problem::new(ErrorCode::Internal, detail);
+    pub async fn connect(settings: &ReleaseSettings, clock: Clock) -> Result<Self, ConnectError> {
         let fleet = Self::new(clock, settings.timings);
         let mut names = BTreeSet::new();
         if let Some(twice) = settings.clusters.iter().find(|cluster| !names.insert(&cluster.name)) {
-            return Err(invalid(format!("The settings name the cluster {} twice.", twice.name)));
+            return Err(ConnectError::Duplicate(twice.name.clone()));
         }
         if let Some(path) = &settings.kubeconfig_directory {
             let mut directory = KubeconfigDirectory {
@@ -33,7 +53,7 @@ impl Fleet {
             directory
                 .scan(&fleet)
                 .await
-                .map_err(|error| invalid(format!("Cannot read {}: {error}.", path.display())))?;
+                .map_err(|source| ConnectError::Directory { path: path.clone(), source })?;
             directory.follow(&fleet);
         }
         // With only a directory, an entry may describe a file that is still to come.
@@ -46,10 +66,10 @@ impl Fleet {
             let mut cluster = cluster.clone();
             let name = cluster.name.clone();
             cluster.context.get_or_insert_with(|| name.clone());
-            fleet.add(cluster, settings.kubeconfig.as_deref()).await.map_err(|error| {
-                invalid(format!("Cannot use the cluster {name}: {}.", chain(&*error)))
-                    .with_remedy("Check its context in the settings and the kubeconfig.")
-            })?;
+            fleet
+                .add(cluster, settings.kubeconfig.as_deref())
+                .await
+                .map_err(|source| ConnectError::Cluster { name, source })?;
         }
         Ok(fleet)
     }

@@ -1,8 +1,7 @@
 //! The clusters: a client and watch caches for each.
 
-mod cache;
 mod connect;
-pub(crate) mod object;
+mod source;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,13 +10,14 @@ use std::time::Duration;
 
 use cluster::Clock;
 use kube::Client;
+use release::live::{ClusterCache, FleetCache};
+use release::settings::{ClusterSettings, ReleaseTimings};
 use tokio::sync::watch::Sender;
 use tokio::task::AbortHandle;
 use verbs::Session;
 
-use crate::settings::{ClusterSettings, ReleaseTimings};
-
-pub(crate) use cache::{ClusterCache, FleetCache, WorkloadObjects};
+pub use connect::ConnectError;
+pub(crate) use source::collection;
 
 const POISONED: &str = "no holder of the lock panics";
 

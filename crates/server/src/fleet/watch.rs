@@ -6,12 +6,12 @@ use cluster::cached::CachedPod;
 use cluster::watch::{Source, WatchUpdate, Watched, watch};
 use futures::future::join_all;
 use kube::Client;
+use release::live::{ClusterCache, ObjectKind};
+use release::model::Moment;
 use tokio::sync::watch::Receiver;
 
-use super::cache::{ClusterCache, workload_of};
-use super::object::{LiveObject, ObjectKind};
+use super::source::{WatchedObject, source};
 use super::{FleetChanges, FleetState, POISONED};
-use crate::model::Moment;
 
 const PROBE: &str = "discovery";
 
@@ -71,7 +71,7 @@ impl ClusterWatcher {
 
     /// Whether Sluice's resources are installed.
     async fn probe(&self) -> Result<bool, String> {
-        let path = ObjectKind::StatefulsetRollout.source().served[0];
+        let path = source(ObjectKind::StatefulsetRollout).served[0];
         let request = http::Request::get(path).body(Vec::new()).expect("a constant path");
         match tokio::time::timeout(cluster::TIME_OUT, self.client.request_text(request)).await {
             Ok(Ok(_)) => Ok(true),
@@ -83,9 +83,9 @@ impl ClusterWatcher {
     }
 
     async fn watch_objects(&self, kind: ObjectKind) {
-        let source = kind.source();
-        self.watch(source, |update: WatchUpdate<LiveObject>, cache, changes| {
-            let entry = |object: LiveObject| (object.name.to_string(), Box::new(object));
+        let source = source(kind);
+        self.watch(source, |update: WatchUpdate<WatchedObject>, cache, changes| {
+            let entry = |WatchedObject { object, .. }| (object.name.to_string(), Box::new(object));
             changes.objects |= !matches!(update, WatchUpdate::Broken(_));
             match update {
                 WatchUpdate::All(objects, _) => {
@@ -95,7 +95,7 @@ impl ClusterWatcher {
                 WatchUpdate::Applied(object) => {
                     cache.objects.entry(kind).or_default().extend([entry(object)]);
                 }
-                WatchUpdate::Deleted(object) => {
+                WatchUpdate::Deleted(WatchedObject { object, .. }) => {
                     cache.objects.entry(kind).or_default().remove(&*object.name);
                 }
                 WatchUpdate::Broken(error) => {
@@ -169,5 +169,15 @@ fn update_pods(
             false => pods.insert(cached.pod.name.clone(), cached.pod),
         };
         changes.pods_of.insert(workload);
+    }
+}
+
+/// The StatefulSet or Deployment that a Pod belongs to.
+fn workload_of(pod: &CachedPod) -> Option<String> {
+    let owner = pod.owner.as_ref()?;
+    match owner.kind.as_str() {
+        "StatefulSet" => Some(owner.name.clone()),
+        "ReplicaSet" => Some(owner.name.rsplit_once('-')?.0.to_owned()),
+        _ => None,
     }
 }

@@ -10,14 +10,15 @@ use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use http::request::Parts;
 use http::{HeaderMap, header};
+use release::model::{AuditEntry, AuditPage, AuditQuery, Listing, Moment, ReleaseVerb, Through};
+use release::{Caller, ErrorCode};
 
 use super::extract::{prefers, through};
 use super::query::ReadOptions;
 use super::text::json;
 use super::{Filters, Server};
+use crate::Problem;
 use crate::access::Principal;
-use crate::model::{AuditEntry, AuditPage, AuditQuery, Listing, Moment, ReleaseVerb, Through};
-use crate::{Caller, ErrorCode, Problem};
 
 pub(super) const NDJSON: &str = "application/x-ndjson";
 
@@ -89,8 +90,8 @@ impl Server {
             entry.release = Some(release.id);
         }
         // The detail may quote the request, at any length.
-        let short = Problem::new(problem.code, outbound::excerpt(problem.detail.as_bytes()));
-        self.releases.audit_refusal(entry, &short).await;
+        let message = outbound::excerpt(problem.detail.as_bytes());
+        self.releases.audit_refusal(entry, problem.code, message).await;
         problem
     }
 
@@ -124,7 +125,9 @@ pub(super) async fn list(
     let read = move |page_token| {
         let query = AuditQuery { limit: Some(200), page_token, ..query.clone() };
         let (database, roles) = (server.releases.database().clone(), principal.roles.clone());
-        async move { database.audit_entries(&roles.grants, &query).await.map(lines) }
+        async move {
+            database.audit_entries(&roles.grants, &query).await.map(lines).map_err(Problem::from)
+        }
     };
     // The first page decides the status. A later error breaks the connection, so that a partial
     // export can't pass for a whole one.

@@ -7,15 +7,16 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::request::Parts;
 use http::{HeaderMap, StatusCode, header};
+use release::Call;
+use release::model::{
+    LaunchRequest, NewToken, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse, VersionRequest,
+};
 
 use super::extract::{Posted, Segments, bearer, header_text, json_object, typed};
 use super::text::json;
 use super::{Server, etag};
+use crate::Problem;
 use crate::access::{CallbackProof, Principal};
-use crate::model::{
-    LaunchRequest, NewToken, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse, VersionRequest,
-};
-use crate::{Call, Problem};
 
 pub(super) async fn launch(
     State(server): State<Server>,
@@ -39,7 +40,7 @@ pub(super) async fn verb(
     let unchanged = |release: &ReleaseView| {
         expected.is_none_or(|tags| etag::is_listed(tags, &etag::of(json(release).as_bytes())))
     };
-    server.releases.verb_if(&call, &id, verb, &request, &unchanged).await.map(Json)
+    Ok(Json(server.releases.verb_if(&call, &id, verb, &request, &unchanged).await?))
 }
 
 pub(super) async fn register_version(
@@ -64,7 +65,11 @@ pub(super) async fn callback(
             let proof = CallbackProof { token: bearer(&request.headers), signature, body: &body };
             operators.authenticate(&server.releases, &attempt, proof).await?;
         }
-        server.releases.callback(&attempt, &typed(json_object(&body)?)?).await
+        server
+            .releases
+            .callback(&attempt, &typed(json_object(&body)?)?)
+            .await
+            .map_err(Problem::from)
     };
     match accept.await {
         Ok(()) => Ok(StatusCode::NO_CONTENT),
@@ -80,7 +85,7 @@ pub(super) async fn create_token(
 ) -> Result<impl IntoResponse, Problem> {
     match server.access.create_token(&principal, &call, token).await {
         Ok(token) => Ok((StatusCode::CREATED, [(header::CACHE_CONTROL, "no-store")], Json(token))),
-        Err(problem) => Err(server.refuse(&mut request, problem).await),
+        Err(error) => Err(server.refuse(&mut request, error.into()).await),
     }
 }
 
@@ -93,6 +98,6 @@ pub(super) async fn revoke_token(
 ) -> Result<StatusCode, Problem> {
     match server.access.revoke_token(&principal, &call, &id).await {
         Ok(()) => Ok(StatusCode::NO_CONTENT),
-        Err(problem) => Err(server.refuse(&mut request, problem).await),
+        Err(error) => Err(server.refuse(&mut request, error.into()).await),
     }
 }

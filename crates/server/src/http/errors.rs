@@ -3,10 +3,10 @@
 use axum::Extension;
 use axum::response::{Html, IntoResponse, Response};
 use http::{HeaderValue, Method, StatusCode, Uri, header};
+use release::ErrorCode;
 
-use super::RequestId;
 use super::text::json;
-use crate::{ErrorCode, Problem};
+use crate::Problem;
 
 pub(super) const PROBLEM_JSON: &str = "application/problem+json";
 
@@ -42,19 +42,9 @@ pub(super) fn internal() -> Problem {
         .with_remedy(advice(ErrorCode::Internal))
 }
 
-pub(super) fn not_found(uri: &Uri) -> Problem {
+pub(crate) fn not_found(uri: &Uri) -> Problem {
     Problem::new(ErrorCode::NotFound, format!("There is nothing at {}.", uri.path()))
         .with_remedy("/openapi.json lists the routes.")
-}
-
-/// JSON under `/v1`, and a page elsewhere.
-pub(super) async fn unknown_path(Extension(id): Extension<RequestId>, uri: Uri) -> Response {
-    let problem = not_found(&uri);
-    if uri.path().split('/').find(|part| !part.is_empty()) == Some("v1") {
-        return problem.into_response();
-    }
-    let page = crate::page::problem_page(&problem.with_remedy("Check the address."), id);
-    (StatusCode::NOT_FOUND, page).into_response()
 }
 
 pub(super) async fn method_not_allowed(method: Method, uri: Uri) -> Problem {

@@ -3,9 +3,9 @@
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
+use release::ids::sha256_hex;
 
 use super::errors;
-use crate::ids::sha256_hex;
 
 pub(super) fn of(body: &[u8]) -> String {
     format!("\"{}\"", &sha256_hex(body)[..32])

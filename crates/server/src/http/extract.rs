@@ -4,17 +4,18 @@ use std::net::{IpAddr, SocketAddr};
 
 use axum::body::to_bytes;
 use axum::extract::{ConnectInfo, FromRequest, FromRequestParts, Path, Request};
-use http::header::AsHeaderName;
+use http::HeaderMap;
+use http::header::{self, AsHeaderName};
 use http::request::Parts;
-use http::{HeaderMap, header};
+use release::ids::sha256_hex;
+use release::model::Through;
+use release::{Call, Caller, ErrorCode, IdempotencyKey};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{Server, cookies, errors};
+use crate::Problem;
 use crate::access::{Credential, Principal};
-use crate::ids::sha256_hex;
-use crate::model::Through;
-use crate::{Call, Caller, ErrorCode, IdempotencyKey, Problem};
 
 pub(super) fn header_text(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     headers.get(name)?.to_str().ok()
@@ -55,7 +56,8 @@ impl Server {
             return known.clone();
         }
         let credential = self.credential(&request.headers);
-        let principal = self.access.authenticate(&credential, through(request)).await;
+        let principal =
+            self.access.authenticate(&credential, through(request)).await.map_err(Problem::from);
         request.extensions.insert(principal.clone());
         principal
     }
@@ -94,7 +96,7 @@ impl FromRequestParts<Server> for Principal {
 
     async fn from_request_parts(request: &mut Parts, server: &Server) -> Result<Self, Problem> {
         let principal = server.principal(request).await;
-        match principal.and_then(|it| it.roles.require_any().map(|()| it)) {
+        match principal.and_then(|it| Ok(it.roles.require_any().map(|()| it)?)) {
             Ok(principal) => Ok(principal),
             Err(problem) => Err(server.refuse(request, problem).await),
         }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use http::header;
 use http::request::Parts;
 use http::uri::{Authority, Uri};
+use release::{ErrorCode, ReleaseSettings};
 
 use super::extract::header_text;
-use crate::{ErrorCode, Problem, ReleaseSettings};
+use crate::Problem;
 
 pub(super) fn allowed_hosts(settings: &ReleaseSettings, extra: &[String]) -> Arc<[String]> {
     // Only the name counts, also where `extra` has a port or a whole URL.

@@ -12,10 +12,10 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
+use release::model::ReleaseState;
 
 use super::Server;
 use crate::Releases;
-use crate::model::ReleaseState;
 
 pub(super) struct HttpMetrics {
     requests: Family<[(&'static str, String); 3], Counter>,

@@ -10,12 +10,13 @@ use axum::response::{IntoResponse, Response};
 use futures::{FutureExt, StreamExt};
 use http::request::Parts;
 use http::{HeaderValue, header};
+use release::ErrorCode;
 use tokio::time::{Instant, timeout_at};
 
 use super::extract::RequestId;
 use super::{Server, errors, etag, guard};
-use crate::ids::uuid_v7;
-use crate::{ErrorCode, Problem};
+use crate::Problem;
+use crate::random::uuid_v7;
 
 const BODY_LIMIT: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);

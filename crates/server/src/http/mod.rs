@@ -29,12 +29,13 @@ use http::StatusCode;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
+pub(crate) use errors::not_found;
 pub(crate) use extract::RequestId;
 pub(crate) use query::Filters;
 pub use text::{printable, summary};
 
-use crate::Releases;
 use crate::access::{Access, AccessSettings};
+use crate::{Problem, Releases};
 
 /// Who may call the server, and under which names.
 #[derive(Clone, Debug, Default)]
@@ -99,12 +100,11 @@ impl Server {
         self.access.settings.contact.as_deref()
     }
 
-    /// The API and the page.
-    pub fn router(&self) -> Router {
+    /// Adds the API to the other routes, and puts them all behind the middleware.
+    pub(crate) fn api_with(&self, others: Router<Self>) -> Router {
         routes::router()
             .merge(sign_in::router())
-            .merge(crate::page::router())
-            .fallback(errors::unknown_path)
+            .merge(others)
             .method_not_allowed_fallback(errors::method_not_allowed)
             .layer(axum::middleware::from_fn_with_state(self.clone(), middleware::handle))
             .with_state(self.clone())
@@ -118,21 +118,11 @@ impl Server {
                 (StatusCode::SERVICE_UNAVAILABLE, "stopping\n".to_owned())
             }
             Ok(()) => (StatusCode::OK, "ok\n".to_owned()),
-            Err(problem) => (StatusCode::SERVICE_UNAVAILABLE, format!("{}\n", problem.detail)),
+            Err(error) => {
+                (StatusCode::SERVICE_UNAVAILABLE, format!("{}\n", Problem::from(error).detail))
+            }
         };
         Router::new().route("/healthz", get(async || "ok\n")).route("/readyz", get(ready))
-    }
-
-    /// Serves until `shutdown`, then ends the streams and finishes the requests in flight.
-    ///
-    /// # Errors
-    /// The listener is reachable from other machines although nobody has to sign in.
-    pub async fn serve(
-        &self,
-        listener: TcpListener,
-        shutdown: impl Future<Output = ()> + Send + 'static,
-    ) -> io::Result<()> {
-        self.serve_router(self.router(), listener, shutdown).await
     }
 
     /// Like [`Self::serve`], for a [`Self::router`] that the caller has added layers to.

@@ -6,6 +6,7 @@ use axum::handler::Handler;
 use axum::routing::{self, MethodRouter};
 use axum::{Extension, Router};
 use http::StatusCode;
+use release::model::ReleaseVerb;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 use super::errors::PROBLEM_JSON;
 use super::query::{Accepted, parameter};
 use super::{Server, cookies, routes};
-use crate::model::ReleaseVerb;
 use crate::problem::ProblemDetails;
 
 type SchemaOf = fn(&mut SchemaGenerator) -> Schema;

@@ -2,6 +2,7 @@
 
 use axum::extract::FromRequestParts;
 use http::request::Parts;
+use release::model::{AuditOutcome, Moment, ReleaseState, Show};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -9,7 +10,6 @@ use serde_json::{Map, Value, json};
 use super::Server;
 use super::extract::typed;
 use crate::Problem;
-use crate::model::{AuditOutcome, Moment, ReleaseState, Show};
 
 /// The longest `wait`, in seconds.
 const MAX_WAIT: u64 = 60;

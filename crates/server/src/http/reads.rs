@@ -7,6 +7,8 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::request::Parts;
 use http::{HeaderMap, header};
+use release::Caller;
+use release::model::{CallerView, ListQuery};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -15,14 +17,13 @@ use super::query::ReadOptions;
 use super::stream::{self, EVENT_STREAM, PROGRESS_INTERVAL};
 use super::text::{json, summary};
 use super::{Filters, Server, etag};
+use crate::Problem;
 use crate::access::Principal;
-use crate::model::{CallerView, ListQuery};
-use crate::{Caller, Problem};
 
 type Reply = Result<Response, Problem>;
 
-fn reply(result: Result<impl Serialize, Problem>) -> Reply {
-    Ok(Json(result?).into_response())
+fn reply(result: Result<impl Serialize, impl Into<Problem>>) -> Reply {
+    Ok(Json(result.map_err(Into::into)?).into_response())
 }
 
 pub(super) async fn release(

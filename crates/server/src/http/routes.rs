@@ -1,17 +1,17 @@
 //! The operations of the API. A route can't be added without describing it.
 
 use axum::{Json, Router};
-use serde_json::Value;
-
-use super::audit::NDJSON;
-use super::openapi::{self, Operation};
-use super::stream::EVENT_STREAM;
-use super::{Server, audit, changes, errors, reads};
-use crate::model::{
+use release::model::{
     AuditPage, CallbackRequest, CallerView, ClusterView, LaunchPlan, LaunchRequest, Listing,
     NewToken, Overview, PodGrid, ReleaseEvent, ReleaseView, ServiceView, TokenView, VerbRequest,
     VerbResponse, VersionRequest, VersionView, WorkloadView,
 };
+use serde_json::Value;
+
+use super::audit::{self, NDJSON};
+use super::openapi::{self, Operation};
+use super::stream::EVENT_STREAM;
+use super::{Server, changes, errors, reads};
 
 pub(super) fn router() -> Router<Server> {
     operations().into_iter().fold(Router::new(), |router, operation| operation.add_to(router))
@@ -101,7 +101,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .returns::<TokenView>(201),
         Operation::delete("/v1/tokens/{id}", changes::revoke_token)
             .named("revokeToken", "Revoke an API token"),
-        Operation::get("/v1/schemas/bedrock.json", async || Json(crate::bedrock::schema()))
+        Operation::get("/v1/schemas/bedrock.json", async || Json(bedrock::schema()))
             .named("getBedrockSchema", "Read the JSON Schema of bedrock.yaml")
             .secured_by(&[])
             .returns::<Value>(200),

@@ -8,13 +8,14 @@ use axum::extract::State;
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use http::request::Parts;
+use release::ErrorCode;
+use release::model::Through;
 use serde::Deserialize;
 
 use super::Server;
 use super::cookies::{SESSION, SIGN_IN};
+use crate::Problem;
 use crate::access::{CodeFlow, Proof, SESSION_LIFETIME};
-use crate::model::Through;
-use crate::{ErrorCode, Problem};
 
 const CALLBACK: &str = "/auth/callback";
 /// How long somebody may take at the identity provider.
@@ -63,7 +64,7 @@ async fn start(State(server): State<Server>, request: Parts) -> Response {
             let cookie = server.set_cookie(SIGN_IN, &value, FLOW_LIFETIME);
             ([cookie], Redirect::to(url.as_str())).into_response()
         }
-        Err(problem) => try_again(&problem, &flow.next),
+        Err(error) => try_again(&error.into(), &flow.next),
     }
 }
 
@@ -77,9 +78,10 @@ async fn callback(State(server): State<Server>, request: Parts) -> Response {
     let proof = match (flow.as_ref().zip(server.access.provider()), fields.error) {
         (None, _) => refused("The sign-in took too long, or began in another browser."),
         (_, Some(error)) => refused(&format!("The identity provider answered {error:?}.")),
-        (Some((flow, (issuer, _))), None) => {
-            flow.finish(issuer, &redirect_uri(&server), &fields.code, server.releases.now()).await
-        }
+        (Some((flow, (issuer, _))), None) => flow
+            .finish(issuer, &redirect_uri(&server), &fields.code, server.releases.now())
+            .await
+            .map_err(Problem::from),
     };
     finish(&server, &request, proof, flow.as_ref().map_or("/", |flow| &flow.next)).await
 }
@@ -100,7 +102,11 @@ async fn finish(
         let proof = proof?;
         let principal = identified.insert(server.access.identify(&proof, Through::Page).await?);
         principal.roles.require_any()?;
-        server.access.start_session(&server.call(request, principal), &proof).await
+        server
+            .access
+            .start_session(&server.call(request, principal), &proof)
+            .await
+            .map_err(Problem::from)
     };
     match session.await {
         Ok(secret) => {

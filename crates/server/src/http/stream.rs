@@ -9,15 +9,17 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use http::HeaderMap;
+use release::model::ListQuery;
+use release::{Caller, ErrorCode};
 use serde_json::json;
-use tokio::sync::broadcast::{self, error::RecvError};
+use tokio::sync::broadcast;
+use tokio::sync::broadcast::error::RecvError;
 use tokio::time::{Instant, sleep_until};
 
 use super::extract::header_text;
 use super::{Server, text};
 use crate::access::Credential;
-use crate::model::ListQuery;
-use crate::{Caller, ErrorCode, LiveUpdate, Problem};
+use crate::{LiveUpdate, Problem};
 
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
 pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);

@@ -1,8 +1,7 @@
 //! Bodies as JSON, and as plain text for chat and terminals.
 
+use release::model::{ReleaseState, ReleaseView, StateReason};
 use serde::Serialize;
-
-use crate::model::{ReleaseState, ReleaseView, StateReason};
 
 pub(super) fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the model has only string keys")

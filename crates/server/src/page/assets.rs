@@ -6,8 +6,7 @@ use axum::extract::{Path, RawQuery};
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
-
-use crate::ids::sha256_hex;
+use release::ids::sha256_hex;
 
 const ASSETS: [(&str, &str, &str); 3] = [
     ("sluice.css", "text/css; charset=utf-8", include_str!("../../assets/sluice.css")),

@@ -2,14 +2,15 @@
 
 use askama::Template;
 use axum::response::Response;
+use release::model::{AuditEntry, AuditOutcome, AuditPage, AuditQuery};
 
 use super::fields::Tab;
 use super::frame::{Frame, render};
+use super::prelude::*;
 use super::text::Figure;
 use crate::Problem;
 use crate::access::Principal;
 use crate::http::Filters;
-use crate::model::{AuditEntry, AuditOutcome, AuditPage, AuditQuery};
 
 #[derive(Template)]
 #[template(path = "audit.html")]

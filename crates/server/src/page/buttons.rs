@@ -1,9 +1,10 @@
 //! Which verbs a release shows as buttons.
 
-use super::fields::PageUrl;
-use crate::ErrorCode;
-use crate::model::{ReleaseState, ReleaseVerb, ReleaseView, VerbOffer, VerbRequest};
+use release::ErrorCode;
+use release::model::{ReleaseState, ReleaseVerb, ReleaseView, VerbOffer, VerbRequest};
 
+use super::fields::PageUrl;
+use super::prelude::*;
 use ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
 
 pub(super) struct VerbButton {
@@ -17,16 +18,29 @@ pub(super) struct VerbButton {
     pub(super) refusal: Option<String>,
 }
 
-impl ReleaseView {
+/// A release's verbs as links and buttons.
+pub(super) trait ReleaseButtons {
+    fn offer(&self, verb: ReleaseVerb) -> Option<&VerbOffer>;
+    fn allowed(&self, verb: ReleaseVerb) -> Option<&VerbOffer>;
+    /// Verbs that move on carry the phase on screen. The others don't, so an old page can stop.
+    fn request(&self, verb: ReleaseVerb) -> VerbRequest;
+    fn verb_url(&self, verb: ReleaseVerb) -> PageUrl;
+    fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String;
+    /// The way on, the way back, the rest.
+    fn buttons(&self) -> Vec<VerbButton>;
+    /// Whether a person would look for this verb now.
+    fn expects(&self, verb: ReleaseVerb) -> bool;
+}
+
+impl ReleaseButtons for ReleaseView {
     fn offer(&self, verb: ReleaseVerb) -> Option<&VerbOffer> {
         Some(self.verbs.as_ref()?.get(verb))
     }
 
-    pub(super) fn allowed(&self, verb: ReleaseVerb) -> Option<&VerbOffer> {
+    fn allowed(&self, verb: ReleaseVerb) -> Option<&VerbOffer> {
         self.offer(verb).filter(|offer| offer.allowed)
     }
 
-    /// Verbs that move on carry the phase on screen. The others don't, so an old page can stop.
     fn request(&self, verb: ReleaseVerb) -> VerbRequest {
         VerbRequest {
             from_phase: matches!(verb, Promote | Retry).then_some(self.phase),
@@ -35,11 +49,11 @@ impl ReleaseView {
         }
     }
 
-    pub(super) fn verb_url(&self, verb: ReleaseVerb) -> PageUrl {
+    fn verb_url(&self, verb: ReleaseVerb) -> PageUrl {
         PageUrl { path: format!("{}/{verb}", self.path()), query: self.request(verb).fields() }
     }
 
-    pub(super) fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
+    fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
         match (verb, request.to_version.as_ref().or(self.from.as_ref())) {
             (Promote, _) => {
                 format!("Promote to {}%", request.to_phase.or(self.next_phase()).unwrap_or(100))
@@ -53,8 +67,7 @@ impl ReleaseView {
         }
     }
 
-    /// The way on, the way back, the rest.
-    pub(super) fn buttons(&self) -> Vec<VerbButton> {
+    fn buttons(&self) -> Vec<VerbButton> {
         let main = match self.state {
             ReleaseState::Waiting => Some(Promote),
             ReleaseState::Paused => Some(Resume),
@@ -85,7 +98,6 @@ impl ReleaseView {
         [Resume, Promote, Rollback, Retry, Pause, Cancel].into_iter().filter_map(button).collect()
     }
 
-    /// Whether a person would look for this verb now.
     fn expects(&self, verb: ReleaseVerb) -> bool {
         let active = !matches!(self.state, ReleaseState::Paused | ReleaseState::Done);
         match verb {

@@ -3,12 +3,13 @@
 //! Each choice narrows the next: service, version, stage, clusters. One that is missing or no longer
 //! fits gets a default. That launches nothing unseen, because a launch carries its plan's hash.
 
+use bedrock::Bedrock;
+use release::decide::version::parse;
+use release::model::{LaunchRequest, ListQuery, VersionView};
+
 use super::fields::FormFields;
 use super::frame::Frame;
 use crate::Problem;
-use crate::bedrock::{self, Bedrock};
-use crate::decide::version::parse;
-use crate::model::{LaunchRequest, ListQuery, VersionView};
 
 #[derive(Default)]
 pub(super) struct LaunchChoice {
@@ -88,7 +89,7 @@ impl LaunchChoice {
             self.versions.push(version);
         }
         self.request.version = Some(name);
-        parse(&text)
+        Ok(parse(&text)?)
     }
 
     fn place(

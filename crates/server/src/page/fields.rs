@@ -5,11 +5,12 @@ use std::fmt;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use http::Uri;
+use release::ids::sha256_hex;
+use release::{Call, ErrorCode, IdempotencyKey};
 use url::form_urlencoded;
 
+use crate::Problem;
 use crate::http::Server;
-use crate::ids::sha256_hex;
-use crate::{Call, ErrorCode, IdempotencyKey, Problem};
 
 /// Names and values in order. A name may repeat.
 #[derive(Clone, Default)]

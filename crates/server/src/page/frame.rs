@@ -5,13 +5,14 @@ use axum::extract::FromRequestParts;
 use axum::response::{Html, IntoResponse, Response};
 use http::header::CACHE_CONTROL;
 use http::request::Parts;
+use release::decide::reasons::shell_word;
+use release::model::{Moment, TargetView};
+use release::{Caller, ErrorCode};
 
 use super::fields::{FormFields, PageUrl};
-use crate::decide::reasons::shell_word;
 use crate::http::Server;
-use crate::ids::random_hex;
-use crate::model::{Moment, TargetView};
-use crate::{Caller, ErrorCode, Problem, Releases};
+use crate::random::random_hex;
+use crate::{Problem, Releases};
 
 pub(super) struct Frame {
     pub(super) server: Server,

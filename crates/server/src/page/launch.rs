@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use askama::Template;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::StatusCode;
+use release::model::{LaunchPlan, PlannedTarget, StateReason, VersionView};
+use release::{Call, FieldError};
 
 use super::choice::LaunchChoice;
 use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
+use super::prelude::*;
 use super::text::{self, Figure};
-use crate::model::{LaunchPlan, PlannedTarget, StateReason, VersionView};
-use crate::{Call, FieldError, Problem};
+use crate::Problem;
 
 #[derive(Template)]
 #[template(path = "launch.html")]
@@ -39,7 +41,11 @@ pub(super) async fn submit(
     let launch = async {
         let mut choice = LaunchChoice::default();
         choice.fill(&frame, &form).await?;
-        frame.releases().launch(&form.keyed(call, &frame.url.path), &choice.request).await
+        frame
+            .releases()
+            .launch(&form.keyed(call, &frame.url.path), &choice.request)
+            .await
+            .map_err(Problem::from)
     };
     match launch.await {
         Ok(release) => Ok(Redirect::to(&release.path()).into_response()),
@@ -59,7 +65,7 @@ async fn plan(
     let mut choice = LaunchChoice::default();
     let plan = async {
         choice.fill(frame, form).await?;
-        frame.releases().plan(&frame.caller, &choice.request).await
+        frame.releases().plan(&frame.caller, &choice.request).await.map_err(Problem::from)
     };
     match plan.await {
         Err(problem) if problem.status >= 500 => Err(problem),
@@ -139,8 +145,14 @@ impl LaunchScreen<'_> {
     }
 }
 
-impl LaunchPlan {
+/// What the launch screen says about a plan.
+trait PlanText {
     /// The first few; the list of clusters has them all.
+    fn obstacles(&self) -> impl Iterator<Item = (&str, &StateReason)>;
+    fn changes_in_words(&self) -> String;
+}
+
+impl PlanText for LaunchPlan {
     fn obstacles(&self) -> impl Iterator<Item = (&str, &StateReason)> {
         self.targets
             .iter()
@@ -164,7 +176,12 @@ impl LaunchPlan {
     }
 }
 
-impl VersionView {
+/// What the launch screen says about a version.
+trait VersionText {
+    fn whereabouts(&self) -> String;
+}
+
+impl VersionText for VersionView {
     fn whereabouts(&self) -> String {
         let stages = |runs| {
             let stages = self.stages.iter().filter(|stage| stage.runs == runs);

@@ -12,6 +12,7 @@ mod frame;
 mod launch;
 mod overview;
 mod pods;
+mod prelude;
 mod problem;
 mod release;
 mod sign_in;

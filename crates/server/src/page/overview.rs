@@ -2,16 +2,17 @@
 
 use askama::Template;
 use axum::response::Response;
-
-use super::fields::{FormFields, Tab};
-use super::frame::{Frame, render};
-use super::text::{self, FEW_CLUSTERS, Figure};
-use crate::Problem;
-use crate::http::Filters;
-use crate::model::{
+use release::model::{
     ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState, ReleaseView, Show,
     StageView, WorkloadView,
 };
+
+use super::fields::{FormFields, Tab};
+use super::frame::{Frame, render};
+use super::prelude::*;
+use super::text::{self, FEW_CLUSTERS, Figure};
+use crate::Problem;
+use crate::http::Filters;
 
 #[derive(Template)]
 #[template(path = "overview.html")]
@@ -103,18 +104,29 @@ impl OverviewScreen {
     }
 }
 
-impl WorkloadView {
+/// How the overview draws a workload.
+trait WorkloadStyle {
+    fn class(&self) -> &'static str;
+}
+
+impl WorkloadStyle for WorkloadView {
     fn class(&self) -> &'static str {
         self.reason.as_ref().map_or(self.state, |reason| self.state.given(reason)).class()
     }
 }
 
-impl OverviewCell {
+/// How the overview draws a cell.
+trait CellStyle {
+    fn unsettled(&self) -> Option<ReleaseState>;
+    /// A class for each cluster; of many, for the worst few.
+    fn pips(&self) -> Vec<&'static str>;
+}
+
+impl CellStyle for OverviewCell {
     fn unsettled(&self) -> Option<ReleaseState> {
         self.state.filter(|state| *state != ReleaseState::Done)
     }
 
-    /// A class for each cluster; of many, for the worst few.
     fn pips(&self) -> Vec<&'static str> {
         let state = |letter| match letter {
             '.' => Some(ReleaseState::Done),

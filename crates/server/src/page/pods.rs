@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use release::model::{PodDetail, PodGrid};
+
 use super::fields::{PageUrl, Tab};
-use crate::model::{PodDetail, PodGrid};
 
 /// `letters`, `suffixes` and `nodes` have an entry for each Pod, in the order of the grid.
 pub(super) struct PodSection {

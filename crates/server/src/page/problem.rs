@@ -5,12 +5,13 @@ use axum::Extension;
 use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
+use release::ErrorCode;
 
 use super::fields::{FormFields, PageUrl};
 use super::frame::render;
 use super::sign_in::FORM_LOST;
+use crate::Problem;
 use crate::http::RequestId;
-use crate::{ErrorCode, Problem};
 
 #[derive(Template)]
 #[template(path = "problem.html")]

@@ -3,14 +3,16 @@
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
+use release::ErrorCode;
+use release::model::{ListQuery, Listing, ReleaseEvent, ReleaseVerb, ReleaseView, TargetView};
 
 use super::buttons::VerbButton;
 use super::fields::PageUrl;
 use super::frame::{Frame, render};
 use super::pods::PodSection;
+use super::prelude::*;
 use super::text::{self, FEW_CLUSTERS, Figure};
-use crate::model::{ListQuery, Listing, ReleaseEvent, ReleaseVerb, ReleaseView, TargetView};
-use crate::{ErrorCode, Problem};
+use crate::Problem;
 
 #[derive(Template)]
 #[template(path = "release.html")]

@@ -4,11 +4,12 @@ use askama::Template;
 use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::Uri;
+use release::Caller;
 
 use super::fields::PageUrl;
 use super::frame::render;
+use crate::Problem;
 use crate::http::Server;
-use crate::{Caller, Problem};
 
 /// The `error` for a form that arrived after its session had ended.
 pub(super) const FORM_LOST: &str = "FormLost";

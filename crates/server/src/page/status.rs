@@ -1,8 +1,12 @@
 //! A release in words: its headline, its phases and its troubled clusters.
 
+use release::model::{
+    PhaseView, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView, TargetView,
+};
+
 use super::fields::PageUrl;
+use super::prelude::*;
 use super::text::Figure;
-use crate::model::{PhaseView, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView, TargetView};
 
 pub(super) struct PhaseBar {
     pub(super) percent: u8,
@@ -19,42 +23,46 @@ pub(super) struct SharedTrouble<'a> {
     pub(super) others: usize,
 }
 
-impl TargetView {
-    pub(super) fn is_troubled(&self) -> bool {
-        matches!(
-            self.drawn_state(),
-            ReleaseState::Failed | ReleaseState::Blocked | ReleaseState::Silent
-        )
-    }
+fn took(phase: &PhaseView) -> Option<String> {
+    Some(phase.reached_at?.since(phase.asked_at?).as_secs().duration())
 }
 
-impl PhaseView {
-    fn took(&self) -> Option<String> {
-        Some(self.reached_at?.since(self.asked_at?).as_secs().duration())
-    }
+/// What the screens say about a release.
+pub(super) trait ReleaseText {
+    fn path(&self) -> String;
+    fn class(&self) -> &'static str;
+    fn versions(&self) -> String;
+    fn next_phase(&self) -> Option<u8>;
+    fn headline(&self) -> String;
+    fn explanation(&self) -> String;
+    /// Each kind of trouble that the headline is not about.
+    fn troubles(&self) -> Vec<SharedTrouble<'_>>;
+    fn way_back(&self) -> Option<String>;
+    fn phase_bars(&self) -> Vec<PhaseBar>;
+    fn phase_bar(&self, phase: &PhaseView) -> PhaseBar;
 }
 
-impl ReleaseView {
-    pub(super) fn path(&self) -> String {
+impl ReleaseText for ReleaseView {
+    fn path(&self) -> String {
         format!("/releases/{}", self.id)
     }
 
-    pub(super) fn class(&self) -> &'static str {
+    fn class(&self) -> &'static str {
         self.state.given(&self.reason).class()
     }
 
-    pub(super) fn versions(&self) -> String {
+    fn versions(&self) -> String {
         match &self.from {
             Some(from) => format!("{from} → {}", self.version),
             None => self.version.clone(),
         }
     }
 
-    pub(super) fn next_phase(&self) -> Option<u8> {
+    fn next_phase(&self) -> Option<u8> {
         self.phases.iter().map(|phase| phase.percent).find(|percent| *percent > self.phase)
     }
 
-    pub(super) fn headline(&self) -> String {
+    fn headline(&self) -> String {
         match (self.state, self.next_phase()) {
             (ReleaseState::Waiting, Some(next)) if self.allowed(ReleaseVerb::Promote).is_some() => {
                 format!("Waits for you: promote to {next}%?")
@@ -77,7 +85,7 @@ impl ReleaseView {
         }
     }
 
-    pub(super) fn explanation(&self) -> String {
+    fn explanation(&self) -> String {
         let sum = |count: fn(&TargetView) -> u32| self.targets.iter().map(count).sum::<u32>();
         let mut sentences = vec![self.reason.message.clone()];
         if self.state == ReleaseState::Done {
@@ -115,8 +123,7 @@ impl ReleaseView {
         sentences.join(" ")
     }
 
-    /// Each kind of trouble that the headline is not about.
-    pub(super) fn troubles(&self) -> Vec<SharedTrouble<'_>> {
+    fn troubles(&self) -> Vec<SharedTrouble<'_>> {
         let mut troubles: Vec<SharedTrouble<'_>> = Vec::new();
         for target in
             self.targets.iter().filter(|it| it.is_troubled() && it.reason.code != self.reason.code)
@@ -129,12 +136,12 @@ impl ReleaseView {
         troubles
     }
 
-    pub(super) fn way_back(&self) -> Option<String> {
+    fn way_back(&self) -> Option<String> {
         let offer = self.allowed(ReleaseVerb::Rollback)?;
         Some(format!("{}, about {}", offer.to_version.as_ref()?, offer.seconds?.duration()))
     }
 
-    pub(super) fn phase_bars(&self) -> Vec<PhaseBar> {
+    fn phase_bars(&self) -> Vec<PhaseBar> {
         self.phases.iter().map(|phase| self.phase_bar(phase)).collect()
     }
 
@@ -145,7 +152,7 @@ impl ReleaseView {
         let next = advancing && self.next_phase() == Some(percent);
         let skippable =
             percent > self.phase && !next && self.allowed(ReleaseVerb::Promote).is_some();
-        let words = match (phase.took(), phase.asked_at) {
+        let words = match (took(phase), phase.asked_at) {
             (Some(took), _) => took,
             (None, Some(_)) => {
                 format!(

@@ -2,10 +2,11 @@
 
 use std::fmt::Display;
 
-use super::frame::Frame;
-use crate::model::{
+use release::model::{
     Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason, TargetView, Through,
 };
+
+use super::frame::Frame;
 
 /// How many clusters a screen shows before it sums them up.
 pub(super) const FEW_CLUSTERS: usize = 6;
@@ -42,13 +43,19 @@ impl Figure for u32 {}
 impl Figure for u64 {}
 impl Figure for usize {}
 
-impl Moment {
-    pub(super) fn format(self, pattern: &str) -> String {
+/// How a time is written.
+pub(super) trait TimeText {
+    fn format(self, pattern: &str) -> String;
+    /// Never in seconds, which would be wrong as soon as they are read.
+    fn age(self, frame: &Frame) -> String;
+}
+
+impl TimeText for Moment {
+    fn format(self, pattern: &str) -> String {
         self.timestamp().strftime(pattern).to_string()
     }
 
-    /// Never in seconds, which would be wrong as soon as they are read.
-    pub(super) fn age(self, frame: &Frame) -> String {
+    fn age(self, frame: &Frame) -> String {
         match frame.now.since(self).as_secs() {
             ..60 => "<1 min".to_owned(),
             seconds => seconds.duration(),
@@ -56,13 +63,19 @@ impl Moment {
     }
 }
 
-impl ReleaseState {
+/// How a state is drawn.
+pub(super) trait StateStyle {
     /// New Pods that don't come up are drawn as trouble at once, not only after the deadline.
-    pub(super) fn given(self, reason: &StateReason) -> Self {
+    fn given(self, reason: &StateReason) -> Self;
+    fn class(self) -> &'static str;
+}
+
+impl StateStyle for ReleaseState {
+    fn given(self, reason: &StateReason) -> Self {
         if self == Self::Running && reason.code.is_pod_trouble() { Self::Blocked } else { self }
     }
 
-    pub(super) fn class(self) -> &'static str {
+    fn class(self) -> &'static str {
         match self {
             Self::Failed => "s-failed",
             Self::Blocked => "s-blocked",
@@ -76,9 +89,17 @@ impl ReleaseState {
     }
 }
 
-impl TargetView {
+/// How a release's cluster is drawn.
+pub(super) trait TargetStyle {
     /// A cluster that has reached the phase has done its part.
-    pub(super) fn drawn_state(&self) -> ReleaseState {
+    fn drawn_state(&self) -> ReleaseState;
+    fn is_troubled(&self) -> bool;
+    /// Whether its numbers count the Pods that are back on the earlier version.
+    fn goes_back(&self) -> bool;
+}
+
+impl TargetStyle for TargetView {
+    fn drawn_state(&self) -> ReleaseState {
         if self.state == ReleaseState::Waiting {
             ReleaseState::Done
         } else {
@@ -86,25 +107,42 @@ impl TargetView {
         }
     }
 
-    /// Whether its numbers count the Pods that are back on the earlier version.
-    pub(super) fn goes_back(&self) -> bool {
+    fn is_troubled(&self) -> bool {
+        matches!(
+            self.drawn_state(),
+            ReleaseState::Failed | ReleaseState::Blocked | ReleaseState::Silent
+        )
+    }
+
+    fn goes_back(&self) -> bool {
         self.rolling_back || self.outcome == Some(ReleaseOutcome::RolledBack)
     }
 }
 
-impl StateReason {
+/// How a reason is written.
+pub(super) trait ReasonText {
     /// The label, for places where the version stands beside it already.
-    pub(super) fn caption(&self) -> &str {
+    fn caption(&self) -> &str;
+    fn with_advice(&self) -> String;
+}
+
+impl ReasonText for StateReason {
+    fn caption(&self) -> &str {
         if self.code == ReasonCode::Succeeded { "done" } else { &self.label }
     }
 
-    pub(super) fn with_advice(&self) -> String {
+    fn with_advice(&self) -> String {
         self.remedy.iter().fold(self.message.clone(), |text, remedy| text + " " + remedy)
     }
 }
 
-impl Through {
-    pub(super) fn words(self) -> &'static str {
+/// How the way of a request is written.
+pub(super) trait ThroughText {
+    fn words(self) -> &'static str;
+}
+
+impl ThroughText for Through {
+    fn words(self) -> &'static str {
         match self {
             Self::Api => "API",
             Self::Cli => "command line",

@@ -3,12 +3,14 @@
 use askama::Template;
 use axum::extract::Path;
 use axum::response::{Redirect, Response};
+use release::model::{ClusterResult, ReleaseVerb, ReleaseView, TakesEffect, VerbRequest};
+use release::{Call, ErrorCode};
 
 use super::fields::FormFields;
 use super::frame::{Frame, render};
+use super::prelude::*;
 use super::text::{self, Figure};
-use crate::model::{ClusterResult, ReleaseVerb, ReleaseView, TakesEffect, VerbRequest};
-use crate::{Call, ErrorCode, Problem};
+use crate::Problem;
 
 #[derive(Template)]
 #[template(path = "confirm.html")]
@@ -59,8 +61,13 @@ fn read(verb: &str, fields: &FormFields) -> Result<(ReleaseVerb, VerbRequest), P
     Ok((verb, request))
 }
 
-impl VerbRequest {
-    pub(super) fn fields(&self) -> FormFields {
+/// A verb's arguments as a form.
+pub(super) trait VerbForm {
+    fn fields(&self) -> FormFields;
+}
+
+impl VerbForm for VerbRequest {
+    fn fields(&self) -> FormFields {
         FormFields::default()
             .and("fromPhase", self.from_phase)
             .and("toPhase", self.to_phase)

@@ -1,21 +1,22 @@
 //! Changes. Each is one transaction with its events, its audit entry and the answer for a repeat.
 //! The driver carries it to the clusters afterwards.
 
-use serde::Serialize;
-
-use super::{Releases, not_found};
-use crate::bedrock::Bedrock;
-use crate::decide::advance::advance;
-use crate::decide::plan::{self, LaunchDraft, PlanInput};
-use crate::decide::{earlier_version, launch, observe, verb, version};
-use crate::ids::uuid_v7;
-use crate::model::{
+use bedrock::Bedrock;
+use cluster::chain;
+use release::decide::advance::advance;
+use release::decide::plan::{self, LaunchDraft, PlanInput};
+use release::decide::{earlier_version, launch, observe, verb, version};
+use release::model::{
     AuditEntry, AuditOutcome, CallbackRequest, LaunchPlan, LaunchRequest, ReleaseEvent,
     ReleaseVerb, ReleaseView, Through, VerbRequest, VerbResponse, VersionRequest, VersionView,
 };
-use crate::record::{ReleaseRecord, VersionRecord};
-use crate::store::Tx;
-use crate::{Call, Caller, ErrorCode, Problem};
+use release::record::{ReleaseRecord, VersionRecord};
+use release::{Call, Caller, ErrorCode, Evidence, Refusal};
+use serde::Serialize;
+
+use super::{Releases, ServiceError, not_found};
+use crate::random::uuid_v7;
+use crate::store::{StoreError, Tx};
 
 /// A version that a request names or describes.
 struct ResolvedVersion {
@@ -32,7 +33,7 @@ impl Releases {
         &self,
         caller: &Caller,
         request: &LaunchRequest,
-    ) -> Result<LaunchPlan, Problem> {
+    ) -> Result<LaunchPlan, ServiceError> {
         if !self.viewer(caller).may_view(&request.service, &request.stage) {
             return Err(not_found(format!("service {} in {}", request.service, request.stage)));
         }
@@ -47,7 +48,7 @@ impl Releases {
         &self,
         call: &Call,
         request: &LaunchRequest,
-    ) -> Result<ReleaseView, Problem> {
+    ) -> Result<ReleaseView, ServiceError> {
         let mut entry = AuditEntry {
             service: Some(request.service.clone()),
             stage: Some(request.stage.clone()),
@@ -65,7 +66,7 @@ impl Releases {
         call: &Call,
         request: &LaunchRequest,
         entry: &mut AuditEntry,
-    ) -> Result<ReleaseView, Problem> {
+    ) -> Result<ReleaseView, ServiceError> {
         call.caller.permissions.may_release(&request.service, Some(&request.stage))?;
         self.fleet().warm_up().await;
         let mut tx = self.database().begin().await?;
@@ -103,7 +104,7 @@ impl Releases {
         tx: &mut Tx,
         caller: &Caller,
         request: &LaunchRequest,
-    ) -> Result<(LaunchDraft, ResolvedVersion, Vec<ReleaseRecord>), Problem> {
+    ) -> Result<(LaunchDraft, ResolvedVersion, Vec<ReleaseRecord>), ServiceError> {
         let version = match request.clone() {
             LaunchRequest {
                 bedrock: Some(bedrock), service, version, images, git, title, ..
@@ -134,7 +135,7 @@ impl Releases {
         tx: &mut Tx,
         caller: &Caller,
         request: &VersionRequest,
-    ) -> Result<ResolvedVersion, Problem> {
+    ) -> Result<ResolvedVersion, ServiceError> {
         let (new, file) = version::from_request(request, &caller.name, self.now())?;
         let known = tx.version(&new.service, &new.name).await?;
         match &known {
@@ -153,7 +154,7 @@ impl Releases {
         &self,
         call: &Call,
         request: &VersionRequest,
-    ) -> Result<(bool, VersionView), Problem> {
+    ) -> Result<(bool, VersionView), ServiceError> {
         let mut entry = AuditEntry {
             service: Some(request.service.clone()),
             after: request.version.clone(),
@@ -188,7 +189,7 @@ impl Releases {
         id: &str,
         verb: ReleaseVerb,
         request: &VerbRequest,
-    ) -> Result<VerbResponse, Problem> {
+    ) -> Result<VerbResponse, ServiceError> {
         self.verb_if(call, id, verb, request, &|_| true).await
     }
 
@@ -200,7 +201,7 @@ impl Releases {
         verb: ReleaseVerb,
         request: &VerbRequest,
         precondition: Precondition<'_>,
-    ) -> Result<VerbResponse, Problem> {
+    ) -> Result<VerbResponse, ServiceError> {
         let mut entry = AuditEntry {
             release: Some(id.to_owned()),
             cluster: joined(&request.clusters),
@@ -219,7 +220,7 @@ impl Releases {
         request: &VerbRequest,
         precondition: Precondition<'_>,
         entry: &mut AuditEntry,
-    ) -> Result<VerbResponse, Problem> {
+    ) -> Result<VerbResponse, ServiceError> {
         let mut tx = if request.validate_only {
             self.database().snapshot().await?
         } else {
@@ -243,20 +244,22 @@ impl Releases {
         }
         let view = viewer.release(&before);
         if !precondition(&view) {
-            return Err(Problem::new(
+            return Err(Refusal::new(
                 ErrorCode::PreconditionFailed,
                 "The release has changed since you read it.",
             )
-            .with_remedy("Read it again, or send fromPhase instead of If-Match."));
+            .with_remedy("Read it again, or send fromPhase instead of If-Match.")
+            .into());
         }
-        let effect = verb::apply(&before, verb, request, &call.caller, viewer.now).map_err(
-            |mut problem| {
-                if matches!(problem.code, ErrorCode::PhaseChanged | ErrorCode::VersionChanged) {
-                    problem.release = Some(view.clone());
+        let effect =
+            verb::apply(&before, verb, request, &call.caller, viewer.now).map_err(|refusal| {
+                match refusal.code {
+                    ErrorCode::PhaseChanged | ErrorCode::VersionChanged => {
+                        refusal.with_evidence(Evidence::CurrentRelease(Box::new(view.clone())))
+                    }
+                    _ => refusal,
                 }
-                problem
-            },
-        )?;
+            })?;
         if request.validate_only {
             return Ok(VerbResponse { release: view, results: effect.results });
         }
@@ -273,16 +276,20 @@ impl Releases {
     }
 
     /// The cluster whose operator may report on an attempt.
-    pub async fn attempt_cluster(&self, stage_id: &str) -> Result<String, Problem> {
+    pub async fn attempt_cluster(&self, stage_id: &str) -> Result<String, ServiceError> {
         Ok(self.attempt(stage_id).await?.1)
     }
 
-    async fn attempt(&self, id: &str) -> Result<(String, String), Problem> {
+    async fn attempt(&self, id: &str) -> Result<(String, String), ServiceError> {
         self.database().find_attempt(id).await?.ok_or_else(|| not_found(format!("attempt {id}")))
     }
 
     /// Takes an authenticated operator's report.
-    pub async fn callback(&self, stage_id: &str, request: &CallbackRequest) -> Result<(), Problem> {
+    pub async fn callback(
+        &self,
+        stage_id: &str,
+        request: &CallbackRequest,
+    ) -> Result<(), ServiceError> {
         let (id, cluster) = self.attempt(stage_id).await?;
         let mut tx = self.database().begin().await?;
         let before = tx.release(&id).await?.ok_or_else(|| not_found(format!("release {id}")))?;
@@ -299,27 +306,39 @@ impl Releases {
     }
 
     /// Records a refused or failed request. If that fails too, the log has it.
-    pub async fn audit_refusal(&self, mut entry: AuditEntry, problem: &Problem) {
+    pub(crate) async fn audit_refusal(
+        &self,
+        mut entry: AuditEntry,
+        code: ErrorCode,
+        message: String,
+    ) {
         entry.outcome =
-            if problem.status >= 500 { AuditOutcome::Failed } else { AuditOutcome::Refused };
-        entry.message = Some(problem.detail.clone());
+            if code.status() >= 500 { AuditOutcome::Failed } else { AuditOutcome::Refused };
+        entry.message = Some(message);
+        if code == ErrorCode::StoreUnavailable {
+            return tracing::error!(?entry, "cannot write to the audit trail");
+        }
         let write = async {
             let mut tx = self.database().begin().await?;
             tx.audit(&entry).await?;
             tx.commit().await
         };
-        if problem.code == ErrorCode::StoreUnavailable || write.await.is_err() {
-            tracing::error!(?entry, "cannot write to the audit trail");
+        if let Err(error) = write.await {
+            tracing::error!(?entry, error = chain(&error), "cannot write to the audit trail");
         }
     }
 
     async fn audited<T>(
         &self,
         entry: AuditEntry,
-        result: Result<T, Problem>,
-    ) -> Result<T, Problem> {
-        if let Err(problem) = &result {
-            self.audit_refusal(entry, problem).await;
+        result: Result<T, ServiceError>,
+    ) -> Result<T, ServiceError> {
+        if let Err(error) = &result {
+            let message = match error {
+                ServiceError::Refused(refusal) => refusal.detail.clone(),
+                ServiceError::Store(error) => chain(error),
+            };
+            self.audit_refusal(entry, error.code(), message).await;
         }
         result
     }
@@ -330,7 +349,7 @@ impl Releases {
         call: &Call,
         status: u16,
         answer: T,
-    ) -> Result<T, Problem> {
+    ) -> Result<T, ServiceError> {
         tx.remember(call, self.now(), status, &answer).await?;
         tx.commit().await?;
         self.0.changed.notify_one();
@@ -343,7 +362,7 @@ pub(crate) async fn save(
     tx: &mut Tx,
     before: &ReleaseRecord,
     release: &ReleaseRecord,
-) -> Result<(), Problem> {
+) -> Result<(), StoreError> {
     if before == release {
         return Ok(());
     }
@@ -374,20 +393,24 @@ pub(crate) async fn save(
     Ok(())
 }
 
-async fn known_version(tx: &mut Tx, request: &LaunchRequest) -> Result<ResolvedVersion, Problem> {
+async fn known_version(
+    tx: &mut Tx,
+    request: &LaunchRequest,
+) -> Result<ResolvedVersion, ServiceError> {
     let remedy = "Name a known version, or give its bedrock.yaml and images.";
     if !request.images.is_empty() || request.git.is_some() || request.title.is_some() {
-        return Err(Problem::invalid(
+        return Err(Refusal::invalid(
             "/bedrock",
             "images, git and title describe a new version, which needs bedrock.",
         )
-        .with_remedy(remedy));
+        .with_remedy(remedy)
+        .into());
     }
     let name = request.version.as_ref().ok_or_else(|| {
-        Problem::invalid("/version", "The launch has no version.").with_remedy(remedy)
+        Refusal::invalid("/version", "The launch has no version.").with_remedy(remedy)
     })?;
     let record = tx.version(&request.service, name).await?.ok_or_else(|| {
-        Problem::invalid("/version", format!("{} has no version {name:?}.", request.service))
+        Refusal::invalid("/version", format!("{} has no version {name:?}.", request.service))
             .with_remedy(remedy)
     })?;
     Ok(ResolvedVersion { file: version::parse(&record.bedrock)?, record, is_new: false })
@@ -397,7 +420,7 @@ async fn store_version(
     tx: &mut Tx,
     caller: &Caller,
     version: &ResolvedVersion,
-) -> Result<(), Problem> {
+) -> Result<(), ServiceError> {
     let ResolvedVersion { record, file, is_new: true } = version else { return Ok(()) };
     tx.insert_version(record, &version::stages(file, &record.service)?).await?;
     tx.append_event(ReleaseEvent {
@@ -410,12 +433,13 @@ async fn store_version(
         message: format!("registered {}", record.name),
         ..ReleaseEvent::default()
     })
-    .await
+    .await?;
+    Ok(())
 }
 
-fn check_plan(plan: LaunchPlan, request: &LaunchRequest) -> Result<(), Problem> {
+fn check_plan(plan: LaunchPlan, request: &LaunchRequest) -> Result<(), Refusal> {
     let Some(hash) = &request.plan else {
-        return Err(Problem::invalid("/plan", "A launch needs the hash of its plan.")
+        return Err(Refusal::invalid("/plan", "A launch needs the hash of its plan.")
             .with_remedy("Send the same request with validateOnly first."));
     };
     if let Some(other) = plan.in_the_way.first().filter(|_| !request.supersede) {
@@ -424,17 +448,15 @@ fn check_plan(plan: LaunchPlan, request: &LaunchRequest) -> Result<(), Problem> 
             "{service} {version}, launched by {}, is still {state} in {stage}.",
             launched.by
         );
-        let mut problem = Problem::new(ErrorCode::ReleaseInTheWay, detail);
-        problem.releases = plan.in_the_way;
-        return Err(problem.with_remedy("Finish it, roll it back, or supersede it."));
+        return Err(Refusal::new(ErrorCode::ReleaseInTheWay, detail)
+            .with_remedy("Finish it, roll it back, or supersede it.")
+            .with_evidence(Evidence::InTheWay(plan.in_the_way)));
     }
     if *hash != plan.hash {
-        let mut problem = Problem::new(
-            ErrorCode::PlanChanged,
-            "The launch would no longer do what its plan said.",
-        );
-        problem.plan = Some(plan);
-        return Err(problem.with_remedy("Check the new plan, and launch that."));
+        let detail = "The launch would no longer do what its plan said.";
+        return Err(Refusal::new(ErrorCode::PlanChanged, detail)
+            .with_remedy("Check the new plan, and launch that.")
+            .with_evidence(Evidence::NewPlan(Box::new(plan))));
     }
     Ok(())
 }

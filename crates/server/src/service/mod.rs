@@ -1,6 +1,7 @@
 //! The release service: what the HTTP API and the page call.
 
 mod change;
+mod error;
 mod read;
 
 use std::collections::BTreeMap;
@@ -8,15 +9,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use cluster::Clock;
+use release::decide::overview::Catalog;
+use release::decide::view::Viewer;
+use release::model::{Moment, ReleaseState};
+use release::record::ReleaseRecord;
+use release::{Caller, ErrorCode, Refusal, ReleaseSettings};
 use tokio::sync::{Mutex, Notify, broadcast, watch};
 
-use crate::decide::overview::Catalog;
-use crate::decide::view::Viewer;
-use crate::model::{Moment, ReleaseState};
-use crate::record::ReleaseRecord;
-use crate::{Caller, Database, Fleet, Problem, ReleaseSettings};
+use crate::store::StoreError;
+use crate::{Database, Fleet};
 
 pub(crate) use change::save;
+pub use error::ServiceError;
 
 /// The release service. Clones share it.
 #[derive(Clone)]
@@ -65,7 +69,7 @@ impl Releases {
         database: Database,
         fleet: Fleet,
         clock: Clock,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, StoreError> {
         let service = Self(Arc::new(ServiceState {
             settings,
             database,
@@ -140,7 +144,7 @@ impl Releases {
     }
 
     /// The catalog, with everything that any replica has committed so far.
-    pub(crate) async fn catalog(&self) -> Result<Arc<Catalog>, Problem> {
+    pub(crate) async fn catalog(&self) -> Result<Arc<Catalog>, StoreError> {
         let revision = self.database().counter("change").await?;
         let mut loaded = self.0.loaded.lock().await;
         let mut catalog = self.0.catalog.borrow().clone();
@@ -186,6 +190,6 @@ impl LiveUpdate {
     }
 }
 
-fn not_found(what: impl std::fmt::Display) -> Problem {
-    Problem::new(crate::ErrorCode::NotFound, format!("There is no {what}."))
+fn not_found(what: impl std::fmt::Display) -> ServiceError {
+    Refusal::new(ErrorCode::NotFound, format!("There is no {what}.")).into()
 }

@@ -2,21 +2,22 @@
 
 use std::sync::Arc;
 
-use super::{Releases, not_found};
-use crate::bedrock::workload_name;
-use crate::decide::overview::{Catalog, Survey};
-use crate::decide::{pods, view};
-use crate::fleet::object::ObjectKind;
-use crate::model::{
+use bedrock::workload_name;
+use release::Caller;
+use release::decide::overview::{Catalog, Survey};
+use release::decide::{pods, view};
+use release::live::ObjectKind;
+use release::model::{
     ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView, ServiceView,
     VersionView, WorkloadView, passes,
 };
-use crate::record::{ReleaseRecord, VersionRecord};
+use release::record::{ReleaseRecord, VersionRecord};
+
+use super::{Releases, ServiceError, not_found};
 use crate::store::Tx;
-use crate::{Caller, Problem};
 
 impl Releases {
-    pub async fn release(&self, caller: &Caller, id: &str) -> Result<ReleaseView, Problem> {
+    pub async fn release(&self, caller: &Caller, id: &str) -> Result<ReleaseView, ServiceError> {
         let release = self.record(caller, &*self.catalog().await?, id).await?;
         Ok(self.viewer(caller).release(&release))
     }
@@ -26,7 +27,7 @@ impl Releases {
         caller: &Caller,
         catalog: &Catalog,
         id: &str,
-    ) -> Result<Arc<ReleaseRecord>, Problem> {
+    ) -> Result<Arc<ReleaseRecord>, ServiceError> {
         let release = match catalog.active.get(id) {
             Some(release) => Some(Arc::clone(release)),
             None => self.database().snapshot().await?.release(id).await?.map(Arc::new),
@@ -41,7 +42,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<ReleaseView>, Problem> {
+    ) -> Result<Listing<ReleaseView>, ServiceError> {
         let (catalog, viewer) = (self.catalog().await?, self.viewer(caller));
         let urgent = |id: &str| {
             catalog
@@ -68,7 +69,7 @@ impl Releases {
         id: &str,
         cluster: &str,
         nodes: bool,
-    ) -> Result<PodGrid, Problem> {
+    ) -> Result<PodGrid, ServiceError> {
         let release = self.record(caller, &*self.catalog().await?, id).await?;
         let target = release
             .target(cluster)
@@ -84,7 +85,7 @@ impl Releases {
         caller: &Caller,
         query: &ListQuery,
         answer: impl FnOnce(Survey<'_>) -> T,
-    ) -> Result<T, Problem> {
+    ) -> Result<T, ServiceError> {
         let catalog = self.catalog().await?;
         Ok(answer(Survey {
             catalog: &catalog,
@@ -94,7 +95,11 @@ impl Releases {
         }))
     }
 
-    pub async fn overview(&self, caller: &Caller, query: &ListQuery) -> Result<Overview, Problem> {
+    pub async fn overview(
+        &self,
+        caller: &Caller,
+        query: &ListQuery,
+    ) -> Result<Overview, ServiceError> {
         let draft = self.survey(caller, query, |survey| survey.overview()).await?;
         let order = self.database().version_order(&draft.versions_to_compare()).await?;
         Ok(draft.finish(&order, query))
@@ -104,7 +109,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<WorkloadView>, Problem> {
+    ) -> Result<Listing<WorkloadView>, ServiceError> {
         self.survey(caller, query, |survey| survey.workloads()).await
     }
 
@@ -112,7 +117,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<ServiceView>, Problem> {
+    ) -> Result<Listing<ServiceView>, ServiceError> {
         self.survey(caller, query, |survey| survey.services()).await
     }
 
@@ -120,7 +125,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<ClusterView>, Problem> {
+    ) -> Result<Listing<ClusterView>, ServiceError> {
         let of_stages = self.survey(caller, query, |survey| survey.stage_clusters()).await?;
         let (caches, now) = (self.fleet().caches(), self.now());
         let wanted = caches.iter().filter(|(name, _)| {
@@ -153,7 +158,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<VersionView>, Problem> {
+    ) -> Result<Listing<VersionView>, ServiceError> {
         let page = self
             .database()
             .versions(query, |it| {
@@ -176,7 +181,7 @@ impl Releases {
         caller: &Caller,
         service: &str,
         name: &str,
-    ) -> Result<VersionView, Problem> {
+    ) -> Result<VersionView, ServiceError> {
         let mut tx = self.database().snapshot().await?;
         let version =
             tx.version(service, name).await?.filter(|_| caller.permissions.may_view(service, None));
@@ -189,7 +194,7 @@ impl Releases {
         tx: &mut Tx,
         caller: &Caller,
         version: VersionRecord,
-    ) -> Result<VersionView, Problem> {
+    ) -> Result<VersionView, ServiceError> {
         let mut stages = tx.launches_of(&version).await?;
         let VersionRecord { service, name, bedrock, images, git, title, created, created_by } =
             version;
@@ -221,7 +226,7 @@ impl Releases {
         &self,
         caller: &Caller,
         query: &ListQuery,
-    ) -> Result<Listing<ReleaseEvent>, Problem> {
+    ) -> Result<Listing<ReleaseEvent>, ServiceError> {
         self.database()
             .events(query, |event| {
                 event.service.as_ref().is_none_or(|service| {
@@ -231,10 +236,11 @@ impl Releases {
                     && query.matches_text(&event.message)
             })
             .await
+            .map_err(ServiceError::from)
     }
 
     /// The numbers of the oldest and the newest stored event; zeros if there is none.
-    pub async fn event_range(&self) -> Result<(i64, i64), Problem> {
-        self.database().event_range().await
+    pub async fn event_range(&self) -> Result<(i64, i64), ServiceError> {
+        Ok(self.database().event_range().await?)
     }
 }

@@ -1,12 +1,12 @@
 //! Reads the audit trail.
 
-use super::events::Order;
-use super::{Database, Sql, SqlRow};
-use crate::Problem;
-use crate::model::{
+use release::model::{
     AccessRole, AuditCounts, AuditEntry, AuditOutcome, AuditQuery, ListQuery, Listing, RoleGrant,
     Through,
 };
+
+use super::events::Order;
+use super::{Database, Sql, SqlRow, StoreError};
 
 const SEARCHED: &[&str] = &[
     "actor",
@@ -27,7 +27,7 @@ impl Database {
         &self,
         grants: &[RoleGrant],
         query: &AuditQuery,
-    ) -> Result<Listing<AuditEntry>, Problem> {
+    ) -> Result<Listing<AuditEntry>, StoreError> {
         let outcomes: Vec<String> = query.outcome.iter().map(ToString::to_string).collect();
         let sql = Sql::new("SELECT * FROM audit WHERE 1 = 1").any_of("outcome", &outcomes);
         let (limit, page_token) = (query.limit, query.page_token.clone());
@@ -40,7 +40,7 @@ impl Database {
         &self,
         grants: &[RoleGrant],
         query: &AuditQuery,
-    ) -> Result<AuditCounts, Problem> {
+    ) -> Result<AuditCounts, StoreError> {
         let mut counts = AuditCounts::default();
         for (outcome, count) in [
             (AuditOutcome::Done, &mut counts.done),
@@ -99,7 +99,7 @@ fn matching(sql: Sql, column: &'static str, patterns: Option<&[String]>) -> Sql 
     sql.push(")")
 }
 
-fn read(row: &SqlRow) -> Result<AuditEntry, Problem> {
+fn read(row: &SqlRow) -> Result<AuditEntry, StoreError> {
     Ok(AuditEntry {
         number: row.get("number")?,
         time: row.get("time")?,

@@ -1,8 +1,8 @@
 //! The numbered events, and paging through numbered rows.
 
-use super::{Database, Sql, SqlRow, Tx, only};
-use crate::Problem;
-use crate::model::{ListQuery, Listing, ReleaseEvent};
+use release::model::{ListQuery, Listing, ReleaseEvent};
+
+use super::{Database, Sql, SqlRow, StoreError, Tx, only};
 
 /// The direction of a list.
 #[derive(Clone, Copy)]
@@ -12,7 +12,7 @@ pub(super) enum Order {
 }
 
 impl Tx {
-    pub(crate) async fn append_event(&mut self, mut event: ReleaseEvent) -> Result<(), Problem> {
+    pub(crate) async fn append_event(&mut self, mut event: ReleaseEvent) -> Result<(), StoreError> {
         event.number = self.next_number("event").await?;
         let sql = Sql::new("INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)")
             .bind(event.number)
@@ -32,7 +32,7 @@ impl Database {
         &self,
         query: &ListQuery,
         keep: impl Fn(&ReleaseEvent) -> bool,
-    ) -> Result<Listing<ReleaseEvent>, Problem> {
+    ) -> Result<Listing<ReleaseEvent>, StoreError> {
         let sql = Sql::new("SELECT number, data FROM events WHERE time >= ?")
             .bind(query.since.unwrap_or_default())
             .any_of("release_id", &query.release)
@@ -43,7 +43,7 @@ impl Database {
             .await
     }
 
-    pub(crate) async fn event_range(&self) -> Result<(i64, i64), Problem> {
+    pub(crate) async fn event_range(&self) -> Result<(i64, i64), StoreError> {
         let sql = Sql::new(
             "SELECT COALESCE((SELECT MIN(number) FROM events), 0) AS oldest,
                COALESCE((SELECT MAX(number) FROM events), 0) AS newest",
@@ -59,13 +59,15 @@ impl Database {
         column: &'static str,
         order: Order,
         query: &ListQuery,
-        read: impl Fn(&SqlRow) -> Result<Option<T>, Problem>,
-    ) -> Result<Listing<T>, Problem> {
+        read: impl Fn(&SqlRow) -> Result<Option<T>, StoreError>,
+    ) -> Result<Listing<T>, StoreError> {
         let (mut cursor, beyond, direction) = match order {
             Order::NewestFirst => (i64::MAX, " < ? ORDER BY ", " DESC LIMIT ?"),
             Order::After(number) => (number, " > ? ORDER BY ", " LIMIT ?"),
         };
-        cursor = query.cursor()?.unwrap_or(cursor);
+        if let Some(token) = &query.page_token {
+            cursor = token.parse().map_err(StoreError::PageToken)?;
+        }
         let batch = query.page_size().max(50) + 1;
         let mut items = Vec::new();
         loop {

@@ -1,10 +1,9 @@
 //! Brings the schema up to date. A released migration is never edited: add another.
 
+use release::ids::sha256_hex;
 use sqlx::Executor;
 
-use super::{Database, Sql, Tx, cannot_open};
-use crate::Problem;
-use crate::ids::sha256_hex;
+use super::{Database, OpenError, Sql, Tx};
 
 struct Migration {
     common: &'static str,
@@ -22,7 +21,7 @@ const MIGRATIONS: &[Migration] = &[
 ];
 
 impl Database {
-    pub(super) async fn migrate(&self) -> Result<(), Problem> {
+    pub(super) async fn migrate(&self) -> Result<(), OpenError> {
         let mut tx = Tx { inner: self.start("BEGIN").await?, revision: 0, _writer: None };
         if self.postgres {
             // Replicas may start together. The key is "sluice" in ASCII.
@@ -37,12 +36,7 @@ impl Database {
         let found: u32 = applied.last().map_or(Ok(0), |row| row.get("version"))?;
         let known = MIGRATIONS.len();
         if found as usize > known {
-            let cause = format!(
-                "its schema has version {found}, and this Sluice knows up to version {known}"
-            );
-            return Err(cannot_open(cause).with_remedy(
-                "Run the newer Sluice, or restore a backup from before the upgrade.",
-            ));
+            return Err(OpenError::NewerSchema { found, known });
         }
         for (index, migration) in MIGRATIONS.iter().enumerate() {
             let dialect = if self.postgres { migration.postgres } else { migration.sqlite };
@@ -51,10 +45,7 @@ impl Database {
             let version = index + 1;
             if let Some(row) = applied.get(index) {
                 if row.get::<String>("checksum")? != checksum {
-                    return Err(cannot_open(format!(
-                        "its migration {version} differs from the one in this Sluice"
-                    ))
-                    .with_remedy("Run the build that created the database."));
+                    return Err(OpenError::ChangedMigration(version));
                 }
                 continue;
             }
@@ -65,12 +56,16 @@ impl Database {
             )
             .await?;
         }
-        tx.commit().await
+        Ok(tx.commit().await?)
     }
 }
 
 impl Tx {
-    async fn script(&mut self, statements: &'static str) -> Result<(), Problem> {
-        self.inner.execute(statements).await.map(drop).map_err(cannot_open)
+    async fn script(&mut self, statements: &'static str) -> Result<(), OpenError> {
+        self.inner
+            .execute(statements)
+            .await
+            .map(drop)
+            .map_err(|error| OpenError::Driver(error.into()))
     }
 }

@@ -1,6 +1,7 @@
 //! The database: one set of statements for SQLite and PostgreSQL. No sqlx type leaves this module.
 
 mod audit;
+mod error;
 mod events;
 mod migrate;
 mod releases;
@@ -19,8 +20,7 @@ use sqlx::any::AnyPoolOptions;
 use sqlx::{Any, AnyConnection, AnyPool, Connection, Executor, Transaction};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::{ErrorCode, Problem};
-
+pub use error::{DataError, OpenError, StoreError};
 pub(crate) use sql::{Sql, SqlRow};
 
 /// How long to wait for a connection, a lock or a statement.
@@ -50,27 +50,21 @@ pub(crate) struct Tx {
 
 impl Database {
     /// Opens and migrates an SQLite file, a `postgres://` URL, or `:memory:`.
-    pub async fn open(location: &str) -> Result<Self, Problem> {
+    pub async fn open(location: &str) -> Result<Self, OpenError> {
         sqlx::any::install_default_drivers();
         let options = AnyPoolOptions::new().acquire_timeout(TIMEOUT);
         let postgres = matches!(location.split_once("://"), Some(("postgres" | "postgresql", _)));
-        let remedy = "Give the path of an SQLite file, or a postgres:// URL.";
+
         let mut lock = None;
         let pool = if postgres {
             match options.connect(location).await {
-                Err(sqlx::Error::PoolTimedOut) => {
-                    let seconds = TIMEOUT.as_secs();
-                    return Err(cannot_open(format!(
-                        "PostgreSQL accepted no connection in {seconds} s"
-                    ))
-                    .with_remedy("Check that it is running, and the URL's host and port."));
-                }
+                Err(sqlx::Error::PoolTimedOut) => return Err(OpenError::NoConnection),
                 connected => connected,
             }
         } else if let Some((scheme, _)) = location.split_once("://") {
-            return Err(cannot_open(format!("{scheme}:// is not supported")).with_remedy(remedy));
+            return Err(OpenError::UnknownScheme(scheme.to_owned()));
         } else if location.is_empty() {
-            return Err(cannot_open("its location is empty").with_remedy(remedy));
+            return Err(OpenError::EmptyLocation);
         } else if location == ":memory:" {
             // The data lives only as long as this one connection.
             let options = options.max_connections(1).idle_timeout(None).max_lifetime(None);
@@ -91,19 +85,20 @@ impl Database {
                 connection.execute(pragmas).await?;
                 connection.close().await
             };
-            probe
-                .await
-                .map_err(|error| cannot_open(format!("{location}: {error}")).with_remedy(remedy))?;
+            probe.await.map_err(|error| OpenError::NotSqlite {
+                path: location.to_owned(),
+                source: error.into(),
+            })?;
             options.connect(&url).await
         };
-        let database =
-            Self { pool: pool.map_err(cannot_open)?, postgres, writer: Arc::default(), lock };
+        let pool = pool.map_err(|error| OpenError::Driver(error.into()))?;
+        let database = Self { pool, postgres, writer: Arc::default(), lock };
         database.migrate().await?;
         Ok(database)
     }
 
     /// Checks that the database answers.
-    pub async fn ping(&self) -> Result<(), Problem> {
+    pub async fn ping(&self) -> Result<(), StoreError> {
         self.counter("change").await.map(drop)
     }
 
@@ -120,18 +115,18 @@ impl Database {
         self.postgres
     }
 
-    pub(crate) async fn fetch(&self, sql: Sql) -> Result<Vec<SqlRow>, Problem> {
+    pub(crate) async fn fetch(&self, sql: Sql) -> Result<Vec<SqlRow>, StoreError> {
         Ok(bounded(sql.query().fetch_all(&self.pool)).await?.into_iter().map(SqlRow).collect())
     }
 
-    pub(crate) async fn counter(&self, name: &str) -> Result<i64, Problem> {
+    pub(crate) async fn counter(&self, name: &str) -> Result<i64, StoreError> {
         let rows =
             self.fetch(Sql::new("SELECT value FROM counters WHERE name = ?").bind(name)).await?;
         only(&rows)?.get("value")
     }
 
     /// Starts a writing transaction, after all others of all replicas have ended.
-    pub(crate) async fn begin(&self) -> Result<Tx, Problem> {
+    pub(crate) async fn begin(&self) -> Result<Tx, StoreError> {
         let writer = bounded(async { Ok(Arc::clone(&self.writer).lock_owned().await) }).await?;
         // A replica that vanishes in a transaction must not lock the others out.
         let inner = self.start(match self.postgres {
@@ -144,13 +139,13 @@ impl Database {
     }
 
     /// Starts a reading transaction whose statements all see the same data.
-    pub(crate) async fn snapshot(&self) -> Result<Tx, Problem> {
+    pub(crate) async fn snapshot(&self) -> Result<Tx, StoreError> {
         let begin =
             if self.postgres { "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY" } else { "BEGIN" };
         Ok(Tx { inner: self.start(begin).await?, revision: 0, _writer: None })
     }
 
-    async fn start(&self, begin: &'static str) -> Result<Transaction<'static, Any>, Problem> {
+    async fn start(&self, begin: &'static str) -> Result<Transaction<'static, Any>, StoreError> {
         // In its own task: a request dropped halfway would return an open transaction to the pool.
         let pool = self.pool.clone();
         let task = tokio::spawn(async move { pool.begin_with(begin).await });
@@ -159,7 +154,7 @@ impl Database {
 }
 
 impl Tx {
-    pub(crate) async fn fetch(&mut self, sql: Sql) -> Result<Vec<SqlRow>, Problem> {
+    pub(crate) async fn fetch(&mut self, sql: Sql) -> Result<Vec<SqlRow>, StoreError> {
         Ok(bounded(sql.query().fetch_all(&mut *self.inner))
             .await?
             .into_iter()
@@ -168,51 +163,38 @@ impl Tx {
     }
 
     /// Returns the number of rows affected.
-    pub(crate) async fn execute(&mut self, sql: Sql) -> Result<u64, Problem> {
+    pub(crate) async fn execute(&mut self, sql: Sql) -> Result<u64, StoreError> {
         Ok(bounded(sql.query().execute(&mut *self.inner)).await?.rows_affected())
     }
 
-    pub(crate) async fn commit(self) -> Result<(), Problem> {
+    pub(crate) async fn commit(self) -> Result<(), StoreError> {
         bounded(self.inner.commit()).await
     }
 
-    async fn next_number(&mut self, counter: &str) -> Result<i64, Problem> {
+    async fn next_number(&mut self, counter: &str) -> Result<i64, StoreError> {
         let sql = Sql::new("UPDATE counters SET value = value + 1 WHERE name = ? RETURNING value");
         only(&self.fetch(sql.bind(counter)).await?)?.get("value")
     }
 }
 
-fn lock_file(database: &str) -> Result<File, Problem> {
+fn lock_file(database: &str) -> Result<File, OpenError> {
     let path = format!("{database}.lock");
-    let file = File::create(&path).map_err(|error| cannot_open(format!("{path}: {error}")))?;
+    let failed = |source| OpenError::LockFile { path: path.clone(), source };
+    let file = File::create(&path).map_err(failed)?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => {
-            Err(cannot_open(format!("another server is using {database}"))
-                .with_remedy("Stop it, or use PostgreSQL to run several replicas."))
-        }
-        Err(TryLockError::Error(error)) => Err(cannot_open(format!("{path}: {error}"))),
+        Err(TryLockError::WouldBlock) => Err(OpenError::InUse(database.to_owned())),
+        Err(TryLockError::Error(error)) => Err(failed(error)),
     }
 }
 
-/// Adds a timeout. The cause of a failure goes to the log, not to the client.
-async fn bounded<T>(work: impl Future<Output = sqlx::Result<T>>) -> Result<T, Problem> {
+/// Adds a timeout.
+async fn bounded<T>(work: impl Future<Output = sqlx::Result<T>>) -> Result<T, StoreError> {
     let timed_out = |_| Err(sqlx::Error::Io(std::io::ErrorKind::TimedOut.into()));
-    tokio::time::timeout(TIMEOUT, work).await.unwrap_or_else(timed_out).map_err(|error| {
-        tracing::error!(%error, "database request failed");
-        Problem::new(ErrorCode::StoreUnavailable, "The database did not complete the request.")
-            .with_remedy("Try again. The server's log has the cause.")
-    })
+    let result = tokio::time::timeout(TIMEOUT, work).await.unwrap_or_else(timed_out);
+    result.map_err(|error| StoreError::Request(error.into()))
 }
 
-fn only(rows: &[SqlRow]) -> Result<&SqlRow, Problem> {
-    rows.first().ok_or_else(|| corrupt("a row is missing"))
-}
-
-fn cannot_open(cause: impl std::fmt::Display) -> Problem {
-    Problem::new(ErrorCode::StoreUnavailable, format!("Cannot open the database: {cause}."))
-}
-
-fn corrupt(cause: impl std::fmt::Display) -> Problem {
-    Problem::new(ErrorCode::Internal, format!("The database has unreadable data: {cause}."))
+fn only(rows: &[SqlRow]) -> Result<&SqlRow, DataError> {
+    rows.first().ok_or(DataError::MissingRow)
 }

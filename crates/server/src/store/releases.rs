@@ -2,25 +2,25 @@
 
 use std::collections::BTreeMap;
 
+use release::model::{ListQuery, Listing, ReleaseOutcome};
+use release::record::{Attempt, AttemptResult, ReleaseDetails, ReleaseRecord, TargetRecord};
+
 use super::events::Order;
-use super::{Database, Sql, SqlRow, Tx};
-use crate::Problem;
-use crate::model::{ListQuery, Listing, ReleaseOutcome};
-use crate::record::{Attempt, AttemptResult, ReleaseDetails, ReleaseRecord, TargetRecord};
+use super::{Database, Sql, SqlRow, StoreError, Tx};
 
 impl Tx {
-    pub(crate) async fn release(&mut self, id: &str) -> Result<Option<ReleaseRecord>, Problem> {
+    pub(crate) async fn release(&mut self, id: &str) -> Result<Option<ReleaseRecord>, StoreError> {
         Ok(self.load(Sql::new("SELECT * FROM releases WHERE id = ?").bind(id)).await?.pop())
     }
 
-    pub(crate) async fn active_releases(&mut self) -> Result<Vec<ReleaseRecord>, Problem> {
+    pub(crate) async fn active_releases(&mut self) -> Result<Vec<ReleaseRecord>, StoreError> {
         self.load(Sql::new("SELECT * FROM releases WHERE active = 1")).await
     }
 
     pub(crate) async fn releases_changed(
         &mut self,
         after: i64,
-    ) -> Result<Vec<ReleaseRecord>, Problem> {
+    ) -> Result<Vec<ReleaseRecord>, StoreError> {
         self.load(Sql::new("SELECT * FROM releases WHERE revision > ?").bind(after)).await
     }
 
@@ -29,7 +29,7 @@ impl Tx {
         &mut self,
         service: &str,
         stage: &str,
-    ) -> Result<Vec<ReleaseRecord>, Problem> {
+    ) -> Result<Vec<ReleaseRecord>, StoreError> {
         let sql = Sql::new(
             "SELECT * FROM releases WHERE id IN
                (SELECT release_id FROM targets WHERE service = ? AND stage = ? AND latest = 1)
@@ -38,7 +38,7 @@ impl Tx {
         self.load(sql.bind(service).bind(stage)).await
     }
 
-    async fn load(&mut self, select: Sql) -> Result<Vec<ReleaseRecord>, Problem> {
+    async fn load(&mut self, select: Sql) -> Result<Vec<ReleaseRecord>, StoreError> {
         let mut releases = Vec::new();
         for row in self.fetch(select).await? {
             let id: String = row.get("id")?;
@@ -58,7 +58,7 @@ impl Tx {
         Ok(releases)
     }
 
-    async fn targets(&mut self, release: &str) -> Result<Vec<TargetRecord>, Problem> {
+    async fn targets(&mut self, release: &str) -> Result<Vec<TargetRecord>, StoreError> {
         let mut attempts: BTreeMap<String, Vec<Attempt>> = BTreeMap::new();
         let sql = Sql::new("SELECT * FROM attempts WHERE release_id = ? ORDER BY position");
         for row in self.fetch(sql.bind(release)).await? {
@@ -94,7 +94,7 @@ impl Tx {
         &mut self,
         before: Option<&ReleaseRecord>,
         release: &ReleaseRecord,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let sql = match before {
             Some(_) => Sql::new(
                 "UPDATE releases SET phase = ?, asked = ?, state = ?, active = ?, event_count = ?,
@@ -137,7 +137,10 @@ impl Tx {
 
 impl Database {
     /// The release and cluster of an attempt.
-    pub(crate) async fn find_attempt(&self, id: &str) -> Result<Option<(String, String)>, Problem> {
+    pub(crate) async fn find_attempt(
+        &self,
+        id: &str,
+    ) -> Result<Option<(String, String)>, StoreError> {
         let rows = self
             .fetch(Sql::new("SELECT release_id, cluster FROM attempts WHERE id = ?").bind(id))
             .await?;
@@ -149,7 +152,7 @@ impl Database {
         &self,
         query: &ListQuery,
         keep: impl Fn(&str, &str, &str) -> bool,
-    ) -> Result<Listing<String>, Problem> {
+    ) -> Result<Listing<String>, StoreError> {
         let states: Vec<String> = query.state.iter().map(ToString::to_string).collect();
         let mut sql = Sql::new("SELECT id, service, stage, details, position FROM releases")
             .push(" WHERE launched >= ?")
@@ -178,7 +181,7 @@ impl Database {
     }
 }
 
-fn attempt(row: &SqlRow) -> Result<Attempt, Problem> {
+fn attempt(row: &SqlRow) -> Result<Attempt, StoreError> {
     Ok(Attempt {
         id: row.get("id")?,
         percent: row.get("percent")?,

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use release::Call;
+use release::model::{AuditEntry, Moment};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{RETENTION, Sql, Tx};
-use crate::model::{AuditEntry, Moment};
-use crate::{Call, ErrorCode, Problem};
+use super::{RETENTION, Sql, StoreError, Tx};
 
 const KEY_LIFETIME: Duration = Duration::from_hours(24);
 
 impl Tx {
-    pub(crate) async fn audit(&mut self, entry: &AuditEntry) -> Result<(), Problem> {
+    pub(crate) async fn audit(&mut self, entry: &AuditEntry) -> Result<(), StoreError> {
         // Refused requests are recorded too, and their texts can have any length.
         let clip = |text: &Option<String>| {
             text.as_ref().map(|text| text.chars().take(2000).collect::<String>())
@@ -35,7 +35,7 @@ impl Tx {
         &mut self,
         call: &Call,
         now: Moment,
-    ) -> Result<Option<(u16, T)>, Problem> {
+    ) -> Result<Option<(u16, T)>, StoreError> {
         let Some(key) = &call.idempotency else { return Ok(None) };
         let sql = Sql::new(
             "SELECT * FROM idempotency
@@ -46,9 +46,7 @@ impl Tx {
             .await?;
         let Some(row) = rows.first() else { return Ok(None) };
         if row.get::<String>("request_hash")? != key.request_hash {
-            let detail = format!("The key {:?} was already used with another body.", key.key);
-            return Err(Problem::new(ErrorCode::KeyReused, detail)
-                .with_remedy("Use a new key for each new request."));
+            return Err(StoreError::KeyReused(key.key.clone()));
         }
         Ok(Some((row.get("status")?, row.json("answer")?)))
     }
@@ -60,7 +58,7 @@ impl Tx {
         now: Moment,
         status: u16,
         answer: &impl Serialize,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let Some(key) = &call.idempotency else { return Ok(()) };
         let sql = Sql::new(
             "INSERT INTO idempotency VALUES (?, ?, ?, ?, ?, ?, ?)

@@ -1,17 +1,18 @@
 //! Browser sessions, stored by the hash of their cookie.
 
-use super::{Database, Sql, Tx};
-use crate::Problem;
-use crate::access::Proof;
-use crate::model::Moment;
+use release::model::Moment;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Database, Sql, StoreError, Tx};
 
 impl Database {
     /// A session that is still valid, and when it ends.
-    pub(crate) async fn session(
+    pub(crate) async fn session<Proof: DeserializeOwned>(
         &self,
         hash: &str,
         now: Moment,
-    ) -> Result<Option<(Proof, Moment)>, Problem> {
+    ) -> Result<Option<(Proof, Moment)>, StoreError> {
         let sql = Sql::new("SELECT claims, expires FROM sessions WHERE hash = ? AND expires > ?");
         let rows = self.fetch(sql.bind(hash).bind(now)).await?;
         rows.first().map(|row| Ok((row.json("claims")?, row.get("expires")?))).transpose()
@@ -23,9 +24,9 @@ impl Tx {
         &mut self,
         hash: &str,
         subject: &str,
-        proof: &Proof,
+        proof: &impl Serialize,
         expires: Moment,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let sql =
             Sql::new("INSERT INTO sessions (hash, subject, claims, expires) VALUES (?, ?, ?, ?)");
         let sql = sql.bind(hash).bind(subject).bind_json(proof).bind(expires);
@@ -33,7 +34,10 @@ impl Tx {
     }
 
     /// Returns whose session it was.
-    pub(crate) async fn delete_session(&mut self, hash: &str) -> Result<Option<String>, Problem> {
+    pub(crate) async fn delete_session(
+        &mut self,
+        hash: &str,
+    ) -> Result<Option<String>, StoreError> {
         let sql = Sql::new("DELETE FROM sessions WHERE hash = ? RETURNING subject").bind(hash);
         self.fetch(sql).await?.first().map(|row| row.get("subject")).transpose()
     }

@@ -1,14 +1,13 @@
 //! Statements and rows, limited to the types that both databases treat alike.
 
+use release::model::Moment;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sqlx::any::{AnyArguments, AnyRow};
 use sqlx::query::Query;
 use sqlx::{Any, AssertSqlSafe, Row as _};
 
-use super::corrupt;
-use crate::Problem;
-use crate::model::Moment;
+use super::{DataError, StoreError};
 
 /// A statement with `?` placeholders. Its text is made of literals only, so input can't get into it.
 #[derive(Clone)]
@@ -104,35 +103,39 @@ bindable!(Integer, Moment => |time| time.millis());
 pub(crate) struct SqlRow(pub(super) AnyRow);
 
 impl SqlRow {
-    pub(crate) fn get<T: FromColumn>(&self, column: &str) -> Result<T, Problem> {
+    pub(crate) fn get<T: FromColumn>(&self, column: &str) -> Result<T, StoreError> {
         T::read(self, column)
     }
 
-    pub(crate) fn json<T: DeserializeOwned>(&self, column: &str) -> Result<T, Problem> {
+    pub(crate) fn json<T: DeserializeOwned>(&self, column: &str) -> Result<T, StoreError> {
         serde_json::from_str(&self.get::<String>(column)?)
-            .map_err(|error| corrupt(format!("{column}: {error}")))
+            .map_err(|error| undecodable(column, error))
     }
+}
+
+fn undecodable(column: &str, error: impl std::error::Error + Send + Sync + 'static) -> StoreError {
+    DataError::Undecodable { column: column.to_owned(), source: error.into() }.into()
 }
 
 /// A type that a column can be read as.
 pub(crate) trait FromColumn: Sized {
-    fn read(row: &SqlRow, column: &str) -> Result<Self, Problem>;
+    fn read(row: &SqlRow, column: &str) -> Result<Self, StoreError>;
 }
 
 macro_rules! readable {
     ($stored:ty => $($type:ty),+: $convert:expr) => {$(
         impl FromColumn for Option<$type> {
-            fn read(row: &SqlRow, column: &str) -> Result<Self, Problem> {
-                let stored: Option<$stored> = row.0.try_get(column).map_err(corrupt)?;
-                let invalid = || corrupt(format!("{column} is out of range"));
+            fn read(row: &SqlRow, column: &str) -> Result<Self, StoreError> {
+                let stored: Option<$stored> = row.0.try_get(column).map_err(|error| undecodable(column, error))?;
+                let invalid = || DataError::OutOfRange(column.to_owned()).into();
                 stored.map($convert).map(|value| value.ok_or_else(invalid)).transpose()
             }
         }
 
         impl FromColumn for $type {
-            fn read(row: &SqlRow, column: &str) -> Result<Self, Problem> {
+            fn read(row: &SqlRow, column: &str) -> Result<Self, StoreError> {
                 let value = row.get::<Option<Self>>(column)?;
-                value.ok_or_else(|| corrupt(format!("{column} is null")))
+                value.ok_or_else(|| DataError::Null(column.to_owned()).into())
             }
         }
     )+};
@@ -143,5 +146,5 @@ readable!(i64 => i64: Some);
 readable!(i64 => u32, u16, u8: |number| number.try_into().ok());
 readable!(i64 => bool: |number| Some(number != 0));
 readable!(i64 => Moment: |millis| Some(Moment::from_millis(millis)));
-readable!(String => crate::model::ReleaseOutcome, crate::record::AttemptResult:
+readable!(String => release::model::ReleaseOutcome, release::record::AttemptResult:
     |name| serde_json::from_value(name.into()).ok());

@@ -1,12 +1,12 @@
 //! API tokens, stored by the hash of their secret.
 
-use super::{Database, Sql, SqlRow, Tx};
-use crate::Problem;
-use crate::model::{ListQuery, Listing, Moment, TokenView};
+use release::model::{ListQuery, Listing, Moment, TokenView};
+
+use super::{Database, Sql, SqlRow, StoreError, Tx};
 
 const COLUMNS: &str = "id, name, owner, roles, expires, last_used";
 
-fn read(row: &SqlRow) -> Result<TokenView, Problem> {
+fn read(row: &SqlRow) -> Result<TokenView, StoreError> {
     Ok(TokenView {
         id: row.get("id")?,
         name: row.get("name")?,
@@ -19,12 +19,12 @@ fn read(row: &SqlRow) -> Result<TokenView, Problem> {
 }
 
 impl Database {
-    pub(crate) async fn token(&self, hash: &str) -> Result<Option<TokenView>, Problem> {
+    pub(crate) async fn token(&self, hash: &str) -> Result<Option<TokenView>, StoreError> {
         let sql = Sql::new("SELECT ").push(COLUMNS).push(" FROM tokens WHERE hash = ?").bind(hash);
         self.fetch(sql).await?.first().map(read).transpose()
     }
 
-    pub(crate) async fn tokens(&self, query: &ListQuery) -> Result<Listing<TokenView>, Problem> {
+    pub(crate) async fn tokens(&self, query: &ListQuery) -> Result<Listing<TokenView>, StoreError> {
         let size = query.page_size();
         let sql = Sql::new("SELECT ")
             .push(COLUMNS)
@@ -38,7 +38,7 @@ impl Database {
         })
     }
 
-    pub(crate) async fn record_token_use(&self, id: &str, now: Moment) -> Result<(), Problem> {
+    pub(crate) async fn record_token_use(&self, id: &str, now: Moment) -> Result<(), StoreError> {
         let mut tx = self.begin().await?;
         tx.execute(Sql::new("UPDATE tokens SET last_used = ? WHERE id = ?").bind(now).bind(id))
             .await?;
@@ -51,7 +51,7 @@ impl Tx {
         &mut self,
         token: &TokenView,
         hash: &str,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let sql = Sql::new("INSERT INTO tokens (id, hash, name, owner, roles, expires)")
             .push(" VALUES (?, ?, ?, ?, ?, ?)")
             .bind(&token.id)
@@ -63,7 +63,7 @@ impl Tx {
         self.execute(sql).await.map(drop)
     }
 
-    pub(crate) async fn delete_token(&mut self, id: &str) -> Result<Option<TokenView>, Problem> {
+    pub(crate) async fn delete_token(&mut self, id: &str) -> Result<Option<TokenView>, StoreError> {
         let sql = Sql::new("DELETE FROM tokens WHERE id = ? RETURNING ").push(COLUMNS).bind(id);
         self.fetch(sql).await?.first().map(read).transpose()
     }

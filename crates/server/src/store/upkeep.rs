@@ -1,8 +1,8 @@
 //! The driver's own rows: the lease, silent clusters, and what has expired.
 
-use super::{Database, RETENTION, Sql, Tx};
-use crate::Problem;
-use crate::model::Moment;
+use release::model::Moment;
+
+use super::{Database, RETENTION, Sql, StoreError, Tx};
 
 impl Database {
     /// Takes or renews the lease, unless another replica holds it.
@@ -11,7 +11,7 @@ impl Database {
         holder: &str,
         now: Moment,
         until: Moment,
-    ) -> Result<bool, Problem> {
+    ) -> Result<bool, StoreError> {
         let sql = Sql::new(
             "INSERT INTO leases VALUES ('driver', ?, ?)
              ON CONFLICT (name) DO UPDATE SET holder = excluded.holder, expires = excluded.expires
@@ -20,12 +20,12 @@ impl Database {
         Ok(!self.fetch(sql.bind(holder).bind(until).bind(now)).await?.is_empty())
     }
 
-    pub(crate) async fn release_lease(&self, holder: &str) -> Result<(), Problem> {
+    pub(crate) async fn release_lease(&self, holder: &str) -> Result<(), StoreError> {
         self.fetch(Sql::new("DELETE FROM leases WHERE holder = ?").bind(holder)).await.map(drop)
     }
 
     /// Deletes a limited amount of what has expired, to keep the transaction short.
-    pub(crate) async fn prune(&self, now: Moment) -> Result<(), Problem> {
+    pub(crate) async fn prune(&self, now: Moment) -> Result<(), StoreError> {
         let mut tx = self.begin().await?;
         tx.execute(Sql::new("DELETE FROM idempotency WHERE expires <= ?").bind(now)).await?;
         tx.execute(Sql::new("DELETE FROM sessions WHERE expires <= ?").bind(now)).await?;
@@ -59,7 +59,7 @@ impl Tx {
         &mut self,
         cluster: &str,
         silent: bool,
-    ) -> Result<bool, Problem> {
+    ) -> Result<bool, StoreError> {
         let sql = Sql::new(match silent {
             true => "INSERT INTO silent_clusters VALUES (?) ON CONFLICT DO NOTHING",
             false => "DELETE FROM silent_clusters WHERE name = ?",

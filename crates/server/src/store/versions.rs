@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use bedrock::Objects;
+use release::ids::sha256_hex;
+use release::model::{ListQuery, Listing, VersionStage};
+use release::record::{StageClusters, VersionRecord};
+
 use super::events::Order;
-use super::{Database, Sql, SqlRow, Tx, only};
-use crate::Problem;
-use crate::bedrock::Objects;
-use crate::ids::sha256_hex;
-use crate::model::{ListQuery, Listing, VersionStage};
-use crate::record::{StageClusters, VersionRecord};
+use super::{Database, Sql, SqlRow, StoreError, Tx, only};
 
 const SELECT: &str = "SELECT * FROM versions JOIN documents ON hash = bedrock WHERE 1 = 1";
 
 impl Tx {
     /// Stores a text under its hash, and returns the hash.
-    pub(crate) async fn put_document(&mut self, body: &str) -> Result<String, Problem> {
+    pub(crate) async fn put_document(&mut self, body: &str) -> Result<String, StoreError> {
         let hash = sha256_hex(body.as_bytes());
         let sql = Sql::new("INSERT INTO documents VALUES (?, ?) ON CONFLICT DO NOTHING");
         self.execute(sql.bind(&hash).bind(body)).await?;
@@ -25,7 +25,7 @@ impl Tx {
         &mut self,
         service: &str,
         name: &str,
-    ) -> Result<Option<VersionRecord>, Problem> {
+    ) -> Result<Option<VersionRecord>, StoreError> {
         let sql = Sql::new(SELECT).push(" AND service = ? AND name = ?").bind(service).bind(name);
         self.fetch(sql).await?.first().map(version).transpose()
     }
@@ -34,7 +34,7 @@ impl Tx {
         &mut self,
         version: &VersionRecord,
         stages: &StageClusters,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), StoreError> {
         let bedrock = self.put_document(&version.bedrock).await?;
         let sql = Sql::new("INSERT INTO versions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")
             .bind(&version.service)
@@ -59,7 +59,7 @@ impl Tx {
     pub(crate) async fn services_changed(
         &mut self,
         after: i64,
-    ) -> Result<Vec<(String, StageClusters)>, Problem> {
+    ) -> Result<Vec<(String, StageClusters)>, StoreError> {
         let rows =
             self.fetch(Sql::new("SELECT * FROM services WHERE revision > ?").bind(after)).await?;
         rows.iter().map(|row| Ok((row.get("name")?, row.json("stages")?))).collect()
@@ -69,7 +69,7 @@ impl Tx {
     pub(crate) async fn launches_of(
         &mut self,
         version: &VersionRecord,
-    ) -> Result<Vec<VersionStage>, Problem> {
+    ) -> Result<Vec<VersionStage>, StoreError> {
         let sql = Sql::new(
             "SELECT id, stage, launched FROM releases WHERE position IN
                (SELECT MAX(position) FROM releases WHERE service = ? AND version = ? GROUP BY stage)
@@ -90,7 +90,7 @@ impl Tx {
 }
 
 impl Database {
-    pub(crate) async fn objects(&self, hash: &str) -> Result<Objects, Problem> {
+    pub(crate) async fn objects(&self, hash: &str) -> Result<Objects, StoreError> {
         only(&self.fetch(Sql::new("SELECT body FROM documents WHERE hash = ?").bind(hash)).await?)?
             .json("body")
     }
@@ -99,7 +99,7 @@ impl Database {
         &self,
         query: &ListQuery,
         keep: impl Fn(&VersionRecord) -> bool,
-    ) -> Result<Listing<VersionRecord>, Problem> {
+    ) -> Result<Listing<VersionRecord>, StoreError> {
         let sql = Sql::new(SELECT)
             .push(" AND created >= ?")
             .bind(query.since.unwrap_or_default())
@@ -116,7 +116,7 @@ impl Database {
     pub(crate) async fn version_order(
         &self,
         versions: &[(String, String)],
-    ) -> Result<BTreeMap<(String, String), i64>, Problem> {
+    ) -> Result<BTreeMap<(String, String), i64>, StoreError> {
         let mut order = BTreeMap::new();
         for chunk in versions.chunks(200) {
             let mut sql = Sql::new("SELECT service, name, position FROM versions WHERE ");
@@ -132,7 +132,7 @@ impl Database {
     }
 }
 
-fn version(row: &SqlRow) -> Result<VersionRecord, Problem> {
+fn version(row: &SqlRow) -> Result<VersionRecord, StoreError> {
     Ok(VersionRecord {
         service: row.get("service")?,
         name: row.get("name")?,

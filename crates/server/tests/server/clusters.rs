@@ -7,8 +7,9 @@ use http::{Method, StatusCode};
 use release::model::ReleaseState::{Blocked, Failed, Held, Silent, Waiting};
 use release::model::{CallbackRequest, ListQuery, ReasonCode, ReleaseVerb, TakesEffect};
 use release::settings::ClusterSettings;
-use release::{Database, Fleet, ReleaseSettings, Releases};
+use release::{ErrorCode, ReleaseSettings};
 use serde_json::json;
+use server::{Database, Fleet, Releases};
 
 use crate::harness::{
     Interference, Rig, TestCluster, caller, edited, eventually, request, settings,
@@ -117,7 +118,10 @@ async fn a_missing_operator_is_reported_and_a_callback_alone_ends_the_release() 
     }
     rig.until_all(&id, ReasonCode::Succeeded).await;
     assert_eq!(rig.events().await.iter().filter(|it| it.kind == "release.finished").count(), 1);
-    assert_eq!(rig.releases.callback("unknown", &callback).await.unwrap_err().status, 404);
+    assert_eq!(
+        rig.releases.callback("unknown", &callback).await.unwrap_err().code(),
+        ErrorCode::NotFound
+    );
 }
 
 #[tokio::test]

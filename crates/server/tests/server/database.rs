@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use cluster::Clock;
+use cluster::{Clock, chain};
 use release::model::{ListQuery, ReasonCode, ReleaseState, ReleaseVerb, VerbRequest};
-use release::{Call, Database, ErrorCode, Fleet, IdempotencyKey, LiveUpdate, Releases};
+use release::{Call, ErrorCode, IdempotencyKey};
+use server::{Database, Fleet, LiveUpdate, Releases};
 
 use crate::harness::{Rig, TestDatabase, call, caller, eventually, request, settings};
 
@@ -75,12 +76,13 @@ async fn releases_are_stored_listed_guarded_and_pruned(database: TestDatabase) {
     let once = keyed("a");
     let (first, second) =
         tokio::join!(rig.releases.launch(&once, &launch), rig.releases.launch(&once, &launch));
+    let (first, second) = (first.unwrap(), second.unwrap());
     assert_eq!(first, second);
     assert_eq!(
-        rig.releases.launch(&keyed("b"), &launch).await.unwrap_err().code,
+        rig.releases.launch(&keyed("b"), &launch).await.unwrap_err().code(),
         ErrorCode::KeyReused
     );
-    let id = first.unwrap().id;
+    let id = first.id;
     rig.until_all(&id, ReasonCode::PhaseReached).await;
 
     lists_filter_and_page(&rig).await;
@@ -113,11 +115,8 @@ async fn releases_are_stored_listed_guarded_and_pruned(database: TestDatabase) {
 
     rig.kill().await;
     rig.database.sql("INSERT INTO migrations VALUES (99, '')").await.unwrap();
-    let problem = Database::open(&rig.database.location).await.err().unwrap();
-    assert!(
-        problem.detail.contains("version 99, and this Sluice knows up to version 2"),
-        "{problem}"
-    );
+    let error = chain(&Database::open(&rig.database.location).await.err().unwrap());
+    assert!(error.contains("version 99, and this Sluice knows up to version 2"), "{error}");
 }
 
 async fn lists_filter_and_page(rig: &Rig) {
@@ -150,17 +149,17 @@ async fn lists_filter_and_page(rig: &Rig) {
 
 #[tokio::test]
 async fn an_empty_location_is_refused() {
-    let problem = Database::open("").await.err().unwrap();
-    assert!(problem.detail.contains("location is empty"), "{problem}");
+    let error = chain(&Database::open("").await.err().unwrap());
+    assert!(error.contains("location is empty"), "{error}");
 }
 
 #[tokio::test]
 async fn a_file_that_is_no_database_is_named_and_left_alone() {
     let file = TestDatabase::sqlite();
     std::fs::write(&file.location, "clusters: []\n").unwrap();
-    let problem = Database::open(&file.location).await.err().unwrap();
-    assert!(problem.detail.contains(&file.location), "{problem}");
-    assert!(problem.detail.contains("not a database"), "{problem}");
+    let error = chain(&Database::open(&file.location).await.err().unwrap());
+    assert!(error.contains(&file.location), "{error}");
+    assert!(error.contains("not a database"), "{error}");
     assert_eq!(std::fs::read_to_string(&file.location).unwrap(), "clusters: []\n");
 }
 
@@ -168,16 +167,16 @@ async fn a_file_that_is_no_database_is_named_and_left_alone() {
 async fn a_silent_postgres_is_reported_without_the_password() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("postgres://sluice:hidden@{}/sluice", silent.local_addr().unwrap());
-    let problem = Database::open(&url).await.err().unwrap().to_string();
-    assert!(problem.contains("accepted no connection") && !problem.contains("hidden"), "{problem}");
+    let error = chain(&Database::open(&url).await.err().unwrap());
+    assert!(error.contains("accepted no connection") && !error.contains("hidden"), "{error}");
 }
 
 #[tokio::test]
 async fn a_second_server_on_an_sqlite_file_is_refused() {
     let file = TestDatabase::sqlite();
     let _first = Database::open(&file.location).await.unwrap();
-    let problem = Database::open(&file.location).await.err().unwrap();
-    assert!(problem.detail.contains("another server is using"), "{problem}");
+    let error = chain(&Database::open(&file.location).await.err().unwrap());
+    assert!(error.contains("another server is using"), "{error}");
 }
 
 #[tokio::test]
@@ -185,7 +184,8 @@ async fn two_replicas_accept_one_promotion_and_the_survivor_finishes() {
     let Some(database) = TestDatabase::postgres().await else { return };
     let (a, b) =
         tokio::join!(Database::open(&database.location), Database::open(&database.location));
-    assert_eq!((a.err(), b.err()), (None, None));
+    a.unwrap();
+    b.unwrap();
     let mut rig = Rig::on(database, &["a"], |it| it.timings.lease = Duration::from_secs(3)).await;
     rig.install(request("web", "v1", &["a"])).await;
     let other = rig.replica().await;
@@ -205,7 +205,7 @@ async fn two_replicas_accept_one_promotion_and_the_survivor_finishes() {
     let refusals: Vec<_> = futures::future::join_all(presses)
         .await
         .into_iter()
-        .filter_map(|it| Some(it.err()?.code))
+        .filter_map(|it| Some(it.err()?.code()))
         .collect();
     assert_eq!(refusals, [ErrorCode::PhaseChanged]);
 

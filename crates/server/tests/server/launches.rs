@@ -3,6 +3,7 @@
 use release::ErrorCode;
 use release::model::{LaunchRequest, ListQuery, ReasonCode, ReleaseState, Show};
 use serde_json::json;
+use server::Problem;
 
 use crate::harness::{Rig, call, caller, edited, eventually, request};
 
@@ -23,21 +24,21 @@ async fn a_launch_is_refused_once_its_plan_is_no_longer_true() {
         (rig.planned(launch.clone()).await != launch).then_some(())
     })
     .await;
-    let problem = rig.releases.launch(&call(), &launch).await.unwrap_err();
+    let problem = Problem::from(rig.releases.launch(&call(), &launch).await.unwrap_err());
     assert_eq!(problem.code, ErrorCode::PlanChanged);
     assert_eq!(
         problem.plan.as_ref().unwrap().targets[0].reason.as_ref().unwrap().code,
         ReasonCode::AmbiguousBudget
     );
     assert_eq!(
-        rig.releases.version(&caller(), "web", "v2").await.unwrap_err().code,
+        rig.releases.version(&caller(), "web", "v2").await.unwrap_err().code(),
         ErrorCode::NotFound
     );
 
     let id = rig.launch(launch).await.id;
     assert_eq!(rig.until_all(&id, ReasonCode::AmbiguousBudget).await.state, ReleaseState::Blocked);
     let next = rig.planned(request("web", "v3", &["a"])).await;
-    let problem = rig.releases.launch(&call(), &next).await.unwrap_err();
+    let problem = Problem::from(rig.releases.launch(&call(), &next).await.unwrap_err());
     assert_eq!((problem.code, &problem.releases[0].id), (ErrorCode::ReleaseInTheWay, &id));
 }
 
@@ -60,7 +61,7 @@ async fn a_bad_launch_is_refused_with_its_place_and_a_remedy() {
         ("/bedrock", edited(good(), "phases", "phase")),
         ("/bedrock", edited(good(), "StatefulSet", "Deployment")),
     ] {
-        let problem = rig.releases.launch(&call(), &launch).await.unwrap_err();
+        let problem = Problem::from(rig.releases.launch(&call(), &launch).await.unwrap_err());
         assert_eq!(
             (problem.status, problem.errors[0].pointer.as_str()),
             (422, pointer),
@@ -70,7 +71,7 @@ async fn a_bad_launch_is_refused_with_its_place_and_a_remedy() {
     }
     let taken = LaunchRequest { version: Some("v1".into()), ..good() };
     assert_eq!(
-        rig.releases.launch(&call(), &taken).await.unwrap_err().code,
+        rig.releases.launch(&call(), &taken).await.unwrap_err().code(),
         ErrorCode::VersionTaken
     );
     assert_eq!(
@@ -102,9 +103,12 @@ async fn a_stage_launches_only_in_the_clusters_that_are_open_to_it() {
     ] {
         for kind in ["StatefulSet", "Deployment"] {
             let launch = edited(both(stage), "StatefulSet", kind);
-            let problem = rig.releases.launch(&call(), &launch).await.unwrap_err();
+            let problem = Problem::from(rig.releases.launch(&call(), &launch).await.unwrap_err());
             assert_eq!(problem.detail, format!("web in {stage} may not use the cluster {reason}."));
-            assert_eq!(rig.releases.plan(&caller(), &launch).await.unwrap_err(), problem);
+            assert_eq!(
+                Problem::from(rig.releases.plan(&caller(), &launch).await.unwrap_err()),
+                problem
+            );
         }
     }
     let audited = rig.database.sql("SELECT outcome FROM audit").await.unwrap();
@@ -115,7 +119,7 @@ async fn a_stage_launches_only_in_the_clusters_that_are_open_to_it() {
         assert_eq!(rig.launch(launch).await.targets[0].cluster, cluster);
     }
     let known = LaunchRequest { bedrock: None, images: [].into(), ..both("dev") };
-    let problem = rig.releases.launch(&call(), &known).await.unwrap_err();
+    let problem = Problem::from(rig.releases.launch(&call(), &known).await.unwrap_err());
     assert!(problem.detail.contains("may not use the cluster us-1"), "{problem}");
 }
 

@@ -10,4 +10,4 @@ mod database;
 mod launches;
 mod page;
 mod phases;
-mod server;
+mod http;

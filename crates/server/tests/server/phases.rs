@@ -8,6 +8,7 @@ use release::model::ReasonCode::{
 use release::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
 use release::model::{LaunchRequest, ReleaseState, ReleaseView};
 use serde_json::{Value, json};
+use server::Problem;
 
 use crate::harness::{Rig, caller, edited, eventually, request};
 
@@ -45,7 +46,7 @@ async fn at_first_phase(kind: &str) -> (Rig, String) {
     assert_eq!((first.phase, first.phases.len()), (100, 1));
     rig.until_all(&first.id, Succeeded).await;
     assert_eq!(
-        rig.try_verb(&first.id, Rollback).await.unwrap_err().code,
+        rig.try_verb(&first.id, Rollback).await.unwrap_err().code(),
         ErrorCode::NoEarlierVersion
     );
     let plan = rig.releases.plan(&caller(), &web(kind, "v2")).await.unwrap();
@@ -100,13 +101,13 @@ async fn a_rollback_skips_a_superseded_version(kind: &str) {
     let (rig, old) = at_first_phase(kind).await;
     let id = rig.launch(LaunchRequest { supersede: true, ..web(kind, "v3-broken") }).await.id;
     rig.until_all(&old, Superseded).await;
-    assert_eq!(rig.try_verb(&old, Rollback).await.unwrap_err().code, ErrorCode::NotLatest);
+    assert_eq!(rig.try_verb(&old, Rollback).await.unwrap_err().code(), ErrorCode::NotLatest);
     let reason = rig.until_all(&id, ImageUnavailable).await.reason;
     assert!(reason.remedy.unwrap().starts_with("Roll back to v1"));
     assert!(
         reason.command.unwrap().starts_with("kubectl --context a -n default describe pod web-dev-")
     );
-    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code, ErrorCode::NothingReached);
+    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::NothingReached);
 
     rig.verb(&id, Cancel).await;
     rig.until(&id, |release| release.asked.seen_by == 1).await;
@@ -133,7 +134,7 @@ async fn a_canary_that_its_probe_kills_cannot_be_promoted_between_two_restarts(k
             || it.reason.message.contains("has not been ready for a minute")
     };
     assert_eq!(rig.until(&id, recovering).await.reason.code, PodsCrash);
-    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code, ErrorCode::NothingReached);
+    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::NothingReached);
 }
 
 async fn an_adopted_workload_is_restored_as_it_was_found(kind: &str) {
@@ -156,7 +157,8 @@ async fn an_adopted_workload_is_restored_as_it_was_found(kind: &str) {
     .await;
 
     if kind == "StatefulSet" {
-        let problem = rig.releases.plan(&caller(), &web(kind, "v1")).await.unwrap_err();
+        let problem =
+            Problem::from(rig.releases.plan(&caller(), &web(kind, "v1")).await.unwrap_err());
         assert_eq!(problem.remedy.as_deref(), Some("Use the names that they have: main."));
     }
     let id = rig.launch(edited(web(kind, "v1"), "image: app", "name: main, image: app")).await.id;
@@ -176,7 +178,7 @@ async fn a_change_by_hand_stops_the_release_until_a_retry(kind: &str) {
     let name = verbs::name::RolloutName { kind: None, name: "web-dev".to_owned() };
     verbs::change::apply(&session, &name, verbs::change::RolloutVerb::Abort).await.unwrap();
     rig.until_all(&id, ChangedSincePlan).await;
-    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code, ErrorCode::NothingReached);
+    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::NothingReached);
     rig.verb(&id, Retry).await;
     rig.until_all(&id, PhaseReached).await;
     assert_eq!(cluster.pods_at("v2").await, 1);

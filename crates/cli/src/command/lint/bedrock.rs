@@ -1,7 +1,5 @@
 //! Checks a `bedrock.yaml`, which is no Kubernetes object.
 
-use release::bedrock;
-
 use super::{LintReport, LocatedFinding};
 
 /// Goes by the keys, since standard input has no name, and by the name if they are misspelt.

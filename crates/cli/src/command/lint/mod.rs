@@ -8,16 +8,15 @@ pub(super) mod kind;
 
 use std::path::PathBuf;
 
-use api::batches::WorkloadClaim;
+use api::batches::{self, WorkloadClaim};
 use api::bedrock::{Capabilities, denies, validate};
-use api::{ParseError, batches};
+use api::{ParseError, locate};
 use cluster::Kind;
 use serde::Serialize;
 use serde_json::Value;
 
 use self::kind::{ManifestKind, kind, workload_kind};
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::locate;
 use crate::out::{Out, PlainFormat};
 use crate::show::counted;
 use crate::show::paint::{Paint, Tone};

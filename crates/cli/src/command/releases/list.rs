@@ -1,8 +1,8 @@
 //! The list of releases, and with `--watch` the events that follow it.
 
 use cluster::Clock;
-use release::client::{ReleaseClient, StreamItem};
 use release::model::{Listing, ReleaseView};
+use server::client::{ReleaseClient, StreamItem};
 
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};

@@ -3,8 +3,8 @@
 mod list;
 pub(super) mod wait;
 
-use release::client::ReleaseClient;
 use release::model::{Listing, ReleaseState, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse};
+use server::client::ReleaseClient;
 
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat};

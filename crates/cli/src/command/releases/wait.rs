@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use release::client::{ReleaseClient, StreamItem};
 use release::model::{ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView};
+use server::client::{ReleaseClient, StreamItem};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::list::note_connection;

@@ -1,13 +1,14 @@
-//! The demo's release page: the server of `sluice api` on loopback, with a release under way.
+//! The demo's release page: the server of `sluice server` on loopback, with a release under way.
 
 use std::future::pending;
 
 use cluster::Clock;
-use release::http::Server;
 use release::model::{LaunchRequest, Through, VersionRequest};
 use release::settings::ClusterSettings;
-use release::{Call, Caller, Database, Fleet, Problem, ReleaseSettings, Releases};
+use release::{Call, Caller, ReleaseSettings};
 use serde_json::json;
+use server::http::Server;
+use server::{Database, Fleet, Releases, ServiceError};
 use tokio::net::TcpListener;
 use verbs::Session;
 
@@ -54,7 +55,6 @@ impl DemoPage {
     }
 
     async fn serve(self, session: &Session) -> Result<(), Failure> {
-        let failed = |problem| Failure::Failed(format!("the release page of the demo: {problem}"));
         let (settings, clock) = (ReleaseSettings::new(&self.url), Clock::system());
         let fleet = Fleet::new(clock.clone(), settings.timings);
         wait_for_webhook(session).await?;
@@ -70,19 +70,25 @@ impl DemoPage {
             };
             fleet.insert(cluster, session.client().clone());
         }
-        let database = Database::open(":memory:").await.map_err(failed)?;
-        let releases = Releases::new(settings, database, fleet, clock).await.map_err(failed)?;
+        let database = Database::open(":memory:").await.map_err(|error| failed(&error))?;
+        let releases = Releases::new(settings, database, fleet, clock)
+            .await
+            .map_err(|error| failed(&error))?;
         let server = Server::new(releases.clone());
         tokio::select! { biased;
             served = server.serve(self.listener, pending()) => Ok(served?),
             () = releases.clone().run(pending()) => Ok(()),
-            Err(problem) = populate(&releases) => Err(failed(problem)),
+            Err(error) = populate(&releases) => Err(failed(&error)),
         }
     }
 }
 
 /// Installs v1 everywhere, then launches one v2, which waits at its first phase in prod.
-async fn populate(releases: &Releases) -> Result<(), Problem> {
+fn failed(error: &dyn std::error::Error) -> Failure {
+    Failure::Failed(format!("the release page of the demo: {}", cluster::chain(error)))
+}
+
+async fn populate(releases: &Releases) -> Result<(), ServiceError> {
     let call = Call::new(Caller::unrestricted("demo", Through::Ci), "demo");
     let mut installing = Vec::new();
     for service in SERVICES {
@@ -109,10 +115,10 @@ async fn populate(releases: &Releases) -> Result<(), Problem> {
     }
     for stage in ["dev", "prod"] {
         // A conflict means that the visitor has launched something already.
-        if let Err(problem) = launch(releases, &call, SERVICES[0], stage, "v2").await
-            && problem.status != 409
+        if let Err(error) = launch(releases, &call, SERVICES[0], stage, "v2").await
+            && error.code().status() != 409
         {
-            return Err(problem);
+            return Err(error);
         }
     }
     Ok(())
@@ -124,7 +130,7 @@ async fn launch(
     service: &str,
     stage: &str,
     version: &str,
-) -> Result<String, Problem> {
+) -> Result<String, ServiceError> {
     let mut request = LaunchRequest {
         service: service.to_owned(),
         stage: stage.to_owned(),

@@ -179,7 +179,7 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             "Block storage: SQLite is unsafe on a network file system.",
         ),
         ("api.resources", json!(container["resources"]), "Of the release API."),
-        ("api.extraArgs", json!([]), "More flags of `sluice api`."),
+        ("api.extraArgs", json!([]), "More flags of `sluice server`."),
         ("api.extraEnv", json!([]), "More environment variables of the release API."),
     ];
     table.map(|(path, default, description)| Setting { path, default, description }).into()

@@ -12,7 +12,8 @@ use release::model::{
     Through, VerbRequest, VerbResponse,
 };
 use release::settings::{ClusterSettings, ReleaseTimings};
-use release::{Call, Caller, Database, Fleet, Problem, ReleaseSettings, Releases};
+use release::{Call, Caller, ErrorCode, ReleaseSettings};
+use server::{Database, Fleet, Releases, ServiceError};
 use tokio::task::JoinHandle;
 
 pub(crate) use cluster::{Interference, TestCluster};
@@ -86,7 +87,7 @@ impl Rig {
     pub(crate) async fn launch(&self, request: LaunchRequest) -> ReleaseView {
         eventually("a stable plan", async || {
             match self.releases.launch(&call(), &self.planned(request.clone()).await).await {
-                Err(problem) if problem.plan.is_some() => None,
+                Err(error) if error.code() == ErrorCode::PlanChanged => None,
                 launched => Some(launched.unwrap()),
             }
         })
@@ -107,7 +108,7 @@ impl Rig {
         &self,
         id: &str,
         verb: ReleaseVerb,
-    ) -> Result<VerbResponse, Problem> {
+    ) -> Result<VerbResponse, ServiceError> {
         let from_phase = Some(self.releases.release(&caller(), id).await?.phase);
         self.releases
             .verb(&call(), id, verb, &VerbRequest { from_phase, ..VerbRequest::default() })

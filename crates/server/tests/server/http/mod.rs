@@ -12,10 +12,10 @@ mod streams;
 use std::time::Duration;
 
 use http::{HeaderMap, Request};
-use release::Releases;
-use release::http::{Server, ServerSettings};
 use release::model::Moment;
 use serde_json::{Value, json};
+use server::Releases;
+use server::http::{Server, ServerSettings};
 use tempfile::TempDir;
 
 use crate::harness::{self, Rig, TestDatabase};

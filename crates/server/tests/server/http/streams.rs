@@ -3,9 +3,9 @@
 use futures::future::join_all;
 use futures::{FutureExt, StreamExt};
 use outbound::Secret;
-use release::client::{ClientError, EventStream, ReleaseClient, StreamItem};
-use release::http::Server;
 use serde_json::json;
+use server::client::{ClientError, EventStream, ReleaseClient, StreamItem};
+use server::http::Server;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 

@@ -2,8 +2,8 @@
 
 use axum::body::{Body, to_bytes};
 use http::Request;
-use release::http::Server;
 use release::model::{LaunchRequest, ReasonCode};
+use server::http::Server;
 use tower::ServiceExt;
 
 use crate::harness::{Rig, request};

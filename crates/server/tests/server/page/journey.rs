@@ -1,6 +1,6 @@
 //! The whole way of the published `bedrock.yaml`.
 
-use release::bedrock::SAMPLE;
+use bedrock::SAMPLE;
 use release::model::{ReleaseState, VersionRequest};
 use serde_json::json;
 

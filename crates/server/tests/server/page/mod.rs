@@ -11,7 +11,7 @@ use std::process::Command;
 
 use futures::FutureExt;
 use release::ReleaseSettings;
-use release::http::Server;
+use server::http::Server;
 use tokio::sync::oneshot;
 
 use crate::harness::Rig;

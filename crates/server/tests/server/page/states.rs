@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use release::http::{Server, ServerSettings};
 use release::model::{ReasonCode, ReleaseVerb};
 use serde_json::{Value, json};
+use server::http::{Server, ServerSettings};
 use tokio::time::Instant;
 
 use super::Site;

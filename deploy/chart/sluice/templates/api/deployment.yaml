@@ -64,7 +64,7 @@ spec:
       containers:
       - name: api
         {{- include "sluice.container" . | nindent 8 }}
-        command: [/sluice, api]
+        command: [/sluice, server]
         args:
         - --settings=/etc/sluice/settings/settings.yaml
         - --bind-address=:8088

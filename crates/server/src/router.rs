@@ -1,0 +1,40 @@
+//! Joins the API and the page, so that `http` need not know `page`.
+
+use std::io;
+
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Router};
+use http::{StatusCode, Uri};
+use tokio::net::TcpListener;
+
+use crate::http::{RequestId, Server, not_found};
+use crate::page;
+
+impl Server {
+    /// The API and the page.
+    pub fn router(&self) -> Router {
+        self.api_with(page::router().fallback(unknown_path))
+    }
+
+    /// Serves until `shutdown`, then ends the streams and finishes the requests in flight.
+    ///
+    /// # Errors
+    /// The listener is reachable from other machines although nobody has to sign in.
+    pub async fn serve(
+        &self,
+        listener: TcpListener,
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> io::Result<()> {
+        self.serve_router(self.router(), listener, shutdown).await
+    }
+}
+
+/// JSON under `/v1`, and a page elsewhere.
+async fn unknown_path(Extension(id): Extension<RequestId>, uri: Uri) -> Response {
+    let problem = not_found(&uri);
+    if uri.path().split('/').find(|part| !part.is_empty()) == Some("v1") {
+        return problem.into_response();
+    }
+    let page = page::problem_page(&problem.with_remedy("Check the address."), id);
+    (StatusCode::NOT_FOUND, page).into_response()
+}
