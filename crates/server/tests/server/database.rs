@@ -20,9 +20,9 @@ macro_rules! on_both_databases {
             }
 
             #[tokio::test]
+            #[ignore = "needs initdb"]
             async fn postgres() {
-                let Some(database) = TestDatabase::postgres().await else { return };
-                super::$test(database).await;
+                super::$test(TestDatabase::postgres().await).await;
             }
         }
     )+};
@@ -180,8 +180,9 @@ async fn a_second_server_on_an_sqlite_file_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs initdb"]
 async fn two_replicas_accept_one_promotion_and_the_survivor_finishes() {
-    let Some(database) = TestDatabase::postgres().await else { return };
+    let database = TestDatabase::postgres().await;
     let (a, b) =
         tokio::join!(Database::open(&database.location), Database::open(&database.location));
     a.unwrap();

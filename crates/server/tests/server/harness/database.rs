@@ -28,15 +28,10 @@ impl TestDatabase {
         }
     }
 
-    /// `None` if PostgreSQL is not installed, which is an error in CI.
-    pub(crate) async fn postgres() -> Option<Self> {
+    pub(crate) async fn postgres() -> Self {
         let path = std::env::var_os("PATH").unwrap_or_default();
-        let Some(programs) = std::env::split_paths(&path).find(|it| it.join("initdb").exists())
-        else {
-            assert!(std::env::var_os("CI").is_none(), "CI needs initdb and postgres on PATH");
-            eprintln!("skipped: initdb is not on PATH");
-            return None;
-        };
+        let programs = std::env::split_paths(&path).find(|it| it.join("initdb").exists());
+        let programs = programs.expect("initdb is on PATH");
         // A socket's path must be short, and another user may have to reach it.
         let directory = TempDir::new_in("/tmp").unwrap();
         let data = directory.path();
@@ -66,7 +61,7 @@ impl TestDatabase {
             format!("postgres:///postgres?user=sluice&port=5432&host={}", data.display());
         let database = Self { location, server: Some(server.unwrap()), _directory: directory };
         eventually("PostgreSQL", async || database.sql("SELECT 'up'").await.ok()).await;
-        Some(database)
+        database
     }
 
     /// Runs statements behind the service's back. Returns the first column, which must be text.

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 
-use super::{Site, program, required};
+use super::{Site, program};
 use crate::harness::eventually;
 
 pub(super) const TAB: &str = "\u{e004}";
@@ -36,9 +36,9 @@ pub(super) struct Browser {
 }
 
 impl Browser {
-    pub(super) async fn start() -> Option<Self> {
-        let (chromium, chromedriver) = (program("chromium")?, program("chromedriver")?);
-        let axe = required(std::env::var_os("SLUICE_AXE"), "SLUICE_AXE, the path of axe.min.js")?;
+    pub(super) async fn start() -> Self {
+        let (chromium, chromedriver) = (program("chromium"), program("chromedriver"));
+        let axe = std::env::var_os("SLUICE_AXE").expect("SLUICE_AXE is the path of axe.min.js");
         let axe = std::fs::read_to_string(axe).unwrap();
         let profile = TempDir::new().unwrap();
         let log = profile.path().join("chromedriver.log");
@@ -86,7 +86,7 @@ impl Browser {
             .connect(&format!("http://127.0.0.1:{port}"))
             .await
             .unwrap();
-        Some(Self { client, axe, driver, _profile: profile })
+        Self { client, axe, driver, _profile: profile }
     }
 
     pub(super) async fn quit(mut self) {

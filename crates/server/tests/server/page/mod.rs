@@ -20,8 +20,9 @@ use journey::Input;
 
 /// One browser for everything, because it is expensive to start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs chromium, chromedriver and $SLUICE_AXE"]
 async fn the_page_works_in_chromium() {
-    let Some(browser) = Browser::start().await else { return };
+    let browser = Browser::start().await;
     let visit = async {
         let mut site = Site::start(|_| {}).await;
         journey::first_launch(&browser, &site).await;
@@ -40,8 +41,9 @@ async fn the_page_works_in_chromium() {
 }
 
 #[test]
+#[ignore = "needs tsc"]
 fn the_script_has_no_type_errors() {
-    let Some(tsc) = program("tsc") else { return };
+    let tsc = program("tsc");
     let output = Command::new(tsc)
         .args(["--checkJs", "--noEmit", "--strict", "--skipLibCheck", "--target", "es2022"])
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/assets/sluice.js"))
@@ -50,19 +52,10 @@ fn the_script_has_no_type_errors() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
 }
 
-fn program(name: &str) -> Option<PathBuf> {
+fn program(name: &str) -> PathBuf {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path).map(|it| it.join(name)).find(|it| it.is_file());
-    required(found, &format!("{name} on PATH"))
-}
-
-/// What is missing skips a test, except in CI.
-fn required<T>(found: Option<T>, what: &str) -> Option<T> {
-    if found.is_none() {
-        assert!(std::env::var_os("CI").is_none(), "CI needs {what}");
-        eprintln!("skipped: needs {what}");
-    }
-    found
+    found.unwrap_or_else(|| panic!("{name} is not on PATH"))
 }
 
 /// A server that keeps its port while it is stopped.
