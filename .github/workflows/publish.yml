@@ -60,6 +60,7 @@ jobs:
       contents: write
       packages: write
     env:
+      # The host of GitHub's container registry, as a repository variable.
       REGISTRY: ${{ vars.REGISTRY }}
     steps:
       - uses: actions/checkout@v5
@@ -76,6 +77,7 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
         run: |
+          : "${REGISTRY:?set the repository variable REGISTRY}"
           crane auth login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           helm registry login "$REGISTRY" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
       - name: Push the image and the chart, and create the release
