@@ -6,7 +6,7 @@ use super::argument::{Argument, lists};
 use super::code_list;
 
 /// The commands that this page covers.
-pub(super) const COMMANDS: [&str; 2] = ["operator", "api"];
+pub(super) const COMMANDS: [&str; 2] = ["operator", "server"];
 
 const INTRODUCTION: &str = "\
 # Flags of the operator and the server
