@@ -1,7 +1,7 @@
 //! The binary as others start it: exit codes, streams, and the demo from start to end.
 
 mod on_call;
-mod release_api;
+mod release_server;
 
 use std::process::{Command, Output, Stdio};
 
