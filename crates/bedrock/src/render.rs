@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::bedrock::VersionLeakPolicy;
+use api::bedrock::{GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, VersionLeakPolicy};
+use api::slack;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -12,7 +13,12 @@ use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, names, suggest};
 pub const VERSION_LABEL: &str = "app.kubernetes.io/version";
 /// Names the attempt on a Rollout, which has no `bapi.stageId`.
 pub const ATTEMPT_ANNOTATION: &str = "sluice.dev/attempt";
-const ORIGIN_ANNOTATION: &str = "slack.com/bedrock.git.origin";
+/// The identity of the attempt that wrote the object's spec.
+pub const IDENTITY_ANNOTATION: &str = "sluice.dev/release-identity";
+
+/// Annotations that describe one version. One that the next version lacks has to be removed.
+pub const VERSION_ANNOTATIONS: [&str; 5] =
+    [GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, slack::CHANNEL, slack::LEVEL];
 
 /// What a launch and a cluster add to the file.
 #[derive(Debug, Clone)]
@@ -65,11 +71,15 @@ pub struct Stamp<'a> {
 }
 
 impl Objects {
-    /// Writes an attempt into the rollout. The Pod template stays as it is, so no Pod restarts.
+    /// Writes an attempt into the objects. The Pod template stays as it is, so no Pod restarts.
     pub fn stamp(&mut self, stamp: &Stamp<'_>) {
+        for object in std::iter::once(&mut self.rollout).chain(&mut self.deployment) {
+            let annotations = &mut object["metadata"]["annotations"];
+            annotations[IDENTITY_ANNOTATION] = stamp.identity.into();
+            annotations[slack::RELEASE_URL] = stamp.release_url.into();
+        }
         let annotations = &mut self.rollout["metadata"]["annotations"];
-        annotations["sluice.dev/release-url"] = stamp.release_url.into();
-        annotations["sluice.dev/launched-by"] = stamp.launched_by.into();
+        annotations[slack::LAUNCHED_BY] = stamp.launched_by.into();
         annotations[ATTEMPT_ANNOTATION] = stamp.attempt.into();
         let spec = &mut self.rollout["spec"];
         if self.deployment.is_some() {
@@ -169,9 +179,9 @@ impl Renderer<'_> {
     fn versioned_metadata(&self) -> Value {
         let mut metadata = self.metadata();
         metadata["labels"][VERSION_LABEL] = self.input.version.into();
-        annotate(&mut metadata, "slack.com/bedrock.git.branch", self.input.branch);
-        annotate(&mut metadata, "slack.com/bedrock.git.commit", self.input.commit);
-        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        annotate(&mut metadata, GIT_BRANCH, self.input.branch);
+        annotate(&mut metadata, GIT_COMMIT, self.input.commit);
+        annotate(&mut metadata, GIT_ORIGIN, self.input.origin);
         metadata
     }
 
@@ -208,7 +218,7 @@ impl Renderer<'_> {
         for (key, value) in &self.service.pod_annotations {
             annotate(&mut metadata, key, Some(value));
         }
-        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        annotate(&mut metadata, GIT_ORIGIN, self.input.origin);
         json!({
             "metadata": metadata,
             "spec": {
@@ -231,7 +241,7 @@ impl Renderer<'_> {
         // Under the default, OrderedReady, Pods move one at a time whatever the budget allows.
         let policy = self.input.live_pod_management_policy.unwrap_or("Parallel");
         let mut metadata = self.metadata();
-        annotate(&mut metadata, ORIGIN_ANNOTATION, self.input.origin);
+        annotate(&mut metadata, GIT_ORIGIN, self.input.origin);
         json!({
             "apiVersion": "bedrock.operator.slack.com/v1",
             "kind": "StatefulsetRollout",
@@ -291,9 +301,9 @@ impl Renderer<'_> {
     fn rollout(&self) -> Value {
         let steps = self.input.phases.iter().map(|phase| json!({"replicas": format!("{phase}%")}));
         let mut metadata = self.versioned_metadata();
-        annotate(&mut metadata, "notify.sluice.dev/slack-channel", self.service.channel());
+        annotate(&mut metadata, slack::CHANNEL, self.service.channel());
         if let Some(level) = self.service.notify_settings.launch.level {
-            metadata["annotations"]["notify.sluice.dev/level"] = json!(level);
+            metadata["annotations"][slack::LEVEL] = json!(level);
         }
         json!({
             "apiVersion": "rollouts.kruise.io/v1beta1",

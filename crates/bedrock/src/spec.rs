@@ -55,8 +55,9 @@ pub struct ServiceSpec {
     pub stages: BTreeMap<String, StageSpec>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ServiceKind {
+    #[default]
     StatefulSet,
     Deployment,
 }

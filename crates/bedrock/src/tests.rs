@@ -51,10 +51,12 @@ fn the_published_file_becomes_the_published_resource() {
     // What Sluice adds.
     set["podManagementPolicy"] = json!("Parallel");
     expected["spec"]["notifyLevel"] = json!("debug");
+    let identity = expected["spec"]["rolloutIdentity"].clone();
     let annotations = &mut expected["metadata"]["annotations"];
     annotations["sluice.dev/attempt"] = json!("2dD2a0GTleDCxkfFXD3n0q9msql");
     annotations["sluice.dev/release-url"] = json!("http://localhost/releases/1");
     annotations["sluice.dev/launched-by"] = json!("ci");
+    annotations["sluice.dev/release-identity"] = identity;
 
     let objects = objects(SAMPLE, |_| {}).unwrap();
     assert_eq!(objects.rollout, expected);

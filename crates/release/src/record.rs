@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use bedrock::workload_name;
+use bedrock::{ServiceKind, workload_name};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    GitLinks, GitSource, Moment, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb,
-    StateReason, Through,
+    GitLinks, GitSource, Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState,
+    ReleaseVerb, StateReason, Through,
 };
 
 /// The clusters of each stage of a service.
@@ -59,11 +59,33 @@ pub struct AcceptedRequest {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReleaseDetails {
-    pub is_deployment: bool,
+    #[serde(rename = "is_deployment", with = "stored_kind")]
+    pub kind: ServiceKind,
     pub title: Option<String>,
     pub run: Option<String>,
     pub channel: Option<String>,
     pub git: GitLinks,
+}
+
+/// The database has a flag for the kind.
+mod stored_kind {
+    use bedrock::ServiceKind;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(kind: &ServiceKind, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_bool(match kind {
+            ServiceKind::Deployment => true,
+            ServiceKind::StatefulSet => false,
+        })
+    }
+
+    pub(super) fn deserialize<'a, D: Deserializer<'a>>(from: D) -> Result<ServiceKind, D::Error> {
+        Ok(if bool::deserialize(from)? {
+            ServiceKind::Deployment
+        } else {
+            ServiceKind::StatefulSet
+        })
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -101,10 +123,18 @@ pub struct TargetSetup {
     pub first_install: bool,
     /// An earlier release stopped halfway here.
     pub inherits_rollout: bool,
-    /// The hash of the Pod spec that the first write may replace; `None` for any.
+    /// The hash of the Pod spec that the first write may replace; empty if there was no workload,
+    /// and `None` for any.
     pub replaces: Option<String>,
     pub at_once: u32,
     pub eviction_interval: u32,
+}
+
+impl TargetSetup {
+    /// Whether the first write may replace a workload with this Pod spec, or create one.
+    pub fn may_replace(&self, pod_spec: Option<&str>) -> bool {
+        self.replaces.as_ref().is_none_or(|planned| planned == pod_spec.unwrap_or_default())
+    }
 }
 
 /// The last known facts about a target.
@@ -177,6 +207,17 @@ pub enum AttemptResult {
     Reached,
     Failed,
     Replaced,
+}
+
+impl ClusterReport {
+    pub(crate) fn reason(&self) -> Option<&StateReason> {
+        match self {
+            Self::PodsInTrouble(reason) | Self::Blocked(reason) | Self::Failed(reason) => {
+                Some(reason)
+            }
+            Self::Moving | Self::Reached | Self::Paused => None,
+        }
+    }
 }
 
 impl AttemptResult {
@@ -319,6 +360,14 @@ impl TargetRecord {
             && matches!(self.outcome, None | Some(ReleaseOutcome::Cancelled))
     }
 
+    /// Whether the write was refused for a reason that repeating it won't change.
+    pub fn write_waits_for_person(&self) -> bool {
+        let code = self.observed.refusal.as_ref().map(|reason| reason.code);
+        matches!(code, Some(ReasonCode::InvalidManifest | ReasonCode::ChangedSincePlan))
+            && self.outcome.is_none()
+            && !self.paused
+    }
+
     pub(crate) fn request_write(&mut self) {
         self.wanted += 1;
         self.observed.seen = false;
@@ -329,6 +378,21 @@ impl TargetRecord {
         let Some(attempt) = self.attempts.last_mut() else { return };
         if attempt.result.is_none_or(|old| old != result && result != AttemptResult::Replaced) {
             (attempt.result, attempt.ended) = (Some(result), Some(now));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kind_is_stored_as_a_flag() {
+        for (kind, flag) in [(ServiceKind::Deployment, true), (ServiceKind::StatefulSet, false)] {
+            let details = ReleaseDetails { kind, ..ReleaseDetails::default() };
+            let stored = serde_json::to_value(&details).unwrap();
+            assert_eq!(stored["is_deployment"], flag);
+            assert_eq!(ReleaseDetails::deserialize(stored).unwrap(), details);
         }
     }
 }

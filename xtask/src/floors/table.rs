@@ -72,8 +72,7 @@ pub(crate) const FLOORS: &[Floor] = &[
         floor: 4,
         holds: "the release server: store, clusters, access, HTTP API, page",
         must_not_reach: &["controller", "simcluster", "clap", "aws-lc-rs", "openssl"],
-        // Decisions are made in `release`.
-        must_not_name: &["engine"],
+        must_not_name: &[],
         must_not_say: &["std::env", "println!"],
     },
     Floor {

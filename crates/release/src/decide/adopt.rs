@@ -1,11 +1,11 @@
 //! Taking over a workload that somebody else wrote.
 
-use bedrock::{Objects, VERSION_LABEL};
+use bedrock::{Objects, ServiceKind, VERSION_LABEL};
 use serde_json::{Value, json};
 
 use super::listed;
 use crate::Refusal;
-use crate::live::{LiveObject, WorkloadObjects};
+use crate::live::{LiveBudget, WorkloadObjects};
 
 /// The operator keeps the containers that others gave a StatefulSet. Under a new name, the new
 /// version would run beside the old one in each Pod.
@@ -14,7 +14,9 @@ pub(super) fn check_containers(
     live: WorkloadObjects<'_>,
     objects: &Objects,
 ) -> Result<(), Refusal> {
-    let WorkloadObjects { is_deployment: false, rollout: None, workload: Some(set), .. } = live
+    let WorkloadObjects {
+        kind: ServiceKind::StatefulSet, rollout: None, workload: Some(set), ..
+    } = live
     else {
         return Ok(());
     };
@@ -23,11 +25,12 @@ pub(super) fn check_containers(
             workload["spec"]["template"]["spec"]["containers"].as_array().into_iter().flatten();
         containers.filter_map(|it| Some(it["name"].as_str()?.to_owned())).collect()
     };
-    let found = names(&set.manifest());
+    let found = names(&set.metadata.manifest());
     if names(workload_of(objects)).iter().any(|name| found.contains(name)) {
         return Ok(());
     }
-    let detail = format!("bedrock.yaml names none of the containers of {} in {cluster}.", set.name);
+    let detail =
+        format!("bedrock.yaml names none of the containers of {} in {cluster}.", set.metadata.name);
     Err(Refusal::invalid("/bedrock", detail)
         .with_remedy(format!("Use the names that they have: {}.", listed(&found))))
 }
@@ -39,14 +42,14 @@ pub(super) fn workload_of(objects: &Objects) -> &Value {
 /// The objects that restore a workload which somebody else wrote.
 pub(super) fn as_found(
     live: WorkloadObjects<'_>,
-    budget: Option<&LiveObject>,
+    budget: Option<&LiveBudget>,
     new: &Objects,
     version: &str,
 ) -> Option<Objects> {
     let mut found = new.clone();
-    let spec = live.source()?.manifest()["spec"].take();
+    let spec = live.source()?.metadata.manifest()["spec"].take();
     if let Some(budget) = budget {
-        found.budget["spec"] = budget.manifest()["spec"].take();
+        found.budget["spec"] = budget.metadata.manifest()["spec"].take();
     }
     // An image tag can be longer than a label value.
     let label: String = version.chars().take(63).collect();

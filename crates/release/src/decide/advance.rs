@@ -3,7 +3,9 @@
 use super::reasons::or_roll_back;
 use super::{clusters_of, pods_at};
 use crate::ids::{derived_uuid, sha256_hex};
-use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason};
+use crate::model::{
+    Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
+};
 use crate::record::{Attempt, AttemptResult, ClusterReport, ReleaseRecord, TargetRecord};
 
 /// Finishes and starts targets, sets their states, and adds the events since `before`.
@@ -48,7 +50,7 @@ pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment)
     if let Some(outcome) = release.outcome().filter(|_| before.outcome() != release.outcome()) {
         let message =
             if outcome == ReleaseOutcome::RolledBack { "rolled back" } else { outcome.name() };
-        release.emit("release.finished", now, message.to_owned());
+        release.emit(ReleaseEvent::RELEASE_FINISHED, now, message.to_owned());
     }
 }
 
@@ -258,7 +260,7 @@ fn news(
     let kind = match state {
         _ if was == *state && same_code => return events,
         ReleaseState::Blocked => "target.blocked",
-        ReleaseState::Failed if was != ReleaseState::Failed => "target.failed",
+        ReleaseState::Failed if was != ReleaseState::Failed => ReleaseEvent::TARGET_FAILED,
         ReleaseState::Done => "target.finished",
         ReleaseState::Running if reason.code.is_pod_trouble() => "target.podsInTrouble",
         _ => return events,

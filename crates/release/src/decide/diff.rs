@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::live::{LiveObject, ObjectKind};
+use crate::live::{LiveMetadata, ObjectKind};
 use crate::model::{ClusterObject, PlannedChange};
 
 /// Set for each attempt, or kept from the live object, unless `bedrock.yaml` has them.
@@ -43,7 +43,7 @@ pub(super) fn add(
     changes: &mut Vec<PlannedChange>,
     cluster: &str,
     kind: ObjectKind,
-    live: Option<&LiveObject>,
+    live: Option<&LiveMetadata>,
     desired: &Value,
 ) {
     let metadata = |field: &str| desired["metadata"][field].as_str().unwrap_or_default().to_owned();

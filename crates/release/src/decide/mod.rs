@@ -1,7 +1,8 @@
 //! Every decision of the release service, as functions without I/O, clock or randomness.
 //!
 //! [`plan`] creates a release. [`verb`] and [`observe`] record what people and clusters say, and
-//! [`advance`] draws the conclusions: who starts, who is done, and why the others wait. The
+//! [`advance`] draws the conclusions: who starts, who is done, and why the others wait. [`steps`]
+//! tells the writer of a Rollout what comes next. The
 //! remaining modules turn records and caches into answers.
 
 mod adopt;
@@ -13,7 +14,9 @@ pub mod observe;
 pub mod overview;
 pub mod plan;
 pub mod pods;
-pub mod reasons;
+mod reasons;
+mod status;
+pub mod steps;
 pub mod verb;
 pub mod version;
 pub mod view;

@@ -1,9 +1,12 @@
 //! Records what clusters say about a release: statuses, callbacks, and the results of writes.
 
+use bedrock::ServiceKind;
+
 use super::reasons::ReasonScope;
+use super::status::report;
 use super::{pods, total};
-use crate::live::{FleetCache, LiveCondition, LiveObject, ObjectKind, WorkloadObjects};
-use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode, StateReason};
+use crate::live::{AnyRollout, FleetCache, ObjectKind, WorkloadObjects};
+use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode};
 use crate::record::{AttemptResult, ClusterReport, ReleaseRecord, TargetRecord, WriteReceipt};
 use crate::settings::ReleaseTimings;
 
@@ -23,6 +26,7 @@ pub struct WriteResult {
     pub result: Result<Option<WriteReceipt>, WriteError>,
 }
 
+/// Records the result of a write.
 pub fn write(release: &mut ReleaseRecord, write: &WriteResult, now: Moment) {
     let Some((scope, target)) = find(release, &write.cluster) else { return };
     let observed = &mut target.observed;
@@ -114,13 +118,7 @@ pub fn caches(
         match fleet.get(&target.cluster).filter(|cache| cache.namespace == scope.namespace) {
             Some(cache) if cache.answers() => {
                 target.observed.silent_since = None;
-                observe(
-                    target,
-                    &scope,
-                    cache.workload(&scope.name, scope.is_deployment),
-                    timings,
-                    now,
-                );
+                observe(target, &scope, cache.workload(&scope.name, scope.kind), timings, now);
             }
             cache => {
                 // The stored time is older than what a restarted server knows.
@@ -140,20 +138,19 @@ fn observe(
     now: Moment,
 ) {
     let observed = &mut target.observed;
-    if live.source().is_some() {
-        (observed.replicas, observed.ready) = live.size();
+    if let Some(replicas) = live.replicas() {
+        (observed.replicas, observed.ready) = (replicas, live.ready());
     }
     observed.startup_seconds = pods::startup_seconds(live).or(observed.startup_seconds);
     let Some(attempt) = target.attempts.last_mut() else { return };
     let receipt = observed.receipt.as_ref().filter(|_| target.written == target.wanted);
-    let object =
-        format!("{} {}/{}", ObjectKind::rollout(scope.is_deployment), scope.namespace, scope.name);
+    let object = format!("{} {}/{}", ObjectKind::rollout(scope.kind), scope.namespace, scope.name);
     let trouble = |code, since, words: String| scope.trouble(code, since, &words, &[]);
     // The caches lag behind our write. If they still lack it after this long, it was undone.
     let unseen_since = *observed.unseen_since.get_or_insert(now);
     let overdue = now.since(unseen_since) >= timings.no_operator_after;
 
-    let report = match (receipt, live.rollout.zip(live.source())) {
+    let report = match (receipt, live.rollout.map(AnyRollout::common).zip(live.source())) {
         (Some(_), None) if observed.was_cached || overdue => {
             let what = if live.rollout.is_some() { "the Deployment of " } else { "" };
             ClusterReport::Failed(trouble(
@@ -162,26 +159,28 @@ fn observe(
                 format!("Somebody deleted {what}{object}"),
             ))
         }
-        (Some(receipt), Some((rollout, source))) if rollout.is_current => {
-            let ours = *rollout.attempt == attempt.id
-                && *source.identity == attempt.identity
-                && rollout.generation >= receipt.generation;
+        (Some(receipt), Some((rollout, source))) if rollout.metadata.is_current => {
+            let ours = rollout.attempt.as_deref() == Some(&attempt.id)
+                && source.metadata.has_identity(&attempt.identity)
+                && rollout.metadata.generation >= Some(receipt.generation);
             if !ours && !overdue {
                 return;
             }
-            if ours
-                && *source.pod_spec == receipt.pod_spec
-                && (scope.is_deployment || rollout.percent == attempt.percent)
-            {
+            let keeps_percent = match scope.kind {
+                ServiceKind::StatefulSet => rollout.percent == Some(attempt.percent),
+                // A Rollout's percentage is that of its step, which follows later.
+                ServiceKind::Deployment => true,
+            };
+            if ours && *source.set.pod_spec == receipt.pod_spec && keeps_percent {
                 attempt.seen.get_or_insert(now);
                 (observed.seen, observed.was_cached, observed.unseen_since) = (true, true, None);
                 (observed.updated, observed.leaked) =
-                    (source.updated, super::narrow(rollout.leaked.len()));
+                    (source.set.updated, super::narrow(live.leaked().len()));
                 observed.slack_url = rollout.slack_url.as_deref().map(str::to_owned);
                 let new_pods = live.pods().filter(|pod| live.is_updated(pod));
                 observed.restarts =
                     total(new_pods.filter_map(|pod| Some(pod.restart.as_ref()?.count)));
-                report(scope, live, attempt.percent, now)
+                report(scope, live, Some(attempt.percent), now)
             } else {
                 ClusterReport::Blocked(trouble(
                     ReasonCode::ChangedSincePlan,
@@ -221,84 +220,4 @@ fn record(target: &mut TargetRecord, report: ClusterReport, now: Moment) {
         Failed(reason) => Failed(reason.continuing(old)),
         other => other,
     };
-}
-
-impl ClusterReport {
-    pub(super) fn reason(&self) -> Option<&StateReason> {
-        match self {
-            Self::PodsInTrouble(reason) | Self::Blocked(reason) | Self::Failed(reason) => {
-                Some(reason)
-            }
-            Self::Moving | Self::Reached | Self::Paused => None,
-        }
-    }
-}
-
-/// Reads the status of a workload that should get to `percent`.
-pub(super) fn report(
-    scope: &ReasonScope,
-    live: WorkloadObjects<'_>,
-    percent: u8,
-    now: Moment,
-) -> ClusterReport {
-    let Some(rollout) = live.rollout else { return ClusterReport::Reached };
-    // A Deployment that is new or rolling back is moved by its own controller.
-    let unheld = live.workload.filter(|it| live.is_deployment && it.is_current && !it.is_held);
-    let stalled = unheld.and_then(|it| it.problem("Progressing"));
-    let stopped = rollout.problem("Progressing").filter(|_| !live.is_deployment);
-    // `Blocked` goes first: a Rollout that is blocked for long is also `Stuck`.
-    let failure = rollout.problem("Stuck").or(stalled);
-    let condition = rollout.problem("Blocked").or(failure).or(stopped);
-    let pod_trouble = pods::trouble(scope, live, condition.map(|it| &*it.message), now);
-    if let Some(condition) = condition {
-        let reason = explain(scope, live, condition, pod_trouble);
-        return match reason.code {
-            ReasonCode::Paused => ClusterReport::Paused,
-            ReasonCode::InvalidManifest | ReasonCode::WorkloadDeleted | ReasonCode::NoProgress => {
-                ClusterReport::Failed(reason)
-            }
-            code if &*rollout.phase == "RolloutFailed"
-                || (failure.is_some() && code.is_pod_trouble()) =>
-            {
-                ClusterReport::Failed(reason)
-            }
-            _ => ClusterReport::Blocked(reason),
-        };
-    }
-    let reached = match &*rollout.phase {
-        "RolloutDone" => true,
-        "Healthy" => unheld.is_some_and(is_rolled_out),
-        "Progressing" => rollout.step_waits && (percent..100).contains(&rollout.percent),
-        _ => false,
-    };
-    // One slow Pod doesn't take a phase back, but a version that can't run does.
-    let fatal =
-        |it: &StateReason| matches!(it.code, ReasonCode::PodsCrash | ReasonCode::ImageUnavailable);
-    match pod_trouble {
-        _ if rollout.paused => ClusterReport::Paused,
-        Some(trouble) if !reached || fatal(&trouble) => ClusterReport::PodsInTrouble(trouble),
-        _ if reached => ClusterReport::Reached,
-        _ => ClusterReport::Moving,
-    }
-}
-
-fn is_rolled_out(deployment: &LiveObject) -> bool {
-    [deployment.total, deployment.updated, deployment.ready] == [deployment.replicas; 3]
-}
-
-fn explain(
-    scope: &ReasonScope,
-    live: WorkloadObjects<'_>,
-    condition: &LiveCondition,
-    pod_trouble: Option<StateReason>,
-) -> StateReason {
-    let code = ReasonCode::from_operator(&condition.reason);
-    pod_trouble.filter(|_| code == ReasonCode::NoProgress || code.is_pod_trouble()).unwrap_or_else(
-        || {
-            let mut unready: Vec<_> = live.pods().filter(|pod| pod.ready_since.is_none()).collect();
-            unready.sort_by_key(|pod| pod.ordinal);
-            let names: Vec<_> = unready.iter().map(|pod| pod.name.as_str()).collect();
-            scope.trouble(code, condition.since, &condition.message, &names)
-        },
-    )
 }

@@ -8,8 +8,8 @@ use bedrock::workload_name;
 use super::advance::destination;
 use super::reasons::ReasonScope;
 use super::view::{Viewer, needs_person, release_reason, target_reason};
-use super::{earlier_version, most_common, narrow, observe};
-use crate::live::{ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
+use super::{earlier_version, most_common, narrow, status};
+use crate::live::{AnyRollout, ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
 use crate::model::{
     ListQuery, Listing, OtherCluster, Overview, OverviewCell, OverviewCounts, OverviewRow,
     ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
@@ -172,33 +172,35 @@ impl<'a> Survey<'a> {
             context: cache.context.clone(),
             namespace: cache.namespace.clone(),
             name: name.to_owned(),
-            is_deployment: live.is_deployment,
+            kind: live.kind,
             back_to: None,
         };
         if cache.silent || !cache.is_listed() {
             return (ReleaseState::Silent, Some(scope().silent(cache.last_answer)));
         }
-        let busy = live.rollout.filter(|it| {
-            !matches!((&*it.phase, it.percent), ("RolloutDone", 100) | ("Healthy" | "Disabled", _))
-        });
+        let busy = live.rollout.filter(|it| !it.is_idle()).map(AnyRollout::common);
         let Some(rollout) = busy else { return (ReleaseState::Done, None) };
-        let percent = rollout.percent;
-        let (state, code, label) = match observe::report(&scope(), live, percent, self.viewer.now) {
+        let goal = rollout.percent.map_or_else(|| "its step".to_owned(), |it| format!("{it}%"));
+        let now = self.viewer.now;
+        let (state, code, label) = match status::report(&scope(), live, rollout.percent, now) {
             ClusterReport::Failed(reason) => return (ReleaseState::Failed, Some(reason)),
             ClusterReport::Blocked(reason) => return (ReleaseState::Blocked, Some(reason)),
             ClusterReport::PodsInTrouble(reason) => return (ReleaseState::Running, Some(reason)),
             ClusterReport::Paused => {
-                (ReleaseState::Paused, ReasonCode::Paused, format!("paused at {percent}%"))
+                (ReleaseState::Paused, ReasonCode::Paused, format!("paused at {goal}"))
             }
             ClusterReport::Reached => {
-                (ReleaseState::Waiting, ReasonCode::PhaseReached, format!("{percent}% reached"))
+                (ReleaseState::Waiting, ReasonCode::PhaseReached, format!("{goal} reached"))
             }
             ClusterReport::Moving => {
-                (ReleaseState::Running, ReasonCode::Moving, format!("moving to {percent}%"))
+                (ReleaseState::Running, ReasonCode::Moving, format!("moving to {goal}"))
             }
         };
         let message = format!("{name} is {state} outside any unfinished release.");
-        (state, Some(StateReason::new(code, label, rollout.changed, message)))
+        (
+            state,
+            Some(StateReason::new(code, label, rollout.metadata.changed.unwrap_or(now), message)),
+        )
     }
 
     pub fn workloads(self) -> Listing<WorkloadView> {
@@ -404,7 +406,7 @@ impl Placement<'_> {
     }
 
     fn release(&self) -> Option<&str> {
-        let written_by = self.live.rollout.map(|it| &*it.release).filter(|id| !id.is_empty());
+        let written_by = self.live.rollout.and_then(|it| it.common().metadata.release.as_deref());
         self.target.map(|(release, _)| release.id.as_str()).or(written_by)
     }
 
@@ -416,23 +418,23 @@ impl Placement<'_> {
 
     fn view(&self, service: &str, stage: &str) -> WorkloadView {
         let reason = self.reason();
-        let (is_deployment, namespace, (replicas, ready)) = match self.target {
+        let (kind, namespace, (replicas, ready)) = match self.target {
             Some((release, it)) => (
-                release.details.is_deployment,
+                release.details.kind,
                 it.setup.namespace.clone(),
                 (it.observed.replicas, it.observed.ready),
             ),
             None => (
-                self.live.is_deployment,
+                self.live.kind,
                 self.cache.map(|it| it.namespace.clone()).unwrap_or_default(),
-                self.live.size(),
+                (self.live.replicas().unwrap_or(0), self.live.ready()),
             ),
         };
         WorkloadView {
             service: service.to_owned(),
             stage: stage.to_owned(),
             cluster: self.cluster.to_owned(),
-            kind: ObjectKind::workload(is_deployment).to_string(),
+            kind: ObjectKind::workload(kind).to_string(),
             namespace,
             name: workload_name(service, stage),
             version: self.version().map(str::to_owned),

@@ -1,11 +1,9 @@
 //! Works out what a launch would do, and the records that carry it out.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bedrock::{Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use kube::core::{Selector, SelectorExt};
-use serde::Deserialize;
+use engine::front::rollout::Phase;
 use serde_json::{Value, json};
 
 use super::adopt::{as_found, check_containers, workload_of};
@@ -15,9 +13,7 @@ use super::view::Viewer;
 use super::{diff, earlier_version, estimate, listed, pods, total};
 use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
-use crate::live::{
-    ClusterCache, FleetCache, LiveObject, ObjectKind, WorkloadObjects, step_percents,
-};
+use crate::live::{AnyRollout, ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
 use crate::model::{
     LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode,
     ReleaseOutcome, passes,
@@ -61,7 +57,7 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
         )
         .with_remedy(format!("Choose from {}.", listed(&stage.clusters))));
     }
-    let (caller, is_deployment) = (viewer.caller, matches!(service.kind, ServiceKind::Deployment));
+    let caller = viewer.caller;
     let note = super::version::short_text("/note", request.note.as_deref())?;
     let release = ReleaseRecord {
         id: String::new(),
@@ -78,7 +74,7 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
             note,
         }],
         details: ReleaseDetails {
-            is_deployment,
+            kind: service.kind,
             title: version.title.clone(),
             run: caller.run.clone(),
             channel: service.channel().map(str::to_owned),
@@ -128,7 +124,7 @@ impl Planner<'_> {
         })?;
         check_cluster(viewer.settings, &self.release, cluster)?;
         self.check_takeover(cluster, cache)?;
-        let live = cache.workload(&self.name, self.release.details.is_deployment);
+        let live = cache.workload(&self.name, self.release.details.kind);
         let previous = latest
             .iter()
             .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
@@ -141,23 +137,16 @@ impl Planner<'_> {
                 self.way_back(cache, live, previous, &objects).unzip();
         }
         if cache.is_listed() {
-            let mut compare = |kind, desired| {
-                diff::add(&mut self.changes, cluster, kind, cache.get(kind, &self.name), desired);
-            };
-            compare(ObjectKind::PodDisruptionBudget, &objects.budget);
-            compare(ObjectKind::rollout(live.is_deployment), &objects.rollout);
-            if live.is_deployment || (live.rollout.is_none() && live.workload.is_some()) {
-                compare(ObjectKind::workload(live.is_deployment), workload_of(&objects));
-            }
+            self.compare(cluster, cache, live, &objects);
         }
         let (replicas, scope) = (target.observed.replicas, ReasonScope::of(&self.release, &target));
-        let down = live.size().0.saturating_sub(live.size().1);
-        let at_once = match target.setup.first_install || live.is_deployment {
-            true => target.setup.at_once,
-            false => target
-                .setup
-                .at_once
-                .min(self.service.allowed_disruptions(replicas).saturating_sub(down)),
+        let at_once = match live.replicas().filter(|_| evicts(live, &target)) {
+            Some(running) => {
+                let down = running.saturating_sub(live.ready());
+                let room = self.service.allowed_disruptions(replicas).saturating_sub(down);
+                target.setup.at_once.min(room)
+            }
+            None => target.setup.at_once,
         };
         let reason = match cache.answers() {
             true => self
@@ -178,23 +167,46 @@ impl Planner<'_> {
         Ok(())
     }
 
+    /// Lists what the launch would change in a cluster.
+    fn compare(
+        &mut self,
+        cluster: &str,
+        cache: &ClusterCache,
+        live: WorkloadObjects<'_>,
+        objects: &Objects,
+    ) {
+        let mut add =
+            |kind, found, desired| diff::add(&mut self.changes, cluster, kind, found, desired);
+        let budget = cache.budget(&self.name).map(|it| &it.metadata);
+        add(ObjectKind::PodDisruptionBudget, budget, &objects.budget);
+        let rollout = live.rollout.map(|it| &it.common().metadata);
+        add(ObjectKind::rollout(live.kind), rollout, &objects.rollout);
+        // A StatefulSet is part of its rollout, and only listed when that takes it over.
+        if objects.deployment.is_some() || (live.rollout.is_none() && live.workload.is_some()) {
+            let workload = live.workload.map(|it| &it.metadata);
+            add(ObjectKind::workload(live.kind), workload, workload_of(objects));
+        }
+    }
+
     /// Refuses what no write could achieve.
     fn check_takeover(&self, cluster: &str, cache: &ClusterCache) -> Result<(), Refusal> {
         let Some(live) = cache.find(&self.name) else { return Ok(()) };
-        if live.is_deployment != self.release.details.is_deployment {
+        if live.kind != self.release.details.kind {
             let detail = format!(
                 "{} is a {} in {cluster}, and can't change its kind.",
                 self.name,
-                ObjectKind::workload(live.is_deployment)
+                ObjectKind::workload(live.kind)
             );
             return Err(Refusal::invalid("/bedrock", detail).with_remedy(
                 "Use another service name, or delete the workload and its rollout first.",
             ));
         }
-        let steps = live
-            .rollout
-            .filter(|it| &*it.phase == "Progressing")
-            .map(|it| step_percents(&it.manifest()).len());
+        let steps = match live.rollout {
+            Some(AnyRollout::BySteps(it)) if it.phase == Some(Phase::Progressing) => {
+                Some(it.steps.len())
+            }
+            _ => None,
+        };
         match steps.filter(|steps| *steps != self.release.phases.len()) {
             Some(steps) => Err(Refusal::invalid(
                 "/phases",
@@ -207,7 +219,7 @@ impl Planner<'_> {
 
     fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Refusal> {
         let VersionRecord { service, name, images, git, .. } = self.input.version;
-        let manifest = live.workload.map(LiveObject::manifest).unwrap_or_default();
+        let manifest = live.workload.map(|it| it.metadata.manifest()).unwrap_or_default();
         let input = RenderInput {
             service,
             stage: &self.release.stage,
@@ -232,22 +244,23 @@ impl Planner<'_> {
         previous: Option<&TargetRecord>,
     ) -> TargetRecord {
         let orchestration = &self.stage.orchestration;
-        let known =
-            live.source().map(|_| live.size().0).or(previous.map(|it| it.observed.replicas));
+        let known = live.replicas().or(previous.map(|it| it.observed.replicas));
         let replicas = self.stage.replicas.or(known).unwrap_or(1);
         let inherits_rollout = previous.is_some_and(stopped_halfway);
         let never_came_up = inherits_rollout
-            && live.size().1 == 0
+            && live.ready() == 0
             && previous.is_some_and(|it| it.setup.first_install);
         let first_install = cache.answers() && (live.source().is_none() || never_came_up);
-        let ordered = live
-            .workload
-            .is_some_and(|it| it.manifest()["spec"]["podManagementPolicy"] == "OrderedReady");
-        let at_once = match (first_install, live.is_deployment) {
+        let ordered = live.workload.is_some_and(|it| {
+            it.metadata.manifest()["spec"]["podManagementPolicy"] == "OrderedReady"
+        });
+        let at_once = match (first_install, live.kind) {
             (true, _) => replicas,
             // The default maxSurge and maxUnavailable.
-            (_, true) => replicas.div_ceil(4) + replicas / 4,
-            _ => self.service.allowed_disruptions(replicas).min(if ordered { 1 } else { replicas }),
+            (false, ServiceKind::Deployment) => replicas.div_ceil(4) + replicas / 4,
+            (false, ServiceKind::StatefulSet) => {
+                self.service.allowed_disruptions(replicas).min(if ordered { 1 } else { replicas })
+            }
         };
         let replaces = match previous {
             // Our own last write may still be on its way.
@@ -259,7 +272,7 @@ impl Planner<'_> {
             Some(previous) if !cache.is_listed() => {
                 previous.observed.receipt.as_ref().map(|it| it.pod_spec.clone())
             }
-            _ => Some(live.source().map(|it| it.pod_spec.to_string()).unwrap_or_default()),
+            _ => Some(live.source().map(|it| it.set.pod_spec.to_string()).unwrap_or_default()),
         };
         TargetRecord {
             cluster: cluster.to_owned(),
@@ -281,7 +294,7 @@ impl Planner<'_> {
             },
             observed: TargetProgress {
                 replicas,
-                ready: live.size().1,
+                ready: live.ready(),
                 silent_since: cache.silent_since(),
                 startup_seconds: pods::startup_seconds(live)
                     .or(previous.and_then(|it| it.observed.startup_seconds)),
@@ -306,7 +319,7 @@ impl Planner<'_> {
             });
             let changed_by_hand = written
                 .zip(live.source())
-                .is_some_and(|(written, live)| written.pod_spec != *live.pod_spec);
+                .is_some_and(|(written, live)| written.pod_spec != *live.set.pod_spec);
             match target.outcome {
                 _ if changed_by_hand && !stopped_halfway(target) => {}
                 Some(ReleaseOutcome::Succeeded) => {
@@ -317,8 +330,7 @@ impl Planner<'_> {
             }
         }
         let version = live.version().unwrap_or("unversioned");
-        let found =
-            as_found(live, cache.get(ObjectKind::PodDisruptionBudget, &self.name), new, version)?;
+        let found = as_found(live, cache.budget(&self.name), new, version)?;
         Some((version.to_owned(), self.store(&found)))
     }
 
@@ -345,20 +357,21 @@ impl Planner<'_> {
                 format!("Sluice is not installed in {}", target.cluster),
             ));
         }
-        for kind in [ObjectKind::StatefulsetRollout, ObjectKind::Rollout] {
-            let is_ours = |it: &LiveObject| {
-                kind == ObjectKind::rollout(live.is_deployment) && &*it.name == name
-            };
-            if let Some(other) = cache.all(kind).find(|it| &*it.manages == name && !is_ours(it)) {
-                return Some((
-                    ReasonCode::OwnedByAnother,
-                    format!("{kind} {} already manages {name}", other.name),
-                ));
-            }
+        let rival = cache.all_rollouts().find(|it| {
+            let is_ours =
+                it.kind() == ObjectKind::rollout(live.kind) && &*it.common().metadata.name == name;
+            &*it.common().manages == name && !is_ours
+        });
+        if let Some(rival) = rival {
+            let (kind, other) = (rival.kind(), &rival.common().metadata.name);
+            return Some((
+                ReasonCode::OwnedByAnother,
+                format!("{kind} {other} already manages {name}"),
+            ));
         }
         if let Some(finding) = live
             .workload
-            .and_then(|it| api::bedrock::immutable_changes(&it.manifest(), desired).pop())
+            .and_then(|it| api::bedrock::immutable_changes(&it.metadata.manifest(), desired).pop())
         {
             let field = finding.path.rsplit('.').next()?;
             return Some((
@@ -366,23 +379,16 @@ impl Planner<'_> {
                 format!("The {field} of {name} would change, which Kubernetes doesn't allow"),
             ));
         }
-        // Budgets only limit evictions.
-        if live.is_deployment || target.setup.first_install || target.observed.replicas == 0 {
+        if !evicts(live, target) || target.observed.replicas == 0 {
             return None;
         }
-        let labels =
-            BTreeMap::deserialize(&desired["spec"]["template"]["metadata"]["labels"]).ok()?;
-        let selects = |budget: &LiveObject| {
-            LabelSelector::deserialize(&budget.manifest()["spec"]["selector"])
-                .is_ok_and(|it| Selector::try_from(it).is_ok_and(|it| it.matches(&labels)))
-        };
+        let labels = &desired["spec"]["template"]["metadata"]["labels"];
         if let Some(other) =
-            cache.all(ObjectKind::PodDisruptionBudget).find(|it| &*it.name != name && selects(it))
+            cache.all_budgets().find(|it| &*it.metadata.name != name && it.selects(labels))
         {
-            let words = format!(
-                "{name} and {} select the same Pods, so every eviction is refused",
-                other.name
-            );
+            let other = &other.metadata.name;
+            let words =
+                format!("{name} and {other} select the same Pods, so every eviction is refused");
             return Some((ReasonCode::AmbiguousBudget, words));
         }
         if target.setup.at_once == 0 {
@@ -391,7 +397,7 @@ impl Planner<'_> {
                 format!("The budget {name} wants every Pod healthy, so none can ever move"),
             ));
         }
-        let (replicas, ready) = live.size();
+        let (replicas, ready) = (live.replicas()?, live.ready());
         (at_once == 0).then(|| {
             (
                 ReasonCode::BudgetExhausted,
@@ -472,12 +478,17 @@ impl Planner<'_> {
     }
 }
 
+/// Whether Pods move by eviction, which is all that a budget limits.
+fn evicts(live: WorkloadObjects<'_>, target: &TargetRecord) -> bool {
+    live.kind == ServiceKind::StatefulSet && !target.setup.first_install
+}
+
 /// Whether the caches have caught up with a target's last attempt, which a callback may have ended.
 fn is_cached(target: &TargetRecord, live: WorkloadObjects<'_>) -> bool {
     match target.attempt() {
         Some(attempt) => {
             target.observed.was_cached
-                || live.source().is_some_and(|it| *it.identity == attempt.identity)
+                || live.source().is_some_and(|it| it.metadata.has_identity(&attempt.identity))
         }
         None => !target.setup.inherits_rollout,
     }

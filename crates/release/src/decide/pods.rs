@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bedrock::ServiceKind;
 use engine::health::Probation;
+use engine::shell::quoted;
 use engine::world::{Pod, PodPhase, Restart};
 
-use super::reasons::{ReasonScope, shell_word};
+use super::reasons::ReasonScope;
 use super::{listed, narrow};
-use crate::live::WorkloadObjects;
+use crate::live::{AnyRollout, WorkloadObjects};
 use crate::model::{Moment, PodCounts, PodDetail, PodGrid, ReasonCode, StateReason};
 use crate::record::TargetRecord;
 
@@ -111,10 +113,10 @@ pub(super) fn trouble(
     let clearest =
         faults.iter().min_by_key(|(_, it)| (it.code == ReasonCode::PodsNotReady, it.since));
     let Some((_, PodFault { code, since, words })) = clearest else {
-        let failure = live.workload?.problem("ReplicaFailure")?;
+        let failure = live.workload?.replica_failure.as_ref()?;
         return Some(scope.trouble(
             ReasonCode::PodsNotCreated,
-            failure.since,
+            failure.since.unwrap_or(now),
             &failure.message,
             &[],
         ));
@@ -139,7 +141,7 @@ pub(super) fn trouble(
     let mut reason =
         scope.trouble(*code, *since, &message, &names.map(String::as_str).collect::<Vec<_>>());
     if let (Some(command), Some(restart)) = (&mut reason.command, restart) {
-        *command = format!("{command} -c {}", shell_word(&restart.container));
+        *command = format!("{command} -c {}", quoted(&restart.container));
     }
     Some(reason)
 }
@@ -154,20 +156,21 @@ pub fn grid(
 ) -> PodGrid {
     let mut grid = PodGrid { name, ..PodGrid::default() };
     let source = live.source().filter(|_| target.latest);
-    grid.first = source.map_or(0, |source| source.first_ordinal);
+    grid.first = source.map_or(0, |source| source.set.first_ordinal);
     // The letters of Pods with and without the template that the cluster has now.
-    let written =
-        source.and_then(|source| target.attempts.iter().find(|it| it.identity == *source.identity));
+    let written = source.and_then(|source| {
+        target.attempts.iter().find(|it| source.metadata.has_identity(&it.identity))
+    });
     let (updated, other) = match written {
         None => ('o', 'o'),
         Some(attempt) if attempt.rolling_back => ('o', 'n'),
         Some(_) => ('n', 'o'),
     };
-    if let Some(source) = source {
+    if source.is_some() {
         if live.pods.is_some() && target.outcome.is_none() {
             fill(&mut grid, live, (updated, other), now);
-        } else {
-            grid.pods = source
+        } else if let Some(AnyRollout::ByPercent(rollout)) = live.rollout {
+            grid.pods = rollout
                 .letters
                 .chars()
                 .map(|letter| match letter {
@@ -204,15 +207,19 @@ fn fill(
     (updated, other): (char, char),
     now: Moment,
 ) {
-    let slots: Vec<Option<&Pod>> = if live.is_deployment {
-        let suffix = |pod: &Pod| pod.name.get(grid.name.len() + 1..).unwrap_or_default().to_owned();
-        grid.suffixes = live.pods().map(suffix).collect();
-        live.pods().map(Some).collect()
-    } else {
-        let by_ordinal: BTreeMap<_, _> = live.pods().map(|pod| (pod.ordinal, pod)).collect();
-        (0..live.size().0.min(MAX_PODS))
-            .map(|index| by_ordinal.get(&(grid.first + index)).copied())
-            .collect()
+    let slots: Vec<Option<&Pod>> = match live.kind {
+        ServiceKind::Deployment => {
+            let suffix =
+                |pod: &Pod| pod.name.get(grid.name.len() + 1..).unwrap_or_default().to_owned();
+            grid.suffixes = live.pods().map(suffix).collect();
+            live.pods().map(Some).collect()
+        }
+        ServiceKind::StatefulSet => {
+            let by_ordinal: BTreeMap<_, _> = live.pods().map(|pod| (pod.ordinal, pod)).collect();
+            (0..live.replicas().unwrap_or(0).min(MAX_PODS))
+                .map(|index| by_ordinal.get(&(grid.first + index)).copied())
+                .collect()
+        }
     };
     let limit = start_limit(live);
     for (index, pod) in (0..).zip(slots) {
@@ -250,8 +257,7 @@ fn special_letter(
     } else if pod.ready_since.is_none() {
         Some(('m', created, init_container(pod).unwrap_or_else(|| "starting".to_owned())))
     } else {
-        live.rollout?
-            .leaked
+        live.leaked()
             .contains(&pod.name)
             .then(|| ('l', created, "came back updated before its phase".to_owned()))
     }

@@ -1,9 +1,10 @@
 //! The wording of trouble: labels, remedies and commands.
 
-use serde::Deserialize;
+use bedrock::ServiceKind;
+use engine::shell::quoted;
 
 use crate::live::ObjectKind;
-use crate::model::{ClusterObject, Moment, ReasonCode, StateReason};
+use crate::model::{ClusterObject, Culprit, Moment, ReasonCode, StateReason};
 use crate::record::{ReleaseRecord, TargetRecord};
 
 /// The workload that a reason is about.
@@ -12,7 +13,7 @@ pub(crate) struct ReasonScope {
     pub context: String,
     pub namespace: String,
     pub name: String,
-    pub is_deployment: bool,
+    pub kind: ServiceKind,
     /// The version that a rollback would restore.
     pub back_to: Option<String>,
 }
@@ -48,39 +49,6 @@ impl StateReason {
     }
 }
 
-impl ReasonCode {
-    /// Translates the reason of an operator's condition.
-    pub fn from_operator(reason: &str) -> Self {
-        match reason {
-            "EvictionRefused" | "CannotWriteStatefulSet" | "CannotWriteWorkload" => {
-                Self::WriteRefused
-            }
-            "WorkloadTaken" | "ReleaseTaken" | "OtherManager" => Self::OwnedByAnother,
-            "StatefulSetDeleted" | "WorkloadNotFound" => Self::WorkloadDeleted,
-            "InvalidStatefulSet" | "NotServed" | "InvalidPlan" | "UnsupportedWorkload" => {
-                Self::InvalidManifest
-            }
-            "ProgressDeadlineExceeded" | "RolledBack" => Self::NoProgress,
-            "PodsRestarting" => Self::PodsCrash,
-            "PauseRequested" => Self::Paused,
-            same => Self::deserialize(serde_json::Value::from(same)).unwrap_or(Self::Other),
-        }
-    }
-
-    pub fn is_pod_trouble(self) -> bool {
-        use ReasonCode::*;
-        matches!(
-            self,
-            ImageUnavailable
-                | PodsCrash
-                | PodsNotReady
-                | PodsUnschedulable
-                | PodsNotCreated
-                | PodStuck
-        )
-    }
-}
-
 impl ReasonScope {
     pub(crate) fn of(release: &ReleaseRecord, target: &TargetRecord) -> Self {
         Self {
@@ -88,7 +56,7 @@ impl ReasonScope {
             context: target.setup.context.clone(),
             namespace: target.setup.namespace.clone(),
             name: release.workload(),
-            is_deployment: release.details.is_deployment,
+            kind: release.details.kind,
             back_to: target.from_version.clone().filter(|_| !target.rolling_back),
         }
     }
@@ -109,17 +77,10 @@ impl ReasonScope {
         words: &str,
         pods: &[&str],
     ) -> StateReason {
-        use ReasonCode::*;
-        let kind = match code {
-            BudgetExhausted
-            | UnhealthyPodsHoldBudget
-            | BudgetNeverAllows
-            | AmbiguousBudget
-            | BudgetNotReady => ObjectKind::PodDisruptionBudget,
-            _ if code == WorkloadPaused || code.is_pod_trouble() => {
-                ObjectKind::workload(self.is_deployment)
-            }
-            _ => ObjectKind::rollout(self.is_deployment),
+        let kind = match code.culprit() {
+            Culprit::Budget => ObjectKind::PodDisruptionBudget,
+            Culprit::NewPods | Culprit::Workload => ObjectKind::workload(self.kind),
+            Culprit::Rollout => ObjectKind::rollout(self.kind),
         };
         let (label, remedy) = self.advice(code, pods.first().unwrap_or(&"a Pod"));
         let object = ClusterObject {
@@ -140,12 +101,18 @@ impl ReasonScope {
         }
     }
 
+    /// The label and the remedy. Unlike the operator's remedies, these are for somebody who has
+    /// `bedrock.yaml` and the verbs of a release.
     fn advice(&self, code: ReasonCode, pod: &str) -> (String, String) {
         use ReasonCode::*;
         let back = self.back_to.as_deref();
         let leave =
             back.map_or("Launch a fixed version".to_owned(), |to| format!("Roll back to {to}"));
-        let retry = if self.is_deployment { "" } else { " and retry" };
+        let retry = match self.kind {
+            ServiceKind::StatefulSet => " and retry",
+            // It goes on by itself.
+            ServiceKind::Deployment => "",
+        };
         let pair = |label: &str, remedy: &str| (label.to_owned(), remedy.to_owned());
         match code {
             LeakFound | HoldLost => {
@@ -202,7 +169,10 @@ impl ReasonScope {
             NoProgress => pair("no progress", &format!("{leave}, or fix the cause{retry}.")),
             WorkloadDeleted => pair("deleted", "Retry to create it again."),
             InvalidManifest => pair("refused as invalid", "Correct bedrock.yaml and launch again."),
-            _ => pair("see details", &or_roll_back("Fix the cause", back)),
+            Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters | StoppedByFailure
+            | Succeeded | RolledBack | Superseded | Cancelled | Other => {
+                pair("see details", &or_roll_back("Fix the cause", back))
+            }
         }
     }
 
@@ -221,20 +191,11 @@ impl ReasonScope {
             _ => ["describe", "pod"].into_iter().chain(pods.iter().copied().take(3)).collect(),
         };
         let start = ["kubectl", "--context", &self.context, "-n", &self.namespace];
-        start.into_iter().chain(arguments).map(shell_word).collect::<Vec<_>>().join(" ")
+        start.into_iter().chain(arguments).map(quoted).collect::<Vec<_>>().join(" ")
     }
 }
 
 /// Completes a remedy with the way back, if there is one.
 pub(super) fn or_roll_back(remedy: &str, to: Option<&str>) -> String {
     to.map_or(format!("{remedy}."), |to| format!("{remedy}, or roll back to {to}."))
-}
-
-pub fn shell_word(word: &str) -> String {
-    let plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:@".contains(c));
-    if plain && !word.is_empty() {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
 }

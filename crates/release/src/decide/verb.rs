@@ -1,6 +1,8 @@
 //! Promote, pause, resume, roll back, retry and cancel. The offers in a release's view are dry runs
 //! of the same function.
 
+use bedrock::ServiceKind;
+
 use super::advance::{advance, finish, start};
 use super::view::target_reason;
 use super::{clusters_of, earlier_version, pods_at};
@@ -181,7 +183,10 @@ fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
         _ if target.attempts.is_empty() => false,
         Some(LeakFound | HoldLost | ChangedSincePlan | WorkloadDeleted | InvalidManifest) => true,
         // A Rollout never gives up on its Pods.
-        _ => target.known_state() == ReleaseState::Failed && !release.details.is_deployment,
+        _ => {
+            target.known_state() == ReleaseState::Failed
+                && release.details.kind == ServiceKind::StatefulSet
+        }
     }
 }
 
@@ -238,10 +243,14 @@ fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         }
         (ErrorCode::NotPaused, _) => Refusal::new(code, "It isn't paused.")
             .with_remedy("If it waits at a phase, promote it."),
-        (ErrorCode::NotFailed, ReleaseState::Failed) if release.details.is_deployment => refuse(
-            "A Deployment goes on by itself once its Pods are ready.",
-            "Fix them, or roll back.",
-        ),
+        (ErrorCode::NotFailed, ReleaseState::Failed)
+            if release.details.kind == ServiceKind::Deployment =>
+        {
+            refuse(
+                "A Deployment goes on by itself once its Pods are ready.",
+                "Fix them, or roll back.",
+            )
+        }
         (ErrorCode::NotFailed, ReleaseState::Failed) => {
             Refusal::new(code, "It has not failed there.")
         }

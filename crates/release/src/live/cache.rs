@@ -1,13 +1,20 @@
-//! What is known about each cluster, as plain data.
+//! What is known about each cluster.
 
 use std::collections::BTreeMap;
 
+use bedrock::ServiceKind;
 use engine::world::Pod;
 
-use super::object::{LiveObject, ObjectKind};
+use super::{
+    AnyRollout, LiveBudget, LiveMetadata, LiveRollout, LiveStatefulsetRollout, LiveWorkload, PodSet,
+};
 use crate::model::Moment;
 
+/// By cluster.
 pub type FleetCache = BTreeMap<String, ClusterCache>;
+
+/// The objects of one kind by name; `None` until they have been listed.
+pub type ObjectIndex<T> = Option<BTreeMap<String, Box<T>>>;
 
 /// Pods by workload and name.
 pub type PodIndex = BTreeMap<String, BTreeMap<String, Pod>>;
@@ -17,8 +24,11 @@ pub struct ClusterCache {
     pub namespace: String,
     pub context: String,
     pub dc: Option<String>,
-    /// A kind is missing until it has been listed.
-    pub objects: BTreeMap<ObjectKind, BTreeMap<String, Box<LiveObject>>>,
+    pub statefulset_rollouts: ObjectIndex<LiveStatefulsetRollout>,
+    pub rollouts: ObjectIndex<LiveRollout>,
+    pub statefulsets: ObjectIndex<LiveWorkload>,
+    pub deployments: ObjectIndex<LiveWorkload>,
+    pub budgets: ObjectIndex<LiveBudget>,
     /// `None` while Pods are not watched.
     pub pods: Option<PodIndex>,
     /// The cluster doesn't serve StatefulsetRollouts.
@@ -33,17 +43,26 @@ pub struct ClusterCache {
 /// The objects that share a workload's name.
 #[derive(Clone, Copy, Default)]
 pub struct WorkloadObjects<'a> {
-    pub is_deployment: bool,
-    /// The StatefulsetRollout or Rollout.
-    pub rollout: Option<&'a LiveObject>,
-    /// The StatefulSet or Deployment.
-    pub workload: Option<&'a LiveObject>,
+    pub kind: ServiceKind,
+    pub rollout: Option<AnyRollout<'a>>,
+    pub workload: Option<&'a LiveWorkload>,
     pub pods: Option<&'a BTreeMap<String, Pod>>,
+}
+
+/// The object that has the desired Pod template.
+#[derive(Clone, Copy)]
+pub struct TemplateSource<'a> {
+    pub metadata: &'a LiveMetadata,
+    pub set: &'a PodSet,
 }
 
 impl ClusterCache {
     pub fn is_listed(&self) -> bool {
-        self.objects.len() == ObjectKind::ALL.len()
+        self.statefulset_rollouts.is_some()
+            && self.rollouts.is_some()
+            && self.statefulsets.is_some()
+            && self.deployments.is_some()
+            && self.budgets.is_some()
     }
 
     /// Whether the caches can be trusted to be current.
@@ -55,56 +74,97 @@ impl ClusterCache {
         self.silent.then_some(self.last_answer)
     }
 
-    pub fn get(&self, kind: ObjectKind, name: &str) -> Option<&LiveObject> {
-        Some(self.objects.get(&kind)?.get(name)?)
+    pub(crate) fn budget(&self, name: &str) -> Option<&LiveBudget> {
+        get(&self.budgets, name)
     }
 
-    pub fn all(&self, kind: ObjectKind) -> impl Iterator<Item = &LiveObject> {
-        self.objects.get(&kind).into_iter().flat_map(BTreeMap::values).map(Box::as_ref)
+    pub(crate) fn all_budgets(&self) -> impl Iterator<Item = &LiveBudget> {
+        all(&self.budgets)
     }
 
-    pub fn workload(&self, name: &str, is_deployment: bool) -> WorkloadObjects<'_> {
-        WorkloadObjects {
-            is_deployment,
-            rollout: self.get(ObjectKind::rollout(is_deployment), name),
-            workload: self.get(ObjectKind::workload(is_deployment), name),
-            pods: self.pods.as_ref().and_then(|pods| pods.get(name)),
-        }
+    pub fn all_rollouts(&self) -> impl Iterator<Item = AnyRollout<'_>> {
+        let by_percent = all(&self.statefulset_rollouts).map(AnyRollout::ByPercent);
+        by_percent.chain(all(&self.rollouts).map(AnyRollout::BySteps))
+    }
+
+    pub fn workload(&self, name: &str, kind: ServiceKind) -> WorkloadObjects<'_> {
+        let (rollout, workload) = match kind {
+            ServiceKind::StatefulSet => (
+                get(&self.statefulset_rollouts, name).map(AnyRollout::ByPercent),
+                get(&self.statefulsets, name),
+            ),
+            ServiceKind::Deployment => {
+                (get(&self.rollouts, name).map(AnyRollout::BySteps), get(&self.deployments, name))
+            }
+        };
+        let pods = self.pods.as_ref().and_then(|pods| pods.get(name));
+        WorkloadObjects { kind, rollout, workload, pods }
     }
 
     /// The workload of this name, of either kind.
     pub fn find(&self, name: &str) -> Option<WorkloadObjects<'_>> {
-        [false, true]
+        [ServiceKind::StatefulSet, ServiceKind::Deployment]
             .into_iter()
             .map(|kind| self.workload(name, kind))
             .find(|live| live.source().is_some())
     }
 }
 
+fn get<'a, T>(index: &'a ObjectIndex<T>, name: &str) -> Option<&'a T> {
+    index.as_ref()?.get(name).map(Box::as_ref)
+}
+
+fn all<T>(index: &ObjectIndex<T>) -> impl Iterator<Item = &T> {
+    index.iter().flat_map(BTreeMap::values).map(Box::as_ref)
+}
+
 impl<'a> WorkloadObjects<'a> {
-    /// The object that has the desired Pod template.
-    pub fn source(self) -> Option<&'a LiveObject> {
-        self.rollout.filter(|_| !self.is_deployment).or(self.workload)
+    /// A StatefulsetRollout has the template itself. Otherwise the workload has it.
+    pub(crate) fn source(self) -> Option<TemplateSource<'a>> {
+        match self.rollout {
+            Some(AnyRollout::ByPercent(it)) => {
+                Some(TemplateSource { metadata: &it.common.metadata, set: &it.set })
+            }
+            Some(AnyRollout::BySteps(_)) | None => {
+                self.workload.map(|it| TemplateSource { metadata: &it.metadata, set: &it.set })
+            }
+        }
     }
 
     pub fn version(self) -> Option<&'a str> {
-        self.source().map(|source| &*source.version).filter(|version| !version.is_empty())
+        self.source()?.set.version.as_deref()
     }
 
-    /// The desired and the ready number of Pods.
-    pub fn size(self) -> (u32, u32) {
-        self.workload.or(self.source()).map_or((0, 0), |object| (object.replicas, object.ready))
+    /// The desired number of Pods.
+    pub(crate) fn replicas(self) -> Option<u32> {
+        self.counted()?.replicas
     }
 
-    pub fn pods(self) -> impl Iterator<Item = &'a Pod> {
+    pub(crate) fn ready(self) -> u32 {
+        self.counted().map_or(0, |set| set.ready)
+    }
+
+    /// The workload's numbers are newer than those that the operator copies.
+    fn counted(self) -> Option<&'a PodSet> {
+        self.workload.map(|it| &it.set).or(self.source().map(|it| it.set))
+    }
+
+    pub(crate) fn leaked(self) -> &'a [String] {
+        self.rollout.map_or(&[], AnyRollout::leaked)
+    }
+
+    pub(crate) fn pods(self) -> impl Iterator<Item = &'a Pod> {
         self.pods.into_iter().flat_map(BTreeMap::values)
     }
 
     /// Whether a Pod has the desired template.
     pub(crate) fn is_updated(self, pod: &Pod) -> bool {
-        match self.is_deployment {
-            true => self.version() == Some(&pod.version),
-            false => self.source().is_some_and(|source| *source.update_revision == pod.revision),
+        match self.kind {
+            ServiceKind::Deployment => self.version() == Some(&pod.version),
+            ServiceKind::StatefulSet => {
+                self.source().and_then(|it| it.set.update_revision.as_deref())
+                    == Some(&pod.revision)
+            }
         }
     }
 }

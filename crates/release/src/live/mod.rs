@@ -1,7 +1,36 @@
 //! What the clusters show, as plain values. The server's watches keep them current.
+//!
+//! Each kind has a type that is read from the API server's JSON. There are tens of thousands of
+//! objects, so a type keeps only what decisions need, and the spec as text.
 
 mod cache;
-mod object;
+mod kind;
+mod metadata;
+mod rollout;
+mod workload;
 
-pub use cache::{ClusterCache, FleetCache, PodIndex, WorkloadObjects};
-pub use object::{IDENTITY, LiveCondition, LiveObject, ObjectKind, RELEASE_URL, step_percents};
+pub use cache::{ClusterCache, FleetCache, ObjectIndex, PodIndex, TemplateSource, WorkloadObjects};
+pub use kind::ObjectKind;
+pub use metadata::{LiveCondition, LiveMetadata};
+pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};
+pub use workload::{LiveBudget, LiveWorkload, PodSet};
+
+use serde_json::Value;
+
+/// An object of one kind, as the caches keep it.
+pub trait LiveObject {
+    fn read(object: &Value) -> Self;
+    fn metadata(&self) -> &LiveMetadata;
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> Option<Box<str>> {
+    value.as_str().filter(|text| !text.is_empty()).map(Box::from)
+}
+
+fn number<T: TryFrom<u64>>(value: &Value) -> Option<T> {
+    value.as_u64()?.try_into().ok()
+}

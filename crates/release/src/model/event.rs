@@ -39,6 +39,13 @@ pub struct ReleaseEvent {
     pub message: String,
 }
 
+impl ReleaseEvent {
+    /// The type of the event with which a release ends.
+    pub const RELEASE_FINISHED: &str = "release.finished";
+    /// The type of the event with which a target fails.
+    pub const TARGET_FAILED: &str = "target.failed";
+}
+
 named_enum! {
     /// What came of a request.
     AuditOutcome {

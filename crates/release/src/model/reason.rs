@@ -1,5 +1,6 @@
 //! States, and the reasons for them.
 
+use engine::reason::Reason;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -102,4 +103,83 @@ pub struct ClusterObject {
     pub kind: String,
     pub namespace: String,
     pub name: String,
+}
+
+/// What a reason is about.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Culprit {
+    Budget,
+    NewPods,
+    Workload,
+    Rollout,
+}
+
+impl ReasonCode {
+    /// Whether the new Pods are at fault.
+    pub fn is_pod_trouble(self) -> bool {
+        self.culprit() == Culprit::NewPods
+    }
+
+    #[rustfmt::skip]
+    pub(crate) fn culprit(self) -> Culprit {
+        use ReasonCode::*;
+        match self {
+            BudgetExhausted | UnhealthyPodsHoldBudget | BudgetNeverAllows | AmbiguousBudget
+            | BudgetNotReady => Culprit::Budget,
+            ImageUnavailable | PodsCrash | PodsNotReady | PodsUnschedulable | PodsNotCreated
+            | PodStuck => Culprit::NewPods,
+            WorkloadPaused => Culprit::Workload,
+            Moving | NotSeenYet | PhaseReached | Paused | LeakFound | HoldLost | WaitsForClusters
+            | StoppedByFailure | ApiServerBusy | LowerPodNotReady | WriteRefused | OwnedByAnother
+            | CannotHold | DiscoveryUnreachable | ServiceVanished | ServiceUnmatched | NoOperator
+            | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
+            | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
+        }
+    }
+}
+
+/// Translates the reason of an operator's condition. There is no wildcard, so a new reason does not
+/// compile until it has a code.
+impl From<Reason> for ReasonCode {
+    #[rustfmt::skip]
+    fn from(reason: Reason) -> Self {
+        use Reason::*;
+        match reason {
+            Moving => Self::Moving,
+            LeakFound => Self::LeakFound,
+            HoldLost => Self::HoldLost,
+            BudgetExhausted => Self::BudgetExhausted,
+            UnhealthyPodsHoldBudget => Self::UnhealthyPodsHoldBudget,
+            BudgetNeverAllows => Self::BudgetNeverAllows,
+            AmbiguousBudget => Self::AmbiguousBudget,
+            BudgetNotReady => Self::BudgetNotReady,
+            ApiServerBusy => Self::ApiServerBusy,
+            LowerPodNotReady => Self::LowerPodNotReady,
+            CannotHold => Self::CannotHold,
+            WorkloadPaused => Self::WorkloadPaused,
+            DiscoveryUnreachable => Self::DiscoveryUnreachable,
+            ServiceVanished => Self::ServiceVanished,
+            ServiceUnmatched => Self::ServiceUnmatched,
+            PodsNotReady => Self::PodsNotReady,
+            Paused | PauseRequested => Self::Paused,
+            PodsRestarting => Self::PodsCrash,
+            EvictionRefused | CannotWriteStatefulSet | CannotWriteWorkload => Self::WriteRefused,
+            OwnedByAnother | WorkloadTaken | ReleaseTaken | OtherManager => Self::OwnedByAnother,
+            StatefulSetDeleted | WorkloadNotFound => Self::WorkloadDeleted,
+            InvalidStatefulSet | NotServed | InvalidPlan | UnsupportedWorkload => {
+                Self::InvalidManifest
+            }
+            ProgressDeadlineExceeded | RolledBack => Self::NoProgress,
+            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
+            | WaitingForInterval | Completed | WaitingForDiscovery | ServiceNotFound
+            | TooFewReplicas | StableRevisionUnknown | AllPodsAvailable | PodsNotAvailable
+            | NotBlocked | PodsLeaked | NoLeak | NotConfigured | Initializing | InRolling
+            | Finalising | Cancelling | InTerminating | Disabled | Waiting | NoWebhook
+            | LabelRemoved | NoStableRevision | Beginning | TakingOver | Sizing | Labelling
+            | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack | UnsupportedStyle
+            | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
+            | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected | Reason::None
+            => Self::Other,
+        }
+    }
 }

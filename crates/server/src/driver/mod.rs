@@ -1,10 +1,12 @@
 //! The background loop. On every replica it follows the store and announces changes. On the leader
 //! it also records what the clusters say, and writes to them what the store wants.
 
+mod failures;
+mod slots;
 mod write;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use cluster::chain;
@@ -13,15 +15,16 @@ use release::decide::advance::advance;
 use release::decide::observe::{self, WriteResult};
 use release::decide::overview::Catalog;
 use release::decide::view::needs_person;
-use release::model::{Moment, ReasonCode, ReleaseEvent};
+use release::model::{Moment, ReleaseEvent};
 use release::record::ReleaseRecord;
-use tokio::task::JoinHandle;
-use tracing::{info, warn};
+use tracing::{Instrument, Span, error_span, info, warn};
 
 use crate::random::random_hex;
 use crate::service::save;
-use crate::store::StoreError;
+use crate::store::{ReleaseKey, StoreError};
 use crate::{LiveUpdate, Releases};
+use failures::{Failures, UpdateError};
+use slots::WriteSlots;
 
 const PRUNE_INTERVAL: Duration = Duration::from_secs(600);
 
@@ -31,7 +34,8 @@ impl Releases {
         let holder = random_hex(8);
         let driver = ReleaseDriver {
             service: self.clone(),
-            writes: BTreeMap::new(),
+            writes: WriteSlots::default(),
+            failures: Failures::default(),
             silent: BTreeMap::new(),
             urgent: BTreeSet::new(),
             next_prune: self.now(),
@@ -43,8 +47,10 @@ impl Releases {
             () = driver.run() => {}
         }
         self.lead_until(Moment::default());
-        if self.database().is_shared() && self.database().release_lease(&holder).await.is_err() {
-            warn!("cannot release the lease; it will expire");
+        if self.database().is_shared()
+            && let Err(error) = self.database().release_lease(&holder).await
+        {
+            warn!(error = chain(&error), "cannot release the lease; it will expire");
         }
     }
 
@@ -57,12 +63,15 @@ impl Releases {
         let lease = self.settings().timings.lease;
         loop {
             let now = self.now();
-            if let Ok(held) = self.database().hold_lease(holder, now, now + lease).await {
-                if held != self.is_leader() {
-                    info!(leader = held, "leadership changed");
+            match self.database().hold_lease(holder, now, now + lease).await {
+                Ok(held) => {
+                    if held != self.is_leader() {
+                        info!(leader = held, "leadership changed");
+                    }
+                    // Stopping early leaves room for clocks that differ.
+                    self.lead_until(if held { now + lease * 2 / 3 } else { Moment::default() });
                 }
-                // Stopping early leaves room for clocks that differ.
-                self.lead_until(if held { now + lease * 2 / 3 } else { Moment::default() });
+                Err(error) => warn!(error = chain(&error), "cannot renew the lease"),
             }
             tokio::time::sleep(lease / 5).await;
         }
@@ -71,27 +80,13 @@ impl Releases {
 
 struct ReleaseDriver {
     service: Releases,
-    /// By release and cluster.
-    writes: BTreeMap<(String, String), WriteSlot>,
+    writes: WriteSlots,
+    failures: Failures,
     /// What the store says about each cluster's silence.
     silent: BTreeMap<String, bool>,
     /// The releases that needed a person at the last tick.
     urgent: BTreeSet<String>,
     next_prune: Moment,
-}
-
-/// The tries to bring one target up to `wanted`. Dropping it stops the one in flight.
-struct WriteSlot {
-    wanted: i64,
-    task: Option<JoinHandle<WriteResult>>,
-    next_try: Moment,
-    delay: Duration,
-}
-
-impl Drop for WriteSlot {
-    fn drop(&mut self) {
-        self.task.iter().for_each(JoinHandle::abort);
-    }
 }
 
 impl ReleaseDriver {
@@ -102,7 +97,7 @@ impl ReleaseDriver {
                 Ok(()) => timings.tick,
                 Err(error) => {
                     warn!(error = chain(&error), "cannot update the releases; retrying");
-                    self.writes.clear();
+                    self.writes = WriteSlots::default();
                     timings.retry
                 }
             };
@@ -114,21 +109,49 @@ impl ReleaseDriver {
         let catalog = self.service.catalog().await?;
         self.announce(&catalog);
         if !self.service.is_leader() {
-            self.writes.clear();
+            self.writes = WriteSlots::default();
             self.silent.clear();
             return Ok(());
         }
         self.record_silence().await?;
-        let mut results = self.finished_writes();
-        for release in catalog.active.values() {
-            self.reconcile(release, &results.remove(&release.id).unwrap_or_default()).await?;
-        }
+        self.reconcile_all(&catalog).await?;
         let catalog = self.service.catalog().await?;
-        self.start_writes(&catalog);
+        self.writes.start(&self.service, &catalog);
         let now = self.service.now();
         if now >= self.next_prune {
             self.next_prune = now + PRUNE_INTERVAL;
-            self.service.database().prune(now).await?;
+            if let Err(error) = self.service.database().prune(now).await {
+                warn!(error = chain(&error), "cannot delete old data");
+            }
+        }
+        Ok(())
+    }
+
+    /// One release's error stops no other.
+    async fn reconcile_all(&mut self, catalog: &Catalog) -> Result<(), StoreError> {
+        let now = self.service.now();
+        let mut results = self.writes.take_results(&self.service);
+        for release in catalog.active.values() {
+            // A write whose result is dropped here is repeated.
+            if !self.failures.is_due(&release.id, now) {
+                continue;
+            }
+            let results = results.remove(&release.id).unwrap_or_default();
+            let work = self.reconcile(release, &results).instrument(span(release));
+            let error = match AssertUnwindSafe(work).catch_unwind().await {
+                Ok(Ok(())) => {
+                    self.failures.clear(&release.id);
+                    continue;
+                }
+                Ok(Err(error)) => UpdateError::Store(error),
+                Err(_) => UpdateError::Panicked,
+            };
+            self.failures.record(&self.service, &ReleaseKey::of(release), &error).await?;
+        }
+        for unreadable in self.service.unreadable().await {
+            if self.failures.is_due(&unreadable.key.id, now) {
+                self.failures.record(&self.service, &unreadable.key, &unreadable.error).await?;
+            }
         }
         Ok(())
     }
@@ -222,55 +245,9 @@ impl ReleaseDriver {
         }
         tx.commit().await
     }
+}
 
-    /// The results since the last tick, by release.
-    fn finished_writes(&mut self) -> BTreeMap<String, Vec<WriteResult>> {
-        let mut results: BTreeMap<String, Vec<_>> = BTreeMap::new();
-        for ((release, _), slot) in &mut self.writes {
-            let Some(ended) = slot.task.as_mut().and_then(FutureExt::now_or_never) else {
-                continue;
-            };
-            let timings = self.service.settings().timings;
-            (slot.task, slot.next_try) = (None, self.service.now() + slot.delay);
-            slot.delay = (slot.delay * 2).max(timings.tick).min(timings.retry);
-            results.entry(release.clone()).or_default().extend(ended.ok());
-        }
-        results
-    }
-
-    fn start_writes(&mut self, catalog: &Catalog) {
-        let now = self.service.now();
-        self.writes.retain(|(release, cluster), slot| {
-            let target = catalog.active.get(release).and_then(|it| it.target(cluster));
-            target.is_some_and(|it| it.needs_write() && it.wanted == slot.wanted)
-        });
-        for release in catalog.active.values() {
-            for (index, target) in
-                release.targets.iter().enumerate().filter(|(_, it)| it.needs_write())
-            {
-                let slot = self
-                    .writes
-                    .entry((release.id.clone(), target.cluster.clone()))
-                    .or_insert(WriteSlot {
-                        wanted: target.wanted,
-                        task: None,
-                        next_try: now,
-                        delay: Duration::ZERO,
-                    });
-                // These wait for a person, whose verb makes a new slot.
-                let refusal = target.observed.refusal.as_ref().filter(|_| !slot.delay.is_zero());
-                let hopeless = refusal.is_some_and(|it| {
-                    matches!(it.code, ReasonCode::InvalidManifest | ReasonCode::ChangedSincePlan)
-                }) && target.outcome.is_none()
-                    && !target.paused;
-                if slot.task.is_none() && now >= slot.next_try && !hopeless {
-                    slot.task = Some(tokio::spawn(write::deliver(
-                        self.service.clone(),
-                        Arc::clone(release),
-                        index,
-                    )));
-                }
-            }
-        }
-    }
+/// The span of everything that the driver does for a release. Its level keeps it in every log.
+fn span(release: &ReleaseRecord) -> Span {
+    error_span!("release", release = release.id, service = release.service, stage = release.stage)
 }

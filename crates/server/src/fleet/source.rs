@@ -27,20 +27,20 @@ pub(crate) fn collection(kind: ObjectKind, namespace: &str) -> String {
 }
 
 #[derive(Clone, Deserialize)]
-#[serde(from = "Value")]
-pub(super) struct WatchedObject {
-    pub object: LiveObject,
+#[serde(from = "Value", bound = "T: LiveObject")]
+pub(super) struct WatchedObject<T> {
+    pub object: T,
     resource_version: String,
 }
 
-impl From<Value> for WatchedObject {
+impl<T: LiveObject> From<Value> for WatchedObject<T> {
     fn from(object: Value) -> Self {
         let version = object["metadata"]["resourceVersion"].as_str().unwrap_or_default();
-        Self { resource_version: version.to_owned(), object: LiveObject::read(&object) }
+        Self { resource_version: version.to_owned(), object: T::read(&object) }
     }
 }
 
-impl Watched for WatchedObject {
+impl<T: LiveObject + Clone + Send + 'static> Watched for WatchedObject<T> {
     fn resource_version(&self) -> &str {
         &self.resource_version
     }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use cluster::cached::CachedPod;
 use cluster::watch::{Source, WatchUpdate, Watched, watch};
-use futures::future::join_all;
+use futures::future::join5;
 use kube::Client;
-use release::live::{ClusterCache, ObjectKind};
+use release::live::{ClusterCache, LiveObject, ObjectIndex, ObjectKind};
 use release::model::Moment;
 use tokio::sync::watch::Receiver;
 
@@ -25,11 +25,19 @@ pub(super) struct ClusterWatcher {
 impl ClusterWatcher {
     pub(super) async fn run(self, mut wants_pods: Receiver<bool>) {
         loop {
-            let objects = ObjectKind::ALL.map(|kind| self.watch_objects(kind));
+            let objects = join5(
+                self.watch_objects(ObjectKind::StatefulsetRollout, |it| {
+                    &mut it.statefulset_rollouts
+                }),
+                self.watch_objects(ObjectKind::Rollout, |it| &mut it.rollouts),
+                self.watch_objects(ObjectKind::StatefulSet, |it| &mut it.statefulsets),
+                self.watch_objects(ObjectKind::Deployment, |it| &mut it.deployments),
+                self.watch_objects(ObjectKind::PodDisruptionBudget, |it| &mut it.budgets),
+            );
             tokio::select! {
                 biased;
                 () = self.probe_until_stale() => {}
-                _ = join_all(objects) => return,
+                _ = objects => return,
                 () = self.watch_pods(&mut wants_pods) => return,
             }
         }
@@ -82,21 +90,27 @@ impl ClusterWatcher {
         }
     }
 
-    async fn watch_objects(&self, kind: ObjectKind) {
+    async fn watch_objects<T: LiveObject + Clone + Send + 'static>(
+        &self,
+        kind: ObjectKind,
+        index: fn(&mut ClusterCache) -> &mut ObjectIndex<T>,
+    ) {
         let source = source(kind);
-        self.watch(source, |update: WatchUpdate<WatchedObject>, cache, changes| {
-            let entry = |WatchedObject { object, .. }| (object.name.to_string(), Box::new(object));
+        self.watch(source, |update: WatchUpdate<WatchedObject<T>>, cache, changes| {
+            let entry = |WatchedObject::<T> { object, .. }| {
+                (object.metadata().name.to_string(), Box::new(object))
+            };
             changes.objects |= !matches!(update, WatchUpdate::Broken(_));
             match update {
                 WatchUpdate::All(objects, _) => {
-                    cache.objects.insert(kind, objects.into_iter().map(entry).collect());
+                    *index(cache) = Some(objects.into_iter().map(entry).collect());
                     cache.errors.remove(source.title);
                 }
                 WatchUpdate::Applied(object) => {
-                    cache.objects.entry(kind).or_default().extend([entry(object)]);
+                    index(cache).get_or_insert_default().extend([entry(object)]);
                 }
                 WatchUpdate::Deleted(WatchedObject { object, .. }) => {
-                    cache.objects.entry(kind).or_default().remove(&*object.name);
+                    index(cache).get_or_insert_default().remove(&*object.metadata().name);
                 }
                 WatchUpdate::Broken(error) => {
                     cache.errors.insert(source.title, error);

@@ -3,9 +3,9 @@
 use askama::Template;
 use axum::extract::FromRequestParts;
 use axum::response::{Html, IntoResponse, Response};
+use engine::shell::quoted;
 use http::header::CACHE_CONTROL;
 use http::request::Parts;
-use release::decide::reasons::shell_word;
 use release::model::{Moment, TargetView};
 use release::{Caller, ErrorCode};
 
@@ -50,7 +50,7 @@ impl Frame {
     pub(super) fn command(&self, words: &[&str], flags: FormFields) -> String {
         let flags = flags.and("--server", [&self.releases().settings().public_url]);
         let flags = flags.pairs().iter().flat_map(|(name, value)| [name.as_str(), value]);
-        let words: Vec<_> = words.iter().copied().chain(flags).map(shell_word).collect();
+        let words: Vec<_> = words.iter().copied().chain(flags).map(quoted).collect();
         format!("sluice {}", words.join(" "))
     }
 
@@ -59,7 +59,7 @@ impl Frame {
         let caches = self.releases().fleet().caches();
         let context = caches.get(&target.cluster).map_or(&target.cluster, |cache| &cache.context);
         ["kubectl", "--context", context, "-n", &target.namespace, "describe", "pod"]
-            .map(shell_word)
+            .map(quoted)
             .join(" ")
     }
 }

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::Uri;
-use release::Caller;
+use release::{Caller, ErrorCode};
 
 use super::fields::PageUrl;
 use super::frame::render;
@@ -34,13 +34,16 @@ pub(super) async fn show(
     }
     let query = PageUrl::of(&uri).query;
     // Only our own sentences, so that a link can't put words on this page.
-    let error = match query.get("error") {
-        "" => None,
-        FORM_LOST => {
+    let name = query.get("error");
+    let error = match (name, ErrorCode::ALL.iter().find(|code| code.to_string() == name)) {
+        ("", _) => None,
+        (FORM_LOST, _) => {
             Some("Your session had ended, so your press changed nothing. Sign in and press again.")
         }
-        "RoleMissing" => Some("Your account has no role here."),
-        "SignInRequired" => Some("The token or sign-in was not accepted. It may have expired."),
+        (_, Some(ErrorCode::RoleMissing)) => Some("Your account has no role here."),
+        (_, Some(ErrorCode::SignInRequired)) => {
+            Some("The token or sign-in was not accepted. It may have expired.")
+        }
         _ => Some("The server could not check the sign-in. Try again in a moment."),
     };
     render(&SignInScreen {

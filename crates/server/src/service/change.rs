@@ -369,8 +369,8 @@ pub(crate) async fn save(
     tx.save_release(Some(before), release).await?;
     for event in &release.new_events {
         let (verb, outcome) = match event.kind.as_str() {
-            "release.finished" => ("finish", AuditOutcome::Done),
-            "target.failed" => ("fail", AuditOutcome::Failed),
+            ReleaseEvent::RELEASE_FINISHED => ("finish", AuditOutcome::Done),
+            ReleaseEvent::TARGET_FAILED => ("fail", AuditOutcome::Failed),
             _ => continue,
         };
         let system = Call::new(

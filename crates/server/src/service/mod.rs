@@ -16,7 +16,7 @@ use release::record::ReleaseRecord;
 use release::{Caller, ErrorCode, Refusal, ReleaseSettings};
 use tokio::sync::{Mutex, Notify, broadcast, watch};
 
-use crate::store::StoreError;
+use crate::store::{StoreError, UnreadableRelease};
 use crate::{Database, Fleet};
 
 pub(crate) use change::save;
@@ -32,12 +32,20 @@ struct ServiceState {
     fleet: Fleet,
     clock: Clock,
     catalog: watch::Sender<Arc<Catalog>>,
-    /// The store's change and event counters when the catalog was loaded.
-    loaded: Mutex<Option<(i64, i64)>>,
+    loaded: Mutex<CatalogLoad>,
     updates: broadcast::Sender<LiveUpdate>,
     changed: Notify,
     /// Until when this replica may write to the clusters, in milliseconds.
     leader_until: AtomicI64,
+}
+
+/// What the last load of the catalog found.
+#[derive(Default)]
+struct CatalogLoad {
+    /// The store's change and event counters.
+    counters: Option<(i64, i64)>,
+    /// The releases that the catalog lacks, by id. Every load tries them again.
+    unreadable: BTreeMap<String, Arc<UnreadableRelease>>,
 }
 
 /// A hint to read again. It also arrives for changes made by another replica.
@@ -148,20 +156,30 @@ impl Releases {
         let revision = self.database().counter("change").await?;
         let mut loaded = self.0.loaded.lock().await;
         let mut catalog = self.0.catalog.borrow().clone();
-        if loaded.is_some_and(|(loaded, _)| loaded >= revision) {
+        if loaded.counters.is_some_and(|(loaded, _)| loaded >= revision) {
             return Ok(catalog);
         }
         let events = self.database().counter("event").await?;
         let mut tx = self.database().snapshot().await?;
-        let (services, releases) = match *loaded {
-            Some((after, _)) => {
-                (tx.services_changed(after).await?, tx.releases_changed(after).await?)
-            }
+        let (services, releases) = match loaded.counters {
+            Some((after, _)) => (
+                tx.services_changed(after).await?,
+                tx.releases_changed(after, loaded.unreadable.keys()).await?,
+            ),
             None => (tx.services_changed(0).await?, tx.active_releases().await?),
         };
         let next = Arc::make_mut(&mut catalog);
         next.services.extend(services.into_iter().map(|(name, stages)| (name, Arc::new(stages))));
+        loaded.unreadable.clear();
         for release in releases {
+            let release = match release {
+                Ok(release) => release,
+                Err(unreadable) => {
+                    next.active.remove(&unreadable.key.id);
+                    loaded.unreadable.insert(unreadable.key.id.clone(), Arc::new(unreadable));
+                    continue;
+                }
+            };
             self.publish(LiveUpdate::of(&release));
             match release.is_active() {
                 true => next.active.insert(release.id.clone(), Arc::new(release)),
@@ -169,10 +187,15 @@ impl Releases {
             };
         }
         self.0.catalog.send_replace(Arc::clone(&catalog));
-        if loaded.replace((revision, events)).is_some_and(|(_, before)| before != events) {
+        if loaded.counters.replace((revision, events)).is_some_and(|(_, before)| before != events) {
             self.publish(LiveUpdate::Events);
         }
         Ok(catalog)
+    }
+
+    /// The releases that the catalog lacks because they can't be read.
+    pub(crate) async fn unreadable(&self) -> Vec<Arc<UnreadableRelease>> {
+        self.0.loaded.lock().await.unreadable.values().cloned().collect()
     }
 
     fn viewer<'a>(&'a self, caller: &'a Caller) -> Viewer<'a> {

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use bedrock::workload_name;
+use cluster::chain;
 use release::Caller;
 use release::decide::overview::{Catalog, Survey};
 use release::decide::{pods, view};
-use release::live::ObjectKind;
+use release::live::AnyRollout;
 use release::model::{
     ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView, ServiceView,
     VersionView, WorkloadView, passes,
@@ -14,7 +15,7 @@ use release::model::{
 use release::record::{ReleaseRecord, VersionRecord};
 
 use super::{Releases, ServiceError, not_found};
-use crate::store::Tx;
+use crate::store::{StoreError, Tx};
 
 impl Releases {
     pub async fn release(&self, caller: &Caller, id: &str) -> Result<ReleaseView, ServiceError> {
@@ -58,7 +59,12 @@ impl Releases {
             .await?;
         let mut items = Vec::new();
         for id in &ids.items {
-            items.push(viewer.summary(&*self.record(caller, &catalog, id).await?));
+            match self.record(caller, &catalog, id).await {
+                Err(ServiceError::Store(error @ StoreError::Unreadable(_))) => {
+                    tracing::error!(release = id, error = chain(&error), "left out of a list");
+                }
+                release => items.push(viewer.summary(&*release?)),
+            }
         }
         Ok(Listing { items, next_page_token: ids.next_page_token })
     }
@@ -75,8 +81,7 @@ impl Releases {
             .target(cluster)
             .ok_or_else(|| not_found(format!("cluster {cluster} in this release")))?;
         let (name, caches) = (release.workload(), self.fleet().caches());
-        let live =
-            caches.get(cluster).map(|cache| cache.workload(&name, release.details.is_deployment));
+        let live = caches.get(cluster).map(|cache| cache.workload(&name, release.details.kind));
         Ok(pods::grid(name, target, live.unwrap_or_default(), nodes, self.now()))
     }
 
@@ -134,11 +139,9 @@ impl Releases {
                 && (query.stage.is_empty() || of_stages.contains(*name))
         });
         let clusters = wanted.map(|(name, cache)| {
-            let mut rollouts =
-                cache.all(ObjectKind::StatefulsetRollout).chain(cache.all(ObjectKind::Rollout));
-            let ignored = rollouts.any(|it| {
-                it.phase.is_empty()
-                    && now.since(it.changed) >= self.settings().timings.no_operator_after
+            let patience = self.settings().timings.no_operator_after;
+            let ignored = cache.all_rollouts().map(AnyRollout::common).any(|it| {
+                !it.has_phase && it.metadata.changed.is_some_and(|time| now.since(time) >= patience)
             });
             ClusterView {
                 name: name.clone(),

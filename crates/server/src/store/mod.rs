@@ -21,6 +21,7 @@ use sqlx::{Any, AnyConnection, AnyPool, Connection, Executor, Transaction};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 pub use error::{DataError, OpenError, StoreError};
+pub(crate) use releases::{ReleaseKey, UnreadableRelease};
 pub(crate) use sql::{Sql, SqlRow};
 
 /// How long to wait for a connection, a lock or a statement.

@@ -8,20 +8,50 @@ use release::record::{Attempt, AttemptResult, ReleaseDetails, ReleaseRecord, Tar
 use super::events::Order;
 use super::{Database, Sql, SqlRow, StoreError, Tx};
 
+/// Names a release, and says who may see it.
+pub(crate) struct ReleaseKey {
+    pub id: String,
+    pub service: String,
+    pub stage: String,
+}
+
+impl ReleaseKey {
+    pub(crate) fn of(release: &ReleaseRecord) -> Self {
+        Self {
+            id: release.id.clone(),
+            service: release.service.clone(),
+            stage: release.stage.clone(),
+        }
+    }
+}
+
+/// A release whose rows don't hold what we wrote.
+pub(crate) struct UnreadableRelease {
+    pub key: ReleaseKey,
+    pub error: StoreError,
+}
+
+type LoadedRelease = Result<ReleaseRecord, UnreadableRelease>;
+
 impl Tx {
     pub(crate) async fn release(&mut self, id: &str) -> Result<Option<ReleaseRecord>, StoreError> {
-        Ok(self.load(Sql::new("SELECT * FROM releases WHERE id = ?").bind(id)).await?.pop())
+        let loaded =
+            self.load(Sql::new("SELECT * FROM releases WHERE id = ?").bind(id)).await?.pop();
+        loaded.transpose().map_err(|unreadable| unreadable.error)
     }
 
-    pub(crate) async fn active_releases(&mut self) -> Result<Vec<ReleaseRecord>, StoreError> {
+    pub(crate) async fn active_releases(&mut self) -> Result<Vec<LoadedRelease>, StoreError> {
         self.load(Sql::new("SELECT * FROM releases WHERE active = 1")).await
     }
 
+    /// The releases that have changed after a revision, and those in `also`.
     pub(crate) async fn releases_changed(
         &mut self,
         after: i64,
-    ) -> Result<Vec<ReleaseRecord>, StoreError> {
-        self.load(Sql::new("SELECT * FROM releases WHERE revision > ?").bind(after)).await
+        also: impl Iterator<Item = &String>,
+    ) -> Result<Vec<LoadedRelease>, StoreError> {
+        let changed = Sql::new("SELECT * FROM releases WHERE revision > ?").bind(after);
+        self.load(also.fold(changed, |sql, id| sql.push(" OR id = ?").bind(id))).await
     }
 
     /// The releases that are the newest in some cluster of the stage.
@@ -35,27 +65,43 @@ impl Tx {
                (SELECT release_id FROM targets WHERE service = ? AND stage = ? AND latest = 1)
              ORDER BY position",
         );
-        self.load(sql.bind(service).bind(stage)).await
+        let loaded = self.load(sql.bind(service).bind(stage)).await?;
+        loaded.into_iter().map(|release| release.map_err(|unreadable| unreadable.error)).collect()
     }
 
-    async fn load(&mut self, select: Sql) -> Result<Vec<ReleaseRecord>, StoreError> {
+    async fn load(&mut self, select: Sql) -> Result<Vec<LoadedRelease>, StoreError> {
         let mut releases = Vec::new();
         for row in self.fetch(select).await? {
-            let id: String = row.get("id")?;
-            releases.push(ReleaseRecord {
-                targets: self.targets(&id).await?,
-                id,
+            let key = ReleaseKey {
+                id: row.get("id")?,
                 service: row.get("service")?,
                 stage: row.get("stage")?,
-                version: row.get("version")?,
-                phases: row.json("phases")?,
-                asked: row.json("asked")?,
-                details: row.json("details")?,
-                event_count: row.get("event_count")?,
-                new_events: Vec::new(),
+            };
+            releases.push(match self.read_release(&key, &row).await {
+                Err(error @ StoreError::Unreadable(_)) => Err(UnreadableRelease { key, error }),
+                read => Ok(read?),
             });
         }
         Ok(releases)
+    }
+
+    async fn read_release(
+        &mut self,
+        key: &ReleaseKey,
+        row: &SqlRow,
+    ) -> Result<ReleaseRecord, StoreError> {
+        Ok(ReleaseRecord {
+            targets: self.targets(&key.id).await?,
+            id: key.id.clone(),
+            service: key.service.clone(),
+            stage: key.stage.clone(),
+            version: row.get("version")?,
+            phases: row.json("phases")?,
+            asked: row.json("asked")?,
+            details: row.json("details")?,
+            event_count: row.get("event_count")?,
+            new_events: Vec::new(),
+        })
     }
 
     async fn targets(&mut self, release: &str) -> Result<Vec<TargetRecord>, StoreError> {
@@ -173,7 +219,8 @@ impl Database {
         self.page(sql, "position", Order::NewestFirst, query, move |row| {
             let (id, service, stage): (String, String, String) =
                 (row.get("id")?, row.get("service")?, row.get("stage")?);
-            let commit = row.json::<ReleaseDetails>("details")?.git.commit;
+            // Unreadable details must not fail the list. Reading the release reports them.
+            let commit = row.json::<ReleaseDetails>("details").ok().and_then(|it| it.git.commit);
             Ok((query.matches_commit(commit.as_deref()) && keep(&id, &service, &stage))
                 .then_some(id))
         })

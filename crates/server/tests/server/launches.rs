@@ -168,3 +168,19 @@ async fn the_overview_puts_trouble_first_and_marks_what_is_behind() {
         3
     );
 }
+
+#[tokio::test]
+async fn removing_notify_settings_removes_the_slack_annotations() {
+    let rig = Rig::start(&["a"]).await;
+    let web = |version| edited(request("web", version, &["a"]), "StatefulSet", "Deployment");
+    let settings = "notify_settings: {launch: {channel: '#web', level: debug}}\n    stages:";
+    for (launch, expected) in [
+        (edited(web("v1"), "stages:", settings), [Some("#web"), Some("debug")]),
+        (web("v2"), [None, None]),
+    ] {
+        rig.install(launch).await;
+        let rollout = rig.cluster("a").get("rollouts/web-dev").await;
+        let annotation = |key| rollout["metadata"]["annotations"][key].as_str();
+        assert_eq!([api::slack::CHANNEL, api::slack::LEVEL].map(annotation), expected);
+    }
+}

@@ -10,4 +10,5 @@ mod database;
 mod launches;
 mod page;
 mod phases;
+mod failures;
 mod http;

@@ -1,0 +1,49 @@
+//! Who starts next, and the events that say so.
+
+use super::fixtures::launched;
+use crate::model::ReasonCode::{NotSeenYet, PhaseReached, StoppedByFailure, WaitsForClusters};
+use crate::model::ReleaseVerb::Promote;
+
+#[test]
+fn other_clusters_wait_for_the_first_one() {
+    for (first, report, other_cluster, events) in [
+        ("a", None, WaitsForClusters, &[][..]),
+        ("a", Some(("a", "success")), NotSeenYet, &["target.phaseReached", "target.started"]),
+        ("a", Some(("a", "failure")), StoppedByFailure, &["target.failed"]),
+        ("", None, NotSeenYet, &[]),
+        ("", Some(("b", "success")), PhaseReached, &["target.phaseReached"]),
+        // It has started already, and goes on to the end of the phase.
+        ("", Some(("a", "failure")), NotSeenYet, &["target.failed"]),
+    ] {
+        let mut release = launched(&["a", "b"], first);
+        release.new_events.clear();
+        if let Some((cluster, result)) = report {
+            release.report(cluster, result);
+        }
+        assert_eq!(
+            release.targets[1].known_reason().unwrap().code,
+            other_cluster,
+            "{first} {report:?}"
+        );
+        assert_eq!(
+            Vec::from_iter(release.new_events.iter().map(|it| &it.kind)),
+            events,
+            "{first} {report:?}"
+        );
+    }
+}
+
+#[test]
+fn a_release_finishes_once_and_only_with_its_last_cluster() {
+    let mut release = launched(&["a", "b"], "");
+    for _ in 0..2 {
+        release.report("a", "success");
+        release.report("b", "success");
+        release.press(Promote, None).unwrap();
+    }
+    for (cluster, finished) in [("a", 0), ("a", 0), ("b", 1), ("b", 1)] {
+        release.report(cluster, "success");
+        let events = release.new_events.iter().filter(|it| it.kind == "release.finished");
+        assert_eq!((events.count(), release.outcome().iter().count()), (finished, finished));
+    }
+}

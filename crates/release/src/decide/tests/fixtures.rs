@@ -1,0 +1,161 @@
+//! Records, and the objects of a cluster.
+
+use serde_json::{Value, json};
+
+use crate::decide::advance::advance;
+use crate::decide::{launch, observe, verb};
+use crate::live::{ClusterCache, LiveObject, ObjectIndex};
+use crate::model::{
+    GitSource, Moment, ReleaseState, ReleaseVerb, TakesEffect, Through, VerbRequest,
+};
+use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetRecord, TargetSetup};
+use crate::{Caller, ErrorCode};
+
+pub(super) fn caller() -> Caller {
+    Caller::unrestricted("oncall", Through::Api)
+}
+
+pub(super) fn launched(clusters: &[&str], first: &str) -> ReleaseRecord {
+    let target = |cluster: &&str| TargetRecord {
+        cluster: (*cluster).into(),
+        from_version: Some("v1".into()),
+        earlier_objects: Some("old".into()),
+        latest: true,
+        setup: TargetSetup { goes_first: *cluster == first, ..TargetSetup::default() },
+        ..TargetRecord::default()
+    };
+    let draft = ReleaseRecord {
+        id: String::new(),
+        service: "web".into(),
+        stage: "dev".into(),
+        version: "v2".into(),
+        phases: vec![1, 50, 100],
+        asked: vec![AcceptedRequest {
+            verb: None,
+            by: "ci".into(),
+            through: Through::Ci,
+            at: Moment::default(),
+            phase: 1,
+            note: None,
+        }],
+        details: ReleaseDetails::default(),
+        targets: clusters.iter().map(target).collect(),
+        event_count: 0,
+        new_events: Vec::new(),
+    };
+    launch::start(&draft, "id".into(), &GitSource::default(), None)
+}
+
+impl ReleaseRecord {
+    /// The operator reports on the cluster's current attempt.
+    pub(super) fn report(&mut self, cluster: &str, result: &str) {
+        let before = self.clone();
+        let Some(attempt) = before.target(cluster).unwrap().attempt() else { return };
+        let body = json!({"rolloutIdentity": attempt.identity, "percent": attempt.percent, "result": result});
+        observe::callback(
+            self,
+            cluster,
+            &attempt.id,
+            &serde_json::from_value(body).unwrap(),
+            Moment::default(),
+        );
+        advance(&before, self, Moment::default());
+    }
+
+    pub(super) fn send(
+        &mut self,
+        verb: ReleaseVerb,
+        request: &VerbRequest,
+    ) -> Result<Vec<TakesEffect>, ErrorCode> {
+        let effect =
+            verb::apply(self, verb, request, &caller(), Moment::default()).map_err(|it| it.code)?;
+        *self = effect.release;
+        Ok(effect.results.iter().map(|result| result.when).collect())
+    }
+
+    pub(super) fn press(
+        &mut self,
+        verb: ReleaseVerb,
+        cluster: Option<&str>,
+    ) -> Result<Vec<TakesEffect>, ErrorCode> {
+        self.send(
+            verb,
+            &VerbRequest {
+                from_phase: Some(self.phase()),
+                clusters: Vec::from_iter(cluster.map(str::to_owned)),
+                ..VerbRequest::default()
+            },
+        )
+    }
+
+    pub(super) fn states(&self) -> Vec<(ReleaseState, u8)> {
+        self.targets.iter().map(|target| (target.state(), target.percent())).collect()
+    }
+}
+
+/// The workload of the service `web` in `dev`.
+pub(super) const NAME: &str = "web-dev";
+
+/// A cluster that answers, with these objects. Each has a `kind`.
+pub(super) fn cluster(objects: &[Value]) -> ClusterCache {
+    fn index<T: LiveObject>(objects: &[Value], kind: &str) -> ObjectIndex<T> {
+        let read = objects.iter().filter(|it| it["kind"] == kind).map(T::read);
+        Some(read.map(|it| (it.metadata().name.to_string(), Box::new(it))).collect())
+    }
+    ClusterCache {
+        statefulset_rollouts: index(objects, "StatefulsetRollout"),
+        rollouts: index(objects, "Rollout"),
+        statefulsets: index(objects, "StatefulSet"),
+        deployments: index(objects, "Deployment"),
+        budgets: index(objects, "PodDisruptionBudget"),
+        ..ClusterCache::default()
+    }
+}
+
+/// Merges like a JSON merge patch, except that null stays.
+pub(super) fn patched(mut object: Value, patch: &Value) -> Value {
+    let Value::Object(fields) = patch else { return patch.clone() };
+    for (key, value) in fields {
+        object[key] = patched(object[key].take(), value);
+    }
+    object
+}
+
+pub(super) fn pod_spec(image: &str) -> Value {
+    json!({"containers": [{"name": "app", "image": image}]})
+}
+
+/// A StatefulSet or Deployment with 4 ready Pods of `v1`.
+pub(super) fn workload(kind: &str) -> Value {
+    json!({
+        "kind": kind,
+        "metadata": {"name": NAME, "generation": 1},
+        "spec": {
+            "replicas": 4,
+            "podManagementPolicy": (kind == "StatefulSet").then_some("Parallel"),
+            "selector": {"matchLabels": {"app": NAME}},
+            "template": {"metadata": {"labels": {"app": NAME}}, "spec": pod_spec("app:v1")},
+        },
+        "status": {"observedGeneration": 1, "replicas": 4, "readyReplicas": 4, "updatedReplicas": 4},
+    })
+}
+
+/// A Rollout that is working on the first of its steps, 1%, 50% and 100%.
+pub(super) fn rollout() -> Value {
+    let steps = ["1%", "50%", "100%"].map(|size| json!({"replicas": size}));
+    json!({
+        "kind": "Rollout",
+        "metadata": {"name": NAME, "generation": 1},
+        "spec": {"workloadRef": {"name": NAME}, "strategy": {"canary": {"steps": steps}}},
+        "status": {
+            "observedGeneration": 1,
+            "phase": "Progressing",
+            "canaryStatus": {"currentStepIndex": 1, "currentStepState": "StepUpgrade"},
+        },
+    })
+}
+
+pub(super) fn condition(kind: &str, status: bool, reason: &str) -> Value {
+    let status = if status { "True" } else { "False" };
+    json!({"type": kind, "status": status, "reason": reason, "message": "The operator's words"})
+}

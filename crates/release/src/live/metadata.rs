@@ -1,0 +1,71 @@
+//! What objects of all kinds have.
+
+use api::slack::RELEASE_URL;
+use bedrock::IDENTITY_ANNOTATION;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{items, text};
+use crate::model::{Moment, ReasonCode};
+
+/// An object's name and spec, and the release that wrote it.
+#[derive(Clone, Debug)]
+pub struct LiveMetadata {
+    pub name: Box<str>,
+    pub generation: Option<i64>,
+    /// The status describes this generation.
+    pub is_current: bool,
+    /// When it was created, or a condition last changed.
+    pub changed: Option<Moment>,
+    /// The id of the release that wrote it.
+    pub release: Option<Box<str>>,
+    /// The identity of the attempt that wrote its spec.
+    pub identity: Option<Box<str>>,
+    manifest: Box<str>,
+}
+
+impl LiveMetadata {
+    pub(super) fn read(object: &Value) -> Self {
+        let (metadata, status) = (&object["metadata"], &object["status"]);
+        let annotations = &metadata["annotations"];
+        let generation = metadata["generation"].as_i64();
+        let times = items(&status["conditions"]).map(|it| &it["lastTransitionTime"]);
+        Self {
+            // The API server stores nothing without a name.
+            name: text(&metadata["name"]).unwrap_or_default(),
+            generation,
+            is_current: status["observedGeneration"]
+                .as_i64()
+                .is_some_and(|seen| Some(seen) >= generation),
+            changed: times.chain([&metadata["creationTimestamp"]]).filter_map(time).max(),
+            release: annotations[RELEASE_URL]
+                .as_str()
+                .and_then(|url| url.rsplit('/').next())
+                .map(Box::from),
+            identity: text(&annotations[IDENTITY_ANNOTATION]),
+            manifest: json!({"spec": object["spec"]}).to_string().as_str().into(),
+        }
+    }
+
+    /// The object with only its spec.
+    pub fn manifest(&self) -> Value {
+        serde_json::from_str(&self.manifest).expect("it was written as JSON")
+    }
+
+    /// Whether the attempt of this identity wrote the spec.
+    pub fn has_identity(&self, identity: &str) -> bool {
+        self.identity.as_deref() == Some(identity)
+    }
+}
+
+/// A condition that reports a problem.
+#[derive(Clone, Debug)]
+pub struct LiveCondition {
+    pub code: ReasonCode,
+    pub message: Box<str>,
+    pub since: Option<Moment>,
+}
+
+pub(super) fn time(value: &Value) -> Option<Moment> {
+    Moment::deserialize(value).ok()
+}

@@ -1,0 +1,216 @@
+//! Sluice's own resources. [`api::progress`] reads their statuses.
+
+use api::progress::{Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress};
+use bedrock::ATTEMPT_ANNOTATION;
+use engine::Named;
+use engine::account::PodState;
+use engine::front::rollout::{self, StepState};
+use engine::front::statefulset_rollout::{self, ConditionKind};
+use engine::reason::Reason;
+use serde_json::Value;
+
+use super::{LiveCondition, LiveMetadata, LiveObject, ObjectKind, PodSet, items, number, text};
+use crate::model::{Moment, ReasonCode};
+
+/// What both resources have.
+#[derive(Clone, Debug)]
+pub struct RolloutCommon {
+    pub metadata: LiveMetadata,
+    /// The name of its workload.
+    pub manages: Box<str>,
+    /// The id of the attempt that wrote it.
+    pub attempt: Option<Box<str>>,
+    pub paused: bool,
+    /// `spec.percent`, or the size of the current step unless that is a number of Pods.
+    pub percent: Option<u8>,
+    /// An operator has written a phase.
+    pub has_phase: bool,
+    pub blocked: Option<LiveCondition>,
+    pub slack_url: Option<Box<str>>,
+}
+
+#[derive(Clone, Debug)]
+pub struct LiveStatefulsetRollout {
+    pub common: RolloutCommon,
+    pub phase: Option<statefulset_rollout::Phase>,
+    /// Why it has paused or failed.
+    pub stopped: Option<LiveCondition>,
+    pub set: PodSet,
+    /// The letter of each Pod, as in [`crate::model::PodGrid`].
+    pub letters: Box<str>,
+    pub leaked: Box<[String]>,
+}
+
+#[derive(Clone, Debug)]
+pub struct LiveRollout {
+    pub common: RolloutCommon,
+    pub phase: Option<rollout::Phase>,
+    /// How far the release is: the reason of the condition `Progressing`.
+    pub stage: Option<Reason>,
+    pub stuck: Option<LiveCondition>,
+    /// The percentage of each step; `None` for a number of Pods.
+    pub steps: Box<[Option<u8>]>,
+    /// The current step, from 1.
+    pub step: Option<i64>,
+    pub step_state: Option<StepState>,
+    /// The generation of the Deployment that the status is about.
+    pub workload_generation: Option<i64>,
+}
+
+/// Either resource.
+#[derive(Clone, Copy)]
+pub enum AnyRollout<'a> {
+    ByPercent(&'a LiveStatefulsetRollout),
+    BySteps(&'a LiveRollout),
+}
+
+impl<'a> AnyRollout<'a> {
+    pub fn common(self) -> &'a RolloutCommon {
+        match self {
+            Self::ByPercent(rollout) => &rollout.common,
+            Self::BySteps(rollout) => &rollout.common,
+        }
+    }
+
+    pub(crate) fn kind(self) -> ObjectKind {
+        match self {
+            Self::ByPercent(_) => ObjectKind::StatefulsetRollout,
+            Self::BySteps(_) => ObjectKind::Rollout,
+        }
+    }
+
+    /// The names of the Pods that were updated early. A Rollout does not list them.
+    pub(crate) fn leaked(self) -> &'a [String] {
+        match self {
+            Self::ByPercent(rollout) => &rollout.leaked,
+            Self::BySteps(_) => &[],
+        }
+    }
+
+    /// Whether no release is under way.
+    pub(crate) fn is_idle(self) -> bool {
+        match self {
+            Self::ByPercent(it) => {
+                it.phase == Some(statefulset_rollout::Phase::Done)
+                    && it.common.percent.is_none_or(|percent| percent == 100)
+            }
+            Self::BySteps(it) => {
+                matches!(it.phase, Some(rollout::Phase::Healthy | rollout::Phase::Disabled))
+            }
+        }
+    }
+}
+
+impl LiveObject for LiveStatefulsetRollout {
+    fn read(object: &Value) -> Self {
+        let (metadata, spec) = (LiveMetadata::read(object), &object["spec"]);
+        let (progress, unreadable) = or_unreadable(StatefulsetRolloutProgress::read(object));
+        let mut set = PodSet::asked_by(object, &spec["statefulset"]["spec"]);
+        set.update_revision = progress.update_revision.as_deref().map(Box::from);
+        if let Some(counts) = progress.counts {
+            set.replicas.get_or_insert(counts.replicas);
+            (set.updated, set.ready) = (counts.updated, counts.ready);
+        }
+        let stopped = progress.conditions.if_false(ConditionKind::Progressing);
+        let leaked = progress.pods.iter().filter(|pod| pod.leaked);
+        Self {
+            common: RolloutCommon {
+                manages: text(&spec["statefulset"]["metadata"]["name"])
+                    .unwrap_or_else(|| metadata.name.clone()),
+                metadata,
+                attempt: text(&spec["bapi"]["stageId"]).or_else(|| attempt(object)),
+                paused: spec["pauseRequested"] == true,
+                percent: number(&spec["percent"]),
+                has_phase: progress.phase.is_some(),
+                blocked: unreadable.or_else(|| progress.blocked().map(problem)),
+                slack_url: slack_url(object),
+            },
+            phase: progress.known_phase(),
+            stopped: stopped.filter(|it| it.known_reason() != Some(Reason::Completed)).map(problem),
+            set,
+            letters: progress.pods.iter().map(letter).collect(),
+            leaked: leaked.map(|pod| pod.name.clone()).collect(),
+        }
+    }
+
+    fn metadata(&self) -> &LiveMetadata {
+        &self.common.metadata
+    }
+}
+
+impl LiveObject for LiveRollout {
+    fn read(object: &Value) -> Self {
+        let (metadata, spec) = (LiveMetadata::read(object), &object["spec"]);
+        let (progress, unreadable) = or_unreadable(RolloutProgress::read(object));
+        let percent = |step: &Value| step["replicas"].as_str()?.strip_suffix('%')?.parse().ok();
+        let steps: Box<[_]> = items(&spec["strategy"]["canary"]["steps"]).map(percent).collect();
+        let current = (1..).zip(&steps).find(|(step, _)| *step == progress.step().unwrap_or(1));
+        Self {
+            common: RolloutCommon {
+                manages: text(&spec["workloadRef"]["name"])
+                    .unwrap_or_else(|| metadata.name.clone()),
+                metadata,
+                attempt: attempt(object),
+                paused: spec["strategy"]["paused"] == true,
+                // After the last step, all Pods are updated.
+                percent: current.map_or(Some(100), |(_, percent)| *percent),
+                has_phase: progress.phase.is_some(),
+                blocked: unreadable.or_else(|| progress.blocked().map(problem)),
+                slack_url: slack_url(object),
+            },
+            phase: progress.known_phase(),
+            stage: progress.stage(),
+            stuck: progress.stuck().map(problem),
+            steps,
+            step: progress.step(),
+            step_state: progress.step_state(),
+            workload_generation: progress.canary.and_then(|it| it.observed_workload_generation),
+        }
+    }
+
+    fn metadata(&self) -> &LiveMetadata {
+        &self.common.metadata
+    }
+}
+
+/// A status that can't be read says nothing, and blocks the release.
+fn or_unreadable<T: Default>(read: serde_json::Result<T>) -> (T, Option<LiveCondition>) {
+    match read {
+        Ok(progress) => (progress, None),
+        Err(error) => {
+            let message = format!("The release server can't read the status: {error}").into();
+            (T::default(), Some(LiveCondition { code: ReasonCode::Other, message, since: None }))
+        }
+    }
+}
+
+fn problem<K: Named>(condition: &Condition<K>) -> LiveCondition {
+    LiveCondition {
+        code: condition.known_reason().map_or(ReasonCode::Other, ReasonCode::from),
+        message: condition.message.as_str().into(),
+        since: condition.since.map(Moment::from),
+    }
+}
+
+fn attempt(rollout: &Value) -> Option<Box<str>> {
+    text(&rollout["metadata"]["annotations"][ATTEMPT_ANNOTATION])
+}
+
+fn letter(pod: &PodProgress) -> char {
+    use PodState::*;
+    match pod.known_state() {
+        Some(Broken | OldUnready) => 'b',
+        _ if pod.leaked => 'l',
+        Some(Updated) => 'n',
+        Some(Old) => 'o',
+        Some(Evicting | Terminating | Recreating | Missing | Starting) | None => 'm',
+    }
+}
+
+fn slack_url(rollout: &Value) -> Option<Box<str>> {
+    let message = &rollout["status"]["slackMessage"];
+    let (channel, ts) = (message["channel"].as_str()?, message["ts"].as_str()?.replace('.', ""));
+    let is_id = |id: &str| !id.is_empty() && id.chars().all(|c| c.is_ascii_alphanumeric());
+    (is_id(channel) && is_id(&ts))
+        .then(|| format!("https://slack.com/archives/{channel}/p{ts}").into())
+}

@@ -1,0 +1,119 @@
+//! The requests for a target's objects. Each write first checks the lease.
+
+use bedrock::{ServiceKind, VERSION_ANNOTATIONS};
+use release::live::ObjectKind;
+use release::record::{ReleaseRecord, TargetRecord};
+use serde_json::{Value, json};
+use verbs::change::RolloutVerb;
+use verbs::find::{FoundRollout, find};
+use verbs::name::{NamedKind, RolloutName};
+use verbs::patch::PatchRequest;
+use verbs::{Session, VerbError};
+
+use super::WriteFailure;
+use crate::Releases;
+use crate::fleet::collection;
+
+pub(super) struct TargetCluster<'a> {
+    service: &'a Releases,
+    session: Session,
+    /// The name of all the target's objects.
+    name: String,
+    /// The target has ended, and is only written to in order to stop it.
+    is_stopping: bool,
+}
+
+impl<'a> TargetCluster<'a> {
+    pub(super) fn new(
+        service: &'a Releases,
+        release: &ReleaseRecord,
+        target: &TargetRecord,
+    ) -> Result<Self, WriteFailure> {
+        // A cluster that has left the settings shows as silent.
+        let session = service.fleet().session(&target.cluster, &target.setup.namespace);
+        let session = session.ok_or(WriteFailure::NotYet)?;
+        Ok(Self {
+            service,
+            session,
+            name: release.workload(),
+            is_stopping: target.outcome.is_some(),
+        })
+    }
+
+    pub(super) async fn get(&self, kind: ObjectKind) -> Result<Option<Value>, WriteFailure> {
+        match self.session.find(&self.path(kind), &self.title(kind)).await {
+            // There is nothing to stop where Sluice is not installed.
+            Err(VerbError::NotServed(_)) if self.is_stopping => Ok(None),
+            found => Ok(found?),
+        }
+    }
+
+    /// Creates an object, or replaces its spec and adds to its labels and annotations. Server-side
+    /// apply would keep what an earlier owner set, such as the other limit of a budget.
+    pub(super) async fn put(
+        &self,
+        kind: ObjectKind,
+        live: Option<&Value>,
+        desired: &Value,
+    ) -> Result<Value, WriteFailure> {
+        self.check_lease()?;
+        let Some(live) = live else {
+            let path = collection(kind, &self.session.namespace);
+            return Ok(self.session.create(&path, desired, &self.title(kind)).await?);
+        };
+        let merged = |field: &str| {
+            let [mut all, ours] = [live, desired]
+                .map(|it| it["metadata"][field].as_object().cloned().unwrap_or_default());
+            all.retain(|key, _| !VERSION_ANNOTATIONS.contains(&key.as_str()));
+            all.extend(ours);
+            all
+        };
+        let operations = json!([
+            {"op": "replace", "path": "/metadata/resourceVersion", "value": live["metadata"]["resourceVersion"]},
+            {"op": "add", "path": "/metadata/labels", "value": merged("labels")},
+            {"op": "add", "path": "/metadata/annotations", "value": merged("annotations")},
+            {"op": "add", "path": "/spec", "value": desired["spec"]},
+        ]);
+        Ok(self.session.patch(&self.path(kind), &operations, &self.title(kind)).await?)
+    }
+
+    pub(super) async fn pause(&self, service: ServiceKind) -> Result<(), WriteFailure> {
+        self.check_lease()?;
+        verbs::change::apply(&self.session, &self.rollout_name(service), RolloutVerb::Pause)
+            .await?;
+        Ok(())
+    }
+
+    pub(super) async fn find_rollout(
+        &self,
+        service: ServiceKind,
+    ) -> Result<FoundRollout, WriteFailure> {
+        Ok(find(&self.session, &self.rollout_name(service)).await?)
+    }
+
+    pub(super) async fn send(&self, request: &PatchRequest) -> Result<(), WriteFailure> {
+        self.check_lease()?;
+        request.send(&self.session).await?;
+        Ok(())
+    }
+
+    fn rollout_name(&self, service: ServiceKind) -> RolloutName {
+        let kind = match service {
+            ServiceKind::StatefulSet => NamedKind::StatefulsetRollout,
+            ServiceKind::Deployment => NamedKind::Rollout,
+        };
+        RolloutName { kind: Some(kind), name: self.name.clone() }
+    }
+
+    fn check_lease(&self) -> Result<(), WriteFailure> {
+        if self.service.is_leader() { Ok(()) } else { Err(WriteFailure::NotYet) }
+    }
+
+    fn path(&self, kind: ObjectKind) -> String {
+        format!("{}/{}", collection(kind, &self.session.namespace), self.name)
+    }
+
+    fn title(&self, kind: ObjectKind) -> String {
+        format!("{kind} {}/{}", self.session.namespace, self.name)
+    }
+}

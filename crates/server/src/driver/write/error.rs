@@ -1,0 +1,74 @@
+//! Why a write did not complete, and how a release shows that.
+
+use cluster::chain;
+use release::decide::observe::WriteError;
+use release::live::LiveCondition;
+use release::model::ReasonCode;
+use tokio::task::JoinError;
+use verbs::VerbError;
+
+use crate::store::StoreError;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum WriteFailure {
+    /// The next try should get further, or the next leader's.
+    #[error("not yet")]
+    NotYet,
+    #[error("Somebody changed {workload} after the plan was made")]
+    ChangedSincePlan { workload: String },
+    /// The operator won't manage the Rollout.
+    #[error("{}", .0.message)]
+    Unmanaged(LiveCondition),
+    #[error(transparent)]
+    Cluster(#[from] VerbError),
+    #[error("The release server can't load the objects to write")]
+    Store(#[from] StoreError),
+    #[error("The stored objects lack the Deployment")]
+    NoDeployment,
+    #[error("The API server returned the rollout without a generation")]
+    NoGeneration,
+    #[error("The release server failed while writing")]
+    Panicked(#[source] JoinError),
+}
+
+impl WriteFailure {
+    /// Whether the fault is the server's own, and so belongs in its log.
+    pub(crate) fn is_internal(&self) -> bool {
+        match self {
+            Self::Store(_) | Self::NoDeployment | Self::NoGeneration | Self::Panicked(_) => true,
+            Self::NotYet
+            | Self::ChangedSincePlan { .. }
+            | Self::Unmanaged(_)
+            | Self::Cluster(_) => false,
+        }
+    }
+
+    /// What the release records. `cluster_answers` says whether the cluster's watches work.
+    pub(crate) fn for_release(&self, cluster_answers: bool) -> WriteError {
+        let code = match self {
+            Self::NotYet | Self::Store(StoreError::Request(_)) => return WriteError::NotYet,
+            Self::Cluster(error) => return cluster_error(error, cluster_answers),
+            Self::ChangedSincePlan { .. } => ReasonCode::ChangedSincePlan,
+            Self::Unmanaged(condition) => condition.code,
+            Self::Store(_) | Self::NoDeployment | Self::NoGeneration | Self::Panicked(_) => {
+                ReasonCode::Other
+            }
+        };
+        WriteError::Refused(code, chain(self))
+    }
+}
+
+fn cluster_error(error: &VerbError, cluster_answers: bool) -> WriteError {
+    let code = match error {
+        VerbError::Conflict(_) => return WriteError::NotYet,
+        // A cluster that doesn't answer at all is reported as silent, not as blocked.
+        VerbError::Unreachable(_) if !cluster_answers => return WriteError::NotYet,
+        VerbError::Unreachable(_) => ReasonCode::ApiServerBusy,
+        VerbError::NotServed(_) | VerbError::WebhookDown { .. } => ReasonCode::NoOperator,
+        VerbError::Failed(_) | VerbError::BadName(_) => ReasonCode::InvalidManifest,
+        VerbError::Refused { .. } | VerbError::NotFound(_) | VerbError::Forbidden(_) => {
+            ReasonCode::WriteRefused
+        }
+    };
+    WriteError::Refused(code, error.to_string())
+}

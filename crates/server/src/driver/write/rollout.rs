@@ -1,0 +1,121 @@
+//! Writes a Deployment's release: the Rollout's steps, then the template, then the attempt.
+
+use api::batches::names::WORKLOAD_TYPE;
+use bedrock::{IDENTITY_ANNOTATION, Objects, ServiceKind};
+use release::decide::steps::{self, NextStep};
+use release::live::{LiveMetadata, LiveObject, LiveRollout, LiveWorkload, ObjectKind, PodSet};
+use release::record::{Attempt, WriteReceipt};
+use serde_json::{Value, json};
+use verbs::patch;
+
+use super::{Found, Job, WriteFailure, Writer, receipt};
+
+pub(super) struct RolloutWriter;
+
+impl Writer for RolloutWriter {
+    const SERVICE: ServiceKind = ServiceKind::Deployment;
+
+    fn is_paused(rollout: &Value) -> bool {
+        LiveRollout::read(rollout).common.paused
+    }
+
+    fn source(found: &Found) -> Option<(LiveMetadata, PodSet)> {
+        found.workload.as_ref().map(LiveWorkload::read).map(|it| (it.metadata, it.set))
+    }
+
+    fn template_holder(found: Found) -> (ObjectKind, Option<Value>) {
+        (ObjectKind::Deployment, found.workload)
+    }
+
+    async fn write(
+        job: &Job<'_>,
+        found: Found,
+        desired: Objects,
+        attempt: &Attempt,
+        has_spec: bool,
+    ) -> Result<WriteReceipt, WriteFailure> {
+        let Some(deployment) = found.workload.as_ref().filter(|_| has_spec).map(LiveWorkload::read)
+        else {
+            write_deployment(job, &found, desired).await?;
+            // The next try finds the spec, and writes the attempt.
+            return Err(WriteFailure::NotYet);
+        };
+        let written =
+            write_rollout(job, found.rollout.as_ref(), &deployment, desired.rollout).await?;
+        if deployment.is_held && !job.target.paused {
+            go_to_step(job, attempt.percent).await?;
+        }
+        receipt(&written.common.metadata, deployment.set, attempt)
+    }
+}
+
+/// Changes the template, but only once a Rollout is ready to hold the change.
+async fn write_deployment(
+    job: &Job<'_>,
+    found: &Found,
+    desired: Objects,
+) -> Result<(), WriteFailure> {
+    let Objects { rollout: mut plan, deployment, .. } = desired;
+    let mut desired = deployment.ok_or(WriteFailure::NoDeployment)?;
+    if let Some(live) = &found.workload {
+        if !job.target.rolling_back {
+            // New steps must not move the version that is being replaced.
+            plan["spec"]["strategy"]["paused"] =
+                json!(job.target.paused || LiveWorkload::read(live).is_held);
+            plan["metadata"]["annotations"][IDENTITY_ANNOTATION] = json!("");
+            let written =
+                job.cluster.put(ObjectKind::Rollout, found.rollout.as_ref(), &plan).await?;
+            let rollout = LiveRollout::read(&written);
+            check_managed(&rollout)?;
+            if !steps::holds_changes(&rollout)
+                || live["metadata"]["labels"][WORKLOAD_TYPE].is_null()
+            {
+                return Err(WriteFailure::NotYet);
+            }
+        }
+        keep(&mut desired["spec"], &live["spec"], &["replicas", "paused", "strategy"]);
+    }
+    job.cluster.put(ObjectKind::Deployment, found.workload.as_ref(), &desired).await.map(drop)
+}
+
+/// Gives the Rollout the attempt.
+async fn write_rollout(
+    job: &Job<'_>,
+    live: Option<&Value>,
+    deployment: &LiveWorkload,
+    mut desired: Value,
+) -> Result<LiveRollout, WriteFailure> {
+    if let Some(live) = live {
+        let rollout = LiveRollout::read(live);
+        if steps::lags_behind(&rollout, deployment) {
+            check_managed(&rollout)?;
+            return Err(WriteFailure::NotYet);
+        }
+        desired["spec"] = live["spec"].clone();
+        desired["spec"]["strategy"]["paused"] = json!(job.target.paused);
+    }
+    Ok(LiveRollout::read(&job.cluster.put(ObjectKind::Rollout, live, &desired).await?))
+}
+
+async fn go_to_step(job: &Job<'_>, percent: u8) -> Result<(), WriteFailure> {
+    let found = job.cluster.find_rollout(RolloutWriter::SERVICE).await?;
+    match steps::next(&LiveRollout::read(&found.raw), percent) {
+        NextStep::OnItsWay => Ok(()),
+        NextStep::NotYet => Err(WriteFailure::NotYet),
+        NextStep::Approve => job.cluster.send(&patch::approve(&found)).await,
+        NextStep::JumpTo(step) => job.cluster.send(&patch::jump(&found, step)).await,
+    }
+}
+
+fn check_managed(rollout: &LiveRollout) -> Result<(), WriteFailure> {
+    steps::rejection(rollout).map_or(Ok(()), |it| Err(WriteFailure::Unmanaged(it.clone())))
+}
+
+/// Copies the fields that `desired` leaves open.
+fn keep(desired: &mut Value, live: &Value, fields: &[&str]) {
+    for field in fields {
+        if let (None, Some(value)) = (desired.get(field), live.get(field)) {
+            desired[field] = value.clone();
+        }
+    }
+}
