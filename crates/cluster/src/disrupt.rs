@@ -15,6 +15,7 @@ use http::Method;
 use kube::Client;
 use serde_json::json;
 
+use crate::error::Error;
 use crate::wire::{self, ApiRequest, ApiResponse, Content};
 
 /// The API server retries a conflicting eviction for a little over 10 s before it answers.
@@ -41,17 +42,18 @@ pub enum Disruption {
         /// The server's `Retry-After`, in seconds.
         retry_after: Option<u32>,
     },
-    /// The result is unknown until the next reconcile. Holds the error message.
-    Unknown(String),
 }
 
 /// Evicts or deletes `victim`, without retrying.
+///
+/// # Errors
+/// The result is unknown until the next reconcile.
 pub async fn disrupt(
     client: &Client,
     namespace: &str,
     victim: &Victim,
     way: Removal,
-) -> Disruption {
+) -> Result<Disruption, Error> {
     let Victim { name, uid, resource_version } = victim;
     let pod = format!("/api/v1/namespaces/{namespace}/pods/{name}");
     let (verb, method, path, body) = match way {
@@ -80,17 +82,17 @@ pub async fn disrupt(
     let object = format!("Pod {namespace}/{name}");
     let (content, body) = (Content::Json, Some(&body));
     let request = ApiRequest { verb, object: &object, method, path, content, body };
-    match wire::send_within(client, &request, TIME_OUT).await {
-        Ok(answer) => read(&answer),
-        Err(error) => Disruption::Unknown(error.to_string()),
-    }
+    let answer = wire::send_within(client, &request, TIME_OUT).await?;
+    let (disruption, retry_after) = (read(&answer), answer.retry_after);
+    disruption.ok_or(Error::Unknown { verb, object, message: answer.message, retry_after })
 }
 
-/// Classifies a response of Kubernetes 1.36. Only evictions can fail because of a budget.
-fn read(answer: &ApiResponse) -> Disruption {
+/// Classifies a response of Kubernetes 1.36. Only evictions can fail because of a budget. `None` if the
+/// server itself failed.
+fn read(answer: &ApiResponse) -> Option<Disruption> {
     let message = answer.message.clone();
     let refusal = match answer.effective_code() {
-        200..300 => return Disruption::Accepted,
+        200..300 => return Some(Disruption::Accepted),
         // An exhausted budget sets a cause; API priority and fairness does not.
         429 if answer.has_cause("DisruptionBudget") => Refusal::Budget(budget_words(answer)),
         429 => Refusal::Overloaded,
@@ -100,10 +102,10 @@ fn read(answer: &ApiResponse) -> Disruption {
         500 if message.contains("more than one PodDisruptionBudget") => {
             Refusal::AmbiguousBudget(message)
         }
-        500.. => return Disruption::Unknown(message),
+        500.. => return None,
         _ => Refusal::Policy(message),
     };
-    Disruption::Refused { refusal, retry_after: answer.retry_after }
+    Some(Disruption::Refused { refusal, retry_after: answer.retry_after })
 }
 
 /// The causes name the budget and its numbers; the message itself never does.

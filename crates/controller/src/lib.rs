@@ -1,14 +1,15 @@
 //! The control loop and the admission webhook.
 //!
 //! Start at [`Controller`]. It takes subjects from the [`queue`] and reconciles each one: observe, decide,
-//! write the status, act. [`state`] holds the state between two reconciles, which a crash may lose. Events go
+//! write the status, act. `state` holds the state between two reconciles, which a crash may lose. Events go
 //! out through `notices` and `outbox`; the tasks of [`Integrations`] follow the loop through an [`Inbox`].
 //! [`admission`] answers the API server from the same caches and engine.
 //!
 //! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
 
 pub mod queue;
-pub mod state;
+mod state;
+mod backoff;
 pub mod metrics;
 mod gates;
 mod context;

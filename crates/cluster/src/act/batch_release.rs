@@ -176,9 +176,9 @@ impl Writer<'_> {
             Ok(None) => {}
             Ok(Some(name)) => {
                 let message = format!("ReplicaSet {name} already exists");
-                return self.failed(&Error::Conflict { object: name, message });
+                return self.failed(Error::Conflict { object: name, message });
             }
-            Err(error) => return self.failed(&error),
+            Err(error) => return self.failed(error),
         }
         for nth in 0..NAMES {
             if !self.work.may() {
@@ -232,7 +232,8 @@ impl Writer<'_> {
                     written => self.note(CachedPod::SOURCE.title, written),
                 }
             }
-            if self.work.report.stopped.is_some() || self.work.report.error.is_some() {
+            let ActReport { stopped, failed, apply_refused, .. } = &self.work.report;
+            if stopped.is_some() || failed.is_some() || apply_refused.is_some() {
                 return;
             }
         }
@@ -240,7 +241,7 @@ impl Writer<'_> {
 
     async fn patch(&mut self, object: &Object<'_>, body: Value) {
         if let Err(error) = self.work.patch(object, body).await {
-            self.failed(&error);
+            self.failed(error);
         }
     }
 
@@ -248,20 +249,19 @@ impl Writer<'_> {
     fn note(&mut self, title: &'static str, written: Result<Value, Error>) {
         match written {
             Ok(object) => self.work.note(title, &object),
-            Err(error) => self.failed(&error),
+            Err(error) => self.failed(error),
         }
     }
 
-    fn failed(&mut self, error: &Error) {
-        self.work.report.error = Some(error.name());
+    fn failed(&mut self, error: Error) {
         let words = |message: &str, invalid| ApplyRefused {
             hash: self.observed.world.release.plan_hash.clone(),
             invalid,
             message: message.to_owned(),
         };
-        match error {
+        match &error {
             Error::Refused { message, code, .. } => {
-                warn!(release = %self.observed.key, message, "the API server rejected a write");
+                warn!(error = message, "the API server rejected a write");
                 self.work.report.apply_refused = Some(words(message, matches!(code, 400 | 422)));
             }
             Error::Unknown { message, retry_after, .. } => {
@@ -269,10 +269,10 @@ impl Writer<'_> {
                 if retry_after.is_some() {
                     self.work.hold(*retry_after);
                 }
-                self.work.fail(error.to_string());
+                self.work.report.failed = Some(error);
             }
             Error::Conflict { .. } | Error::Gone { .. } | Error::Unreadable { .. } => {
-                self.work.fail(error.to_string());
+                self.work.report.failed = Some(error);
             }
         }
     }

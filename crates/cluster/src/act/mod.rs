@@ -7,6 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 
 use crate::clock::Clock;
+use crate::error::Error;
 use crate::pending::PendingWrites;
 
 pub mod batch_release;
@@ -42,7 +43,7 @@ pub enum Proceed {
 }
 
 /// How far an action got.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Debug, Default)]
 pub struct ActReport {
     /// When the last request was made; `None` if none was.
     pub acted_at: Option<Timestamp>,
@@ -60,10 +61,10 @@ pub struct ActReport {
     pub hold_until: Option<Timestamp>,
     /// The result of `proceed` that stopped the action.
     pub stopped: Option<Proceed>,
-    /// The message of a request that timed out, conflicted or hit a server error.
-    pub failed: Option<String>,
-    /// The metric label for that failure; `None` for a failed eviction or deletion.
-    pub error: Option<&'static str>,
+    /// The error that ended the action, unless it is in `apply_refused`.
+    pub failed: Option<Error>,
+    /// Why the action cannot be taken yet.
+    pub postponed: Option<String>,
     /// Writes that the caches do not show yet.
     pub unseen: PendingWrites,
     /// How many requests were made.

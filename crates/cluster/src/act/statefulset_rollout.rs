@@ -119,7 +119,7 @@ impl Writer<'_> {
                 self.work.report.applied = hash.map(|hash| Applied { uid, hash, generation });
             }
             ApplyResult::Refused(refused) => {
-                warn!(rollout = %self.observed.key, message = refused.message, "cannot write the StatefulSet");
+                warn!(error = refused.message, "cannot write the StatefulSet");
                 self.work.report.apply_refused = Some(refused);
             }
             ApplyResult::Failed(error) => {
@@ -133,7 +133,7 @@ impl Writer<'_> {
                         message: message.clone(),
                     });
                 }
-                self.work.fail(error.to_string());
+                self.work.report.failed = Some(error);
             }
         }
     }

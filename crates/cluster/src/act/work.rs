@@ -7,7 +7,7 @@ use http::Method;
 use jiff::SignedDuration;
 use kube::Client;
 use serde_json::{Value, json};
-use tracing::{debug, info, warn};
+use tracing::{debug, info};
 
 use super::{ActReport, ApiClient, BUSY, Proceed};
 use crate::cached::CachedReplicaSet;
@@ -112,7 +112,7 @@ impl<'a> ActionRun<'a> {
                 true
             }
             stop => {
-                info!(subject = %self.subject, ?stop, "action interrupted");
+                info!(?stop, "action interrupted");
                 self.report.stopped = Some(stop);
                 false
             }
@@ -161,7 +161,7 @@ impl<'a> ActionRun<'a> {
         match ownership::give_back(client, name, &object.path, &live, written).await {
             Ok(returned) => self.note(object.title, &returned),
             Err(error) => {
-                debug!(subject = %self.subject, %error, "the next reconcile gives the fields back");
+                debug!(%error, "the next reconcile gives the fields back");
             }
         }
         Ok(())
@@ -171,7 +171,7 @@ impl<'a> ActionRun<'a> {
     /// reconcile on a stale cache repeats it and gets a harmless 404.
     pub(super) fn note(&mut self, title: &'static str, written: &Value) {
         let version = written["metadata"]["resourceVersion"].as_str().unwrap_or_default();
-        debug!(subject = %self.subject, title, version, "written");
+        debug!(title, version, "written");
         if !version.is_empty() {
             self.report.unseen.note(title, version);
         }
@@ -186,15 +186,15 @@ impl<'a> ActionRun<'a> {
             }
             let (client, namespace) = (&self.api_client.client, &self.subject.key.namespace);
             let disruption = disrupt(client, namespace, pod, way).await;
-            debug!(subject = %self.subject, pod = pod.name, ?disruption, "requested a Pod's removal");
+            debug!(pod = pod.name, ?disruption, "requested a Pod's removal");
             match disruption {
-                Disruption::Accepted => {
+                Ok(Disruption::Accepted) => {
                     self.report.accepted.insert(pod.uid.clone());
                 }
-                Disruption::Refused { refusal: Refusal::Gone, .. } => {
+                Ok(Disruption::Refused { refusal: Refusal::Gone, .. }) => {
                     self.report.refused.insert(pod.uid.clone(), Refusal::Gone);
                 }
-                Disruption::Refused { refusal, retry_after } => {
+                Ok(Disruption::Refused { refusal, retry_after }) => {
                     if refusal == Refusal::Overloaded {
                         self.hold(retry_after);
                     }
@@ -202,8 +202,8 @@ impl<'a> ActionRun<'a> {
                     self.leave(&pods[done + 1..]);
                     return;
                 }
-                Disruption::Unknown(message) => {
-                    self.fail(message);
+                Err(error) => {
+                    self.report.failed = Some(error);
                     self.leave(&pods[done + 1..]);
                     return;
                 }
@@ -220,10 +220,5 @@ impl<'a> ActionRun<'a> {
     pub(super) fn hold(&mut self, seconds: Option<u32>) {
         let pause = seconds.map_or(BUSY, |seconds| SignedDuration::from_secs(seconds.into()));
         self.report.hold_until = self.api_client.clock.now().checked_add(pause).ok();
-    }
-
-    pub(super) fn fail(&mut self, message: String) {
-        warn!(subject = %self.subject, message, "the result of the last request is unknown");
-        self.report.failed = Some(message);
     }
 }

@@ -76,7 +76,8 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
         let read = T::deserialize(&object).or_else(|error| {
             // A status from another operator version must not block the rollout; the engine
             // rebuilds it.
-            warn!(%subject, %error, "cannot read the whole object; leaving out its status");
+            let (kind, Key { namespace, name }) = (subject.front.kind(), &subject.key);
+warn!(kind, namespace, name, %error, "cannot read the whole object; leaving out its status");
             if let Some(object) = object.as_object_mut() {
                 object.remove("status");
             }

@@ -256,7 +256,8 @@ fn asked(
             Some((asked, Err(error.to_string())))
         }
         Err(_) => {
-            warn!(rollout = %key, %error, "cannot build the StatefulSet");
+            // Admission also comes here, outside a reconcile's span.
+            warn!(namespace = key.namespace, name = key.name, %error, "cannot build the StatefulSet");
             None
         }
     }

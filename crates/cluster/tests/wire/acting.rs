@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::far::{Asked, Reply, failure};
 use super::played::{Played, usual};
+use crate::failure_of;
 
 fn victims(ordinals: &[u32]) -> Vec<Victim> {
     let victim = |ordinal: &u32| Victim {
@@ -73,7 +74,7 @@ async fn evictions_go_one_after_another_and_stop_at_the_first_want_of_budget() {
     assert_eq!(report.accepted, [uid(3)].into());
     let refused = [(uid(2), Refusal::Budget("no room".into())), (uid(1), Refusal::NotTried)];
     assert_eq!(report.refused, refused.into());
-    assert_eq!((report.requests, report.failed), (2, None));
+    assert_eq!((report.requests, failure_of(&report)), (2, None));
 }
 
 #[tokio::test(start_paused = true)]

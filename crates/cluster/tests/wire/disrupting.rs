@@ -1,5 +1,6 @@
 //! Evictions and deletions: what is sent, and each answer that a server gives.
 
+use cluster::Error;
 use cluster::disrupt::{Disruption, Removal, disrupt};
 use engine::action::Victim;
 use engine::world::{Refusal, Uid};
@@ -19,12 +20,16 @@ fn recorded(title: &str) -> Reply {
     Reply::Json(answer["code"].as_u64().unwrap().try_into().unwrap(), answer["body"].clone())
 }
 
-async fn evicted(reply: Reply) -> Disruption {
+async fn evict(reply: Reply) -> Result<Disruption, Error> {
     disrupt(&script([reply]).0, "exch", &victim(), Removal::Evict).await
 }
 
+async fn evicted(reply: Reply) -> Disruption {
+    evict(reply).await.unwrap()
+}
+
 async fn deleted(reply: Reply) -> Disruption {
-    disrupt(&script([reply]).0, "exch", &victim(), Removal::Delete).await
+    disrupt(&script([reply]).0, "exch", &victim(), Removal::Delete).await.unwrap()
 }
 
 fn refused(refusal: Refusal) -> Disruption {
@@ -34,7 +39,7 @@ fn refused(refusal: Refusal) -> Disruption {
 #[tokio::test(start_paused = true)]
 async fn an_eviction_carries_the_uid_where_the_server_reads_it() {
     let (client, far) = script([recorded("accepted")]);
-    disrupt(&client, "exch", &victim(), Removal::Evict).await;
+    disrupt(&client, "exch", &victim(), Removal::Evict).await.unwrap();
     let asked = far.take();
     assert_eq!(asked.len(), 1);
     assert_eq!(asked[0].line, "POST /api/v1/namespaces/exch/pods/web-3/eviction");
@@ -111,8 +116,8 @@ async fn a_failure_inside_a_success_is_a_failure() {
     let inside = failure(429, "Cannot evict pod");
     assert_eq!(evicted(Reply::Json(201, inside)).await, refused(Refusal::Overloaded));
     let without_code = json!({"kind": "Status", "status": "Failure", "message": "no"});
-    let expect = Disruption::Unknown("no".into());
-    assert_eq!(evicted(Reply::Json(201, without_code)).await, expect);
+    let error = evict(Reply::Json(201, without_code)).await.unwrap_err();
+    assert!(matches!(error, Error::Unknown { message, .. } if message == "no"));
 }
 
 #[tokio::test(start_paused = true)]
@@ -126,16 +131,16 @@ async fn a_webhook_or_a_missing_permission_is_told_in_the_servers_words() {
 #[tokio::test(start_paused = true)]
 async fn nobody_knows_what_came_of_a_request_without_a_clear_answer() {
     for reply in [Reply::failure(500, "etcd"), Reply::failure(504, "Timeout"), Reply::Silence] {
-        assert!(matches!(evicted(reply).await, Disruption::Unknown(_)));
+        assert!(matches!(evict(reply).await, Err(Error::Unknown { .. })));
     }
-    let Disruption::Unknown(words) = evicted(Reply::Silence).await else { panic!("no answer") };
+    let words = evict(Reply::Silence).await.unwrap_err().to_string();
     assert_eq!(words, "cannot evict Pod exch/web-3 now: no answer within 15 s");
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_deletion_is_guarded_by_uid_and_resource_version() {
     let (client, far) = script([Reply::ok(json!({"kind": "Pod"}))]);
-    let disruption = disrupt(&client, "exch", &victim(), Removal::Delete).await;
+    let disruption = disrupt(&client, "exch", &victim(), Removal::Delete).await.unwrap();
     assert_eq!(disruption, Disruption::Accepted);
     let asked = far.take();
     assert_eq!(asked[0].line, "DELETE /api/v1/namespaces/exch/pods/web-3");

@@ -68,7 +68,7 @@ impl Embedded {
 
     async fn act(&self, action: &Action) -> cluster::ActReport {
         let report = act(&self.api_client, &self.look(), action, &|| Proceed::Yes).await;
-        assert_eq!((&report.failed, &report.apply_refused), (&None, &None));
+        assert!(report.failed.is_none() && report.apply_refused.is_none(), "{report:?}");
         report
     }
 
@@ -164,7 +164,7 @@ async fn one_pod_goes_and_the_next_is_refused_by_the_budget() {
     assert_eq!((now[0].name.as_str(), now.len()), ("web-0", 4));
     assert_ne!(now[0].uid, pods[0].uid);
     // The successor bears the name, but it is not meant.
-    let again = disrupt(&embedded.client, "default", &pods[0], Removal::Evict).await;
+    let again = disrupt(&embedded.client, "default", &pods[0], Removal::Evict).await.unwrap();
     assert!(matches!(again, Disruption::Refused { refusal: Refusal::Gone, .. }), "{again:?}");
 }
 

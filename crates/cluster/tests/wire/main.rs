@@ -16,3 +16,8 @@ mod stepping;
 mod telling;
 mod watching;
 mod writing;
+
+/// The kind of error that ended an action.
+fn failure_of(report: &cluster::ActReport) -> Option<&'static str> {
+    report.failed.as_ref().map(cluster::Error::name)
+}

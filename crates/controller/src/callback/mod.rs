@@ -86,12 +86,18 @@ impl CallbackSender {
         let result = self.callbacks.send(key, &callback, clock.now()).await;
         let (state, error) = match &result {
             Ok(()) => {
-                info!(rollout = %key, stage = callback.stage_id, "callback delivered");
+                info!(
+                    kind = Front::StatefulsetRollout.kind(),
+                    namespace = key.namespace,
+                    name = key.name,
+                    stage = callback.stage_id,
+                    "callback delivered"
+                );
                 (CallbackState::Delivered, String::new())
             }
             Err(error) => {
                 metrics.error("callback");
-                warn!(rollout = %key, stage = callback.stage_id, %error, "callback failed");
+                warn!(kind = Front::StatefulsetRollout.kind(), namespace = key.namespace, name = key.name, stage = callback.stage_id, %error, "callback failed");
                 (error.state(), error.to_string())
             }
         };

@@ -1,45 +1,43 @@
 //! Gives back the fields that Sluice still owns. See [`cluster::ownership`].
 
 use cluster::ownership::Borrowed;
-use tracing::{debug, warn};
+use jiff::Timestamp;
+use tracing::debug;
 
-use super::failing::later;
-use super::{Reconciled, earlier};
-use crate::context::Reconciler;
+use super::Scope;
+use crate::backoff::Attempt;
+use crate::state::ReconcileState;
 
-/// Runs after the front's reconcile, so that it never delays a hold.
+/// Returns when to try again, if fields are left.
 pub(super) async fn give_back(
-    reconciler: &Reconciler,
+    scope: &Scope<'_>,
     borrowed: Vec<Borrowed>,
-    done: &mut Reconciled,
-) {
-    let (context, subject) = (&reconciler.context, &done.subject);
-    let Some(state) = &mut done.state else { return };
+    state: &mut ReconcileState,
+) -> Option<Timestamp> {
     let repair = &mut state.repair;
     // The caches lag behind the last repair.
-    if borrowed.is_empty() || borrowed == repair.done || !context.is_leader() {
-        return;
+    if borrowed.is_empty() || borrowed == repair.done || !scope.context().is_leader() {
+        return None;
     }
-    if let Some(at) = repair.retry_at.filter(|at| *at > context.clock.now()) {
-        done.wake = earlier(done.wake, Some(at));
-        return;
+    let attempt = Attempt { key: "give-back".to_owned(), urgent: false, revertible: false };
+    if let Some(until) = repair.backoff.until(&attempt, scope.now()) {
+        return Some(until);
     }
     for object in &borrowed {
-        match object.give_back(&reconciler.api_client.client).await {
+        match object.give_back(&scope.api_client().client).await {
             Ok(version) => {
-                debug!(%subject, title = object.title, version, "gave fields back");
+                debug!(title = object.title, version, "gave fields back");
                 state.unseen.note(object.title, &version);
             }
             Err(error) if error.is_gone() => {}
             Err(error) => {
-                context.metrics.error(error.name());
-                warn!(%subject, %error, "cannot give fields back yet; a server-side apply may conflict");
-                repair.retry_at = later(context.clock.now(), repair.backoff.pause());
-                done.wake = earlier(done.wake, repair.retry_at);
-                return;
+                let what = "cannot give fields back yet; a server-side apply may conflict";
+                scope.log_failure(&error, what);
+                return Some(repair.backoff.action_failed(&attempt, &error, scope.now()));
             }
         }
     }
-    repair.backoff.reset();
+    repair.backoff.action_succeeded(&attempt, scope.now());
     repair.done = borrowed;
+    None
 }

@@ -2,62 +2,51 @@
 
 use cluster::act::history;
 use cluster::observe::rollout::Observed;
+use cluster::{ApiClient, Error};
 use engine::front::rollout::{ConditionKind, Finalising, Phase, Reason, Status};
-use tracing::{debug, warn};
+use tracing::warn;
 
-use crate::context::Reconciler;
-use crate::state::{History, ReconcileState};
+use crate::state::History;
 
-/// Creates or completes the RolloutHistory. Returns `false` if a retry is needed.
+/// Creates or completes the RolloutHistory.
+///
+/// # Errors
+/// A write failed, and a retry may succeed.
 pub(super) async fn sync(
-    reconciler: &Reconciler,
+    api_client: &ApiClient,
     observed: &Observed,
     status: &Status,
-    state: &mut ReconcileState,
-) -> bool {
-    let Some(canary) = &status.canary else { return true };
+    written: &mut History,
+) -> Result<(), Error> {
+    let Some(canary) = &status.canary else { return Ok(()) };
     let reason = status.condition(ConditionKind::Progressing).map(|it| it.reason);
     let id = canary.observed_rollout_id.as_str();
     let rolls = matches!(reason, Some(Reason::InRolling | Reason::Paused | Reason::Finalising));
     let over = canary.finalising == Some(Finalising::End);
     match status.phase {
-        Some(Phase::Progressing) if rolls && state.history.begun.as_deref() != Some(id) => {
+        Some(Phase::Progressing) if rolls && written.begun.as_deref() != Some(id) => {
             // The previous release was superseded, so close its record first.
-            if let Some(before) = state.history.begun.take()
-                && !done(&history::complete(&reconciler.api_client, observed, &before).await)
-            {
-                state.history.begun = Some(before);
-                return false;
+            if let Some(before) = &written.begun {
+                history::complete(api_client, observed, before).await.or_else(skip_if_permanent)?;
+                written.begun = None;
             }
-            if !done(&history::begin(&reconciler.api_client, observed, id).await) {
-                return false;
-            }
-            state.history = History { begun: Some(id.to_owned()), settled: false };
-            true
+            history::begin(api_client, observed, id).await.or_else(skip_if_permanent)?;
+            *written = History { begun: Some(id.to_owned()), settled: false };
         }
-        Some(Phase::Healthy | Phase::Disabled) if over && !state.history.settled => {
-            let id = state.history.begun.as_deref().unwrap_or(id);
-            if !done(&history::complete(&reconciler.api_client, observed, id).await) {
-                return false;
-            }
-            state.history = History { begun: None, settled: true };
-            true
+        Some(Phase::Healthy | Phase::Disabled) if over && !written.settled => {
+            let id = written.begun.as_deref().unwrap_or(id);
+            history::complete(api_client, observed, id).await.or_else(skip_if_permanent)?;
+            *written = History { begun: None, settled: true };
         }
-        _ => true,
+        _ => {}
     }
+    Ok(())
 }
 
-/// Returns `false` if the write should be retried.
-fn done(written: &Result<(), cluster::Error>) -> bool {
-    match written {
-        Ok(()) => true,
-        Err(error) if error.is_transient() => {
-            debug!(%error, "cannot write the RolloutHistory; will retry");
-            false
-        }
-        Err(error) => {
-            warn!(%error, "cannot write the RolloutHistory; skipping this release");
-            true
-        }
+fn skip_if_permanent(error: Error) -> Result<(), Error> {
+    if error.is_transient() {
+        return Err(error);
     }
+    warn!(%error, "cannot write the RolloutHistory; skipping this release");
+    Ok(())
 }

@@ -1,22 +1,25 @@
-//! One reconcile: observe, decide, write the status, act. Each front has a file of the same shape.
+//! One reconcile. [`sequence`] has its order, and each resource's file what differs, as a
+//! [`Resource`](resource::Resource).
 
-use api::StoredNotice;
-use cluster::{Event, Front, Subject};
-use engine::front::Notice;
-use engine::front::batch_release::Change;
-use jiff::{SignedDuration, Timestamp};
+use cluster::kruise_manager::Running;
+use cluster::{ApiClient, Caches, Error, Front, Proceed, Subject, observe};
+use jiff::Timestamp;
+use tracing::{Instrument, debug, error_span, warn};
 
-use crate::context::Reconciler;
+use crate::context::{Context, Reconciler};
 use crate::metrics::Gauges;
+use crate::outbox::Outbox;
 use crate::state::ReconcileState;
 
 mod batch_release;
 mod borrowed;
-mod checkpoint;
-mod failing;
-pub(crate) mod history;
+mod history;
+mod resource;
 mod rollout;
+mod sequence;
 mod statefulset_rollout;
+#[cfg(test)]
+mod tests;
 
 /// The result of a reconcile.
 pub(crate) struct Reconciled {
@@ -29,98 +32,116 @@ pub(crate) struct Reconciled {
     pub(crate) gauges: Option<Gauges>,
 }
 
-impl Reconciled {
-    /// The result for a subject that was deleted or cannot be parsed.
-    fn gone(subject: Subject) -> Self {
-        Self { subject, state: None, wake: None, gauges: None }
-    }
+/// The part of [`Reconciled`] that a subject's own reconcile gives.
+struct Next {
+    wake: Option<Timestamp>,
+    gauges: Option<Gauges>,
 }
 
-/// Reconciles `subject` once.
+/// Reconciles `subject` once, in a span that names it.
 pub(crate) async fn reconcile(
     reconciler: &Reconciler,
     subject: Subject,
-    state: ReconcileState,
+    mut state: ReconcileState,
 ) -> Reconciled {
-    reconciler.context.metrics.reconcile();
-    let now = reconciler.context.clock.now();
-    let kruise_manager = reconciler.kruise_manager.running(now);
-    reconciler.context.metrics.kruise_manager_runs(kruise_manager.is_some());
-    // While OpenKruise Rollouts runs, its resources and their workloads are left alone.
-    let borrowed = match kruise_manager.is_some() && subject.front != Front::StatefulsetRollout {
-        true => Vec::new(),
-        false => cluster::ownership::borrowed(&reconciler.context.triggers.caches, &subject),
-    };
-    let mut done = match subject.front {
-        Front::StatefulsetRollout => {
-            statefulset_rollout::reconcile(reconciler, subject, state).await
-        }
-        Front::Rollout => {
-            rollout::reconcile(reconciler, subject, state, kruise_manager.as_ref()).await
-        }
-        // Leave BatchReleases to OpenKruise Rollouts. The Rollouts report the conflict in their
-        // status.
-        Front::BatchRelease if kruise_manager.is_some() => {
-            let wake = kruise_manager.map(|running| running.until);
-            Reconciled { subject, state: Some(state), wake, gauges: None }
-        }
-        Front::BatchRelease => batch_release::reconcile(reconciler, subject, state).await,
-    };
-    borrowed::give_back(reconciler, borrowed, &mut done).await;
-    done
-}
-
-/// When the status of a release is written.
-enum StatusWrite {
-    No,
-    Now,
-    At(Timestamp),
-}
-
-/// A state change is written at once, before the action. A change of counts alone waits until
-/// `numbers` after the last write.
-fn due(
-    change: Change,
-    state: &ReconcileState,
-    numbers: SignedDuration,
-    now: Timestamp,
-) -> StatusWrite {
-    match change {
-        Change::None => StatusWrite::No,
-        Change::State => StatusWrite::Now,
-        Change::Numbers => {
-            let next = state.wrote_at.and_then(|at| at.checked_add(numbers).ok());
-            match next.filter(|next| *next > now) {
-                Some(next) => StatusWrite::At(next),
-                None => StatusWrite::Now,
-            }
-        }
+    // At a lower level, `--log-level warn` would drop the span, and warnings would not name their object.
+    let span = error_span!(
+        "reconcile",
+        kind = subject.front.kind(),
+        namespace = subject.key.namespace,
+        name = subject.key.name,
+    );
+    let scope = Scope::new(reconciler, &subject);
+    match dispatch(&scope, &mut state).instrument(span).await {
+        Some(Next { wake, gauges }) => Reconciled { subject, state: Some(state), wake, gauges },
+        None => Reconciled { subject, state: None, wake: None, gauges: None },
     }
 }
 
-/// Whether `events` need a status write of their own. An action that is retried reports the same thing each
-/// time, and storing that again would trigger the next reconcile, in a loop.
-fn any_new(events: &[Event], stored: &[StoredNotice], now: Timestamp) -> bool {
-    events.iter().any(|event| !stored.iter().any(|notice| event.repeats(notice, now)))
+async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next> {
+    let (metrics, front) = (&scope.context().metrics, scope.subject.front);
+    metrics.reconcile();
+    metrics.kruise_manager_runs(scope.kruise_manager.is_some());
+    // While OpenKruise Rollouts runs, its resources and their workloads are left alone.
+    let other_manager =
+        scope.kruise_manager.as_ref().filter(|_| front != Front::StatefulsetRollout);
+    let borrowed = match other_manager {
+        Some(_) => Vec::new(),
+        None => cluster::ownership::borrowed(scope.caches(), scope.subject),
+    };
+    let mut next = match (front, other_manager) {
+        (Front::StatefulsetRollout, _) => {
+            sequence::run::<observe::statefulset_rollout::Observed>(scope, state).await?
+        }
+        // A Rollout reports the other manager in its status.
+        (Front::Rollout, _) => sequence::run::<observe::rollout::Observed>(scope, state).await?,
+        (Front::BatchRelease, Some(manager)) => Next { wake: Some(manager.until), gauges: None },
+        (Front::BatchRelease, None) => {
+            sequence::run::<observe::batch_release::Observed>(scope, state).await?
+        }
+    };
+    // This comes last, so that it never delays a hold.
+    next.wake = earlier(next.wake, borrowed::give_back(scope, borrowed, state).await);
+    Some(next)
 }
 
-/// Records a successful status write.
-fn wrote(reconciler: &Reconciler, state: &mut ReconcileState, now: Timestamp) {
-    reconciler.context.metrics.status_write();
-    state.wrote_at = Some(now);
-    state.succeeded();
+/// What one reconcile works with.
+struct Scope<'a> {
+    reconciler: &'a Reconciler,
+    subject: &'a Subject,
+    /// The manager of OpenKruise Rollouts, if it ran when the reconcile began.
+    kruise_manager: Option<Running>,
+}
+
+impl<'a> Scope<'a> {
+    fn new(reconciler: &'a Reconciler, subject: &'a Subject) -> Self {
+        let kruise_manager = reconciler.kruise_manager.running(reconciler.context.clock.now());
+        Self { reconciler, subject, kruise_manager }
+    }
+
+    fn context(&self) -> &Context {
+        &self.reconciler.context
+    }
+
+    fn caches(&self) -> &Caches {
+        &self.context().triggers.caches
+    }
+
+    fn api_client(&self) -> &ApiClient {
+        &self.reconciler.api_client
+    }
+
+    fn outbox(&self) -> &Outbox {
+        &self.reconciler.outbox
+    }
+
+    fn now(&self) -> Timestamp {
+        self.context().clock.now()
+    }
+
+    /// Whether the next request may be made.
+    fn proceed(&self, is_current: impl FnOnce() -> bool) -> Proceed {
+        if !self.context().is_leader() {
+            Proceed::NotLeading
+        } else if is_current() {
+            Proceed::Yes
+        } else {
+            Proceed::Changed
+        }
+    }
+
+    /// Counts and logs a failed request. Conflicts and deletions are routine.
+    fn log_failure(&self, error: &Error, what: &str) {
+        self.context().metrics.error(error.name());
+        if error.is_conflict() || error.is_gone() {
+            debug!(error = error as &dyn std::error::Error, "{what}");
+        } else {
+            warn!(error = error as &dyn std::error::Error, "{what}");
+        }
+    }
 }
 
 /// The earlier of two optional times.
 fn earlier(one: Option<Timestamp>, other: Option<Timestamp>) -> Option<Timestamp> {
     one.into_iter().chain(other).min()
 }
-
-/// Converts a release's notice to an Event.
-fn to_event(Notice { reason, warning, text }: Notice) -> Event {
-    Event { warning, reason, action: "Release".to_owned(), note: text }
-}
-
-/// Why Deployments are left alone.
-const NO_DEPLOYMENTS: &str =
-    "Deployments are not released in batches without the feature gate AdvancedDeployment";

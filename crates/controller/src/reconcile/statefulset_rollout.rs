@@ -1,103 +1,160 @@
-//! Reconciles a `StatefulsetRollout`.
+//! What the reconcile of a `StatefulsetRollout` does differently.
 
+use api::StoredNotice;
+use cluster::act::checkpoint;
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{ActReport, Event, Front, Key, Proceed, Subject, status};
-use engine::action::Action;
-use engine::front::statefulset_rollout::notice::{self, Topic, TopicNotice};
-use engine::front::statefulset_rollout::{Decision, Phase, Status, manual_edit};
-use jiff::Timestamp;
-use tracing::{debug, info};
+use cluster::{ActReport, Error, Event, PendingWrites, status};
+use engine::action::Action as PodAction;
+use engine::front::batch_release::Change;
+use engine::front::statefulset_rollout::notice::{Topic, TopicNotice, notices_between};
+use engine::front::statefulset_rollout::{Decision, Phase, Status, decide, manual_edit};
+use engine::world::Uid;
+use jiff::{SignedDuration, Timestamp};
 
-use super::failing::{action_failed, disrupted, later, status_failed};
-use super::{Reconciled, any_new, checkpoint, earlier, wrote};
-use crate::context::Reconciler;
+use super::Scope;
+use super::resource::{
+    ActionInfo, MayProceed, Observation, Plan, Position, Resource, Role, to_event,
+};
+use crate::backoff::{Attempt, after};
 use crate::metrics::Gauges;
 use crate::state::ReconcileState;
 
-/// Reconciles `subject` once.
-pub(super) async fn reconcile(
-    reconciler: &Reconciler,
-    subject: Subject,
-    mut state: ReconcileState,
-) -> Reconciled {
-    let key = subject.key.clone();
-    let context = &reconciler.context;
-    let caches = &*context.triggers.caches;
-    let settings = &context.settings.engine;
-    caches.prune_pending(&mut state.unseen);
-    let Some(mut observed) = observe(caches, &key, settings, state.outcome.clone()) else {
-        debug!(rollout = %key, "deleted or unreadable");
-        return Reconciled::gone(subject);
-    };
-    let now = context.clock.now();
-    if !state.unseen.is_empty() {
-        // Until the cache shows the checkpoint, a status write would conflict with it.
-        let wake = now.checked_add(settings.interval).ok();
-        let gauges = Some(Gauges::of(&observed.world.status));
-        return Reconciled { subject, state: Some(state), wake, gauges };
+/// The write that a decision asks for.
+#[derive(Debug)]
+pub(super) enum Action {
+    /// A write to the StatefulSet or its Pods.
+    Move(PodAction),
+    /// Put the stable template back into the rollout's spec.
+    RollBack,
+}
+
+impl Resource for Observed {
+    type Decision = Decision;
+    type Action = Action;
+
+    /// Its reconciles are an interval apart already.
+    const COUNTS_INTERVAL: SignedDuration = SignedDuration::ZERO;
+    const ANNOUNCES_ACTIONS: bool = true;
+
+    fn observe(scope: &Scope<'_>, state: &mut ReconcileState) -> Observation<Self> {
+        let (key, settings) = (&scope.subject.key, &scope.context().settings.engine);
+        let Some(observed) = observe(scope.caches(), key, settings, state.outcome.clone()) else {
+            return Observation::Gone;
+        };
+        if !state.unseen.is_empty() {
+            // Until the cache shows the checkpoint, a status write would conflict with it.
+            let gauges = Gauges::of(&observed.world.status);
+            return Observation::Stale { retry_in: settings.interval, gauges };
+        }
+        state.outcome = observed.world.outcome.clone();
+        Observation::Found(observed)
     }
-    let decision = engine::front::statefulset_rollout::decide(&observed.world, now);
-    state.outcome = observed.world.outcome.clone();
-    let gauges = Some(Gauges::of(&decision.status));
-    let stored = observed.rollout.status.as_ref().map_or(&[][..], |status| &status.notices);
-    state.notices.send(&reconciler.outbox, &subject, &observed.uid, stored);
-    let mut events = Vec::from_iter(reverted(&observed, &decision, &mut state));
-    events.extend(
-        notice::notices_between(&observed.world.status, &decision.status).into_iter().map(to_event),
-    );
-    let changed = decision.status.says_more_than(&observed.world.status);
-    let receipts = observed.new_receipts || observed.slack.as_ref().is_some_and(|it| !it.stored);
-    let paced_from = state.wrote_at;
-    if (changed || receipts || any_new(&events, stored, now))
-        && let Err(error) =
-            write(reconciler, &mut observed, &decision, events, &mut state, now).await
-    {
-        let wake = status_failed(reconciler, &subject, &error, &mut state);
-        return Reconciled { subject, state: Some(state), wake, gauges };
+
+    fn uid(&self) -> &Uid {
+        &self.uid
     }
-    if receipts && !changed {
-        // Recording a receipt must not delay the reaction to the next event.
-        state.wrote_at = paced_from;
+
+    fn stored_notices(&self) -> &[StoredNotice] {
+        self.rollout.status.as_ref().map_or(&[], |status| &status.notices)
     }
-    let mut wake = decision.wake;
-    if decision.roll_back {
-        wake = now.checked_add(settings.interval).ok();
-        context.metrics.action("roll-back");
-        info!(rollout = %key, action = "roll-back", "acting");
-        let proceed = || may_proceed(reconciler, &subject, &observed);
-        if let Err(error) = roll_back(&reconciler.api_client, &observed, &proceed).await {
-            wake = action_failed(reconciler, &subject, &error, &mut state);
+
+    fn decide(&self, _: &Scope<'_>, state: &mut ReconcileState, now: Timestamp) -> Plan<Self> {
+        let decision = decide(&self.world, now);
+        let (old, new) = (&self.world.status, &decision.status);
+        let reverted = reverted(self, &decision, state);
+        let events =
+            reverted.into_iter().chain(notices_between(old, new).into_iter().map(topic_event));
+        let (action, wake) = match decision.roll_back {
+            // The decision's timer is that of a failed rollout, which this one is about to stop being.
+            true => (Some(Action::RollBack), None),
+            false => (decision.action.clone().map(Action::Move), decision.wake),
+        };
+        Plan {
+            change: if new.says_more_than(old) { Change::State } else { Change::None },
+            new_receipts: self.new_receipts || self.slack.as_ref().is_some_and(|it| !it.stored),
+            events: events.collect(),
+            action,
+            wake,
+            gauges: Gauges::of(new),
+            from: position(old),
+            to: position(new),
+            message: new.reason.clone(),
+            decision,
         }
     }
-    if let Some(action) = &decision.action {
-        let report = carry_out(reconciler, &subject, &observed, action).await;
-        let failed = report.failed.is_some();
-        state.record(report);
-        let now = context.clock.now();
-        if failed {
-            wake = wake.max(later(now, state.failed()));
+
+    fn describe(&self, action: &Action) -> ActionInfo {
+        let (name, pods) = match action {
+            Action::Move(action) => (action.name(), action.victims().len()),
+            Action::RollBack => ("roll-back", 0),
+        };
+        let attempt = Attempt {
+            // A corrected spec does not inherit a backoff.
+            key: format!("{action:?} {}", self.world.rollout.desired_hash),
+            urgent: matches!(
+                action,
+                Action::RollBack
+                    | Action::Move(PodAction::Apply { .. } | PodAction::SetStrategy { .. })
+            ),
+            // The engine already limits writes to one per interval.
+            revertible: false,
+        };
+        ActionInfo { name, pods, role: Role::Ordinary, attempt }
+    }
+
+    async fn write_status(
+        &mut self,
+        scope: &Scope<'_>,
+        decision: &Decision,
+        notices: &[StoredNotice],
+    ) -> Result<(), Error> {
+        let (client, caches) = (scope.api_client(), scope.caches());
+        self.resource_version =
+            status::statefulset_rollout(client, caches, self, &decision.status, notices).await?;
+        Ok(())
+    }
+
+    fn is_current(&self, scope: &Scope<'_>) -> bool {
+        scope.caches().is_unchanged(scope.subject, &self.uid, self.world.rollout.generation)
+    }
+
+    async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {
+        match action {
+            Action::Move(action) => act(scope.api_client(), self, action, proceed).await,
+            // It moves no Pod, so it does not count as a request in the engine's pacing.
+            Action::RollBack => ActReport {
+                failed: roll_back(scope.api_client(), self, proceed).await.err(),
+                ..ActReport::default()
+            },
+        }
+    }
+
+    /// The interval starts at the end of the action, which may have been slow.
+    fn wake_after_action(
+        scope: &Scope<'_>,
+        wake: Option<Timestamp>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        wake.max(Some(after(now, scope.context().settings.engine.interval)))
+    }
+
+    async fn annotate(
+        &self,
+        scope: &Scope<'_>,
+        decision: &Decision,
+    ) -> Result<PendingWrites, Error> {
+        let client = scope.api_client();
+        if let Some(checkpoint) = &decision.checkpoint {
+            let (version, proceed) =
+                ((&self.uid, &*self.resource_version), || scope.proceed(|| true));
+            checkpoint::store(client, scope.subject, version, checkpoint, &proceed).await
+        } else if decision.clear_rollback {
+            clear_rollback(client, self, &|| scope.proceed(|| self.is_current(scope))).await
         } else {
-            state.succeeded();
-            // The interval starts at the end of the action, which may have been slow.
-            wake = wake.max(now.checked_add(settings.interval).ok());
+            Ok(PendingWrites::default())
         }
     }
-    if let Some(checkpoint) = &decision.checkpoint {
-        let version = (&observed.uid, observed.resource_version.as_str());
-        let retry = checkpoint::store(reconciler, &subject, version, checkpoint, &mut state).await;
-        wake = earlier(wake, retry);
-    }
-    if decision.clear_rollback {
-        let proceed = || may_proceed(reconciler, &subject, &observed);
-        match clear_rollback(&reconciler.api_client, &observed, &proceed).await {
-            Ok(written) => state.unseen.add(&written),
-            Err(error) => {
-                wake = earlier(wake, action_failed(reconciler, &subject, &error, &mut state));
-            }
-        }
-    }
-    Reconciled { subject, state: Some(state), wake, gauges }
 }
 
 /// The Event for a direct edit of the StatefulSet that this decision reverts.
@@ -108,68 +165,10 @@ fn reverted(observed: &Observed, decision: &Decision, state: &mut ReconcileState
     }
     let edited = observed.drift.iter().filter(|field| !state.accepted_drift.contains(field));
     let notice = manual_edit::reverted(&observed.world, decision, edited.cloned().collect())?;
-    Some(Event { action: "Apply".to_owned(), ..super::to_event(notice) })
+    Some(to_event(notice, "Apply"))
 }
 
-async fn write(
-    reconciler: &Reconciler,
-    observed: &mut Observed,
-    decision: &Decision,
-    events: Vec<Event>,
-    state: &mut ReconcileState,
-    now: Timestamp,
-) -> Result<(), cluster::Error> {
-    let Reconciler { context, api_client, outbox, .. } = reconciler;
-    let caches = &context.triggers.caches;
-    let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
-    let notices = state.notices.with(outbox, &subject, &observed.uid, events);
-    observed.resource_version =
-        status::statefulset_rollout(api_client, caches, observed, &decision.status, &notices)
-            .await?;
-    wrote(reconciler, state, now);
-    log(&observed.key, &observed.world.status, &decision.status);
-    state.notices.send(outbox, &subject, &observed.uid, &notices);
-    Ok(())
-}
-
-async fn carry_out(
-    reconciler: &Reconciler,
-    subject: &Subject,
-    observed: &Observed,
-    action: &Action,
-) -> ActReport {
-    let key = &subject.key;
-    let context = &reconciler.context;
-    let proceed = || may_proceed(reconciler, subject, observed);
-    context.metrics.action(action.name());
-    info!(rollout = %key, action = action.name(), pods = action.victims().len(), "acting");
-    let report = act(&reconciler.api_client, observed, action, &proceed).await;
-    disrupted(reconciler, subject, &report);
-    report
-}
-
-fn may_proceed(reconciler: &Reconciler, subject: &Subject, observed: &Observed) -> Proceed {
-    let (context, rollout) = (&reconciler.context, &observed.world.rollout);
-    if !context.is_leader() {
-        Proceed::NotLeading
-    } else if !context.triggers.caches.is_unchanged(subject, &rollout.uid, rollout.generation) {
-        Proceed::Changed
-    } else {
-        Proceed::Yes
-    }
-}
-
-fn log(key: &Key, before: &Status, after: &Status) {
-    let reason = after.reason.as_str();
-    if before.phase == after.phase {
-        debug!(rollout = %key, reason, "status written");
-        return;
-    }
-    let name = |phase: Option<Phase>| phase.map_or("none", Phase::name);
-    info!(rollout = %key, from = name(before.phase), to = name(after.phase), reason, "phase changed");
-}
-
-fn to_event(notice: TopicNotice) -> Event {
+fn topic_event(notice: TopicNotice) -> Event {
     let action = match notice.topic {
         Topic::Phase => "Rollout",
         Topic::Group => "MovePods",
@@ -184,4 +183,8 @@ fn to_event(notice: TopicNotice) -> Event {
         action: action.to_owned(),
         note: notice.text,
     }
+}
+
+fn position(status: &Status) -> Position {
+    Position { phase: status.phase.map(Phase::name), ..Position::default() }
 }

@@ -15,24 +15,10 @@ use super::work::{ActionRun, Object, managed};
 use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
 use crate::observe::rollout::{LiveWorkload, Observed, marks};
-use crate::pending::PendingWrites;
 use crate::rollback;
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::{HoldRequest, hand_back, held, lowered_min_ready, marked};
-
-/// How far an action got.
-#[derive(Debug, Default)]
-pub struct RolloutActReport {
-    /// Writes that the watches have not shown yet.
-    pub unseen: PendingWrites,
-    /// The result of `proceed` that stopped the action.
-    pub stopped: Option<Proceed>,
-    /// The error, if a request failed.
-    pub failed: Option<Error>,
-    /// Why the action was postponed.
-    pub waits: Option<String>,
-}
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
@@ -41,20 +27,16 @@ pub async fn act(
     observed: &Observed,
     action: &Action,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
-) -> RolloutActReport {
+) -> ActReport {
     let subject = Subject::new(Front::Rollout, observed.key.clone());
-    let mut writer =
-        Writer { work: ActionRun::new(api_client, subject, proceed), observed, waits: None };
+    let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
     let failed = writer.carry_out(action).await.err();
-    let ActReport { unseen, stopped, .. } = writer.work.report;
-    RolloutActReport { unseen, stopped, failed, waits: writer.waits }
+    ActReport { failed, ..writer.work.report }
 }
 
 struct Writer<'a> {
     work: ActionRun<'a>,
     observed: &'a Observed,
-    /// Why the action was postponed.
-    waits: Option<String>,
 }
 
 impl Writer<'_> {
@@ -110,7 +92,8 @@ impl Writer<'_> {
                         let lowered = lowered_min_ready(&live.object);
                         return self.work.patch(&Object::replica_set(set), lowered).await;
                     }
-                    self.waits = Some(format!("ReplicaSet {} is not observed yet", set.meta.key()));
+                    self.work.report.postponed =
+                        Some(format!("ReplicaSet {} is not observed yet", set.meta.key()));
                     return Ok(());
                 }
                 let patch =
@@ -197,7 +180,7 @@ impl Writer<'_> {
     /// caches may lag, and there is no later reconcile to catch a mistake.
     async fn remove_finalizer(&mut self) -> Result<(), Error> {
         if let Some(why) = self.left_over().await? {
-            self.waits = Some(why);
+            self.work.report.postponed = Some(why);
             return Ok(());
         }
         if self.work.report.stopped.is_some() {

@@ -1,6 +1,7 @@
 //! What is the same on workloads of all kinds.
 
 use super::*;
+use crate::failure_of;
 
 #[tokio::test(start_paused = true)]
 async fn pods_are_labelled_one_patch_each_in_order_and_one_that_is_gone_stops_nobody() {
@@ -14,7 +15,7 @@ async fn pods_are_labelled_one_patch_each_in_order_and_one_that_is_gone_stops_no
     replies.insert(3, Reply::failure(409, "another uid"));
     let (asked, report) =
         acted(of_deployment(deployment()), &Action::Label { pods }, replies).await;
-    assert_eq!((asked.len(), report.requests, report.failed), (10, 10, None));
+    assert_eq!((asked.len(), report.requests, failure_of(&report)), (10, 10, None));
     for (number, asked) in asked.iter().enumerate() {
         let path = format!("/api/v1/namespaces/exch/pods/web-{number}");
         assert_eq!(asked.line, format!("PATCH {path}?fieldManager=sluice"));
@@ -38,7 +39,7 @@ async fn a_failure_ends_the_labelling() {
     let replies = (0..8).map(|_| Reply::failure(503, "down")).collect();
     let (asked, report) =
         acted(of_deployment(deployment()), &Action::Label { pods }, replies).await;
-    assert_eq!((asked.len(), report.error), (8, Some("unknown")));
+    assert_eq!((asked.len(), failure_of(&report)), (8, Some("unknown")));
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,6 +1,7 @@
 //! Deployments.
 
 use super::*;
+use crate::failure_of;
 
 #[tokio::test(start_paused = true)]
 async fn a_deployment_is_seen_with_its_replica_sets_and_their_pods() {
@@ -143,7 +144,7 @@ async fn the_new_replica_set_is_made_as_its_own_controller_would_and_under_anoth
     assert_eq!(second["metadata"]["annotations"]["deployment.kubernetes.io/revision"], "6");
     assert_eq!(second["metadata"]["annotations"]["team"], "a");
     assert_eq!(second["metadata"]["ownerReferences"][0]["uid"], "uid-of-web");
-    assert_eq!((report.failed, report.requests), (None, 3));
+    assert_eq!((failure_of(&report), report.requests), (None, 3));
     // Whichever name it got, it is the revision that the release began with.
     let (_, before) = seen(of_deployment(deployment())).await;
     let mut made = second.clone();
@@ -161,8 +162,8 @@ async fn a_replica_set_that_the_caches_have_not_shown_is_not_made_twice() {
     let twin = Reply::ok(json!({"items": [set("web:v2", "native", 0, 6)]}));
     let (asked, report) = acted(of_deployment(deployment()), &CREATE, vec![twin]).await;
     assert_eq!(asked.len(), 1);
-    assert_eq!(report.error, Some("conflict"));
-    assert!(report.failed.unwrap().contains("web-native"));
+    assert_eq!(failure_of(&report), Some("conflict"));
+    assert!(report.failed.unwrap().to_string().contains("web-native"));
 }
 
 #[tokio::test(start_paused = true)]
@@ -171,8 +172,8 @@ async fn somebody_who_was_faster_is_looked_at_first() {
     let action = take(None, HoldBy::Paused);
     let (_, report) = acted(of_deployment(deployment()), &action, replies).await;
     assert_eq!(
-        (report.error, report.apply_refused, report.apply_failed),
-        (Some("conflict"), None, None)
+        (failure_of(&report), &report.apply_refused, &report.apply_failed),
+        (Some("conflict"), &None, &None)
     );
     assert!(report.failed.is_some() && report.unseen.is_empty());
 }

@@ -26,6 +26,7 @@ use serde_json::{Value, json};
 
 use super::far::{Asked, Reply};
 use super::played::{Played, nothing};
+use crate::failure_of;
 
 const KEPT: &str = r#"{"partition":0,"paused":false,"rollingStyle":"Partition","rollingUpdate":{"maxSurge":2,"maxUnavailable":0}}"#;
 
@@ -166,7 +167,7 @@ async fn patched(objects: Objects, action: &Action, path: &str) -> Value {
     let asked = asked.remove(0);
     assert_eq!(asked.line, format!("PATCH {path}?fieldManager=sluice"));
     assert_eq!(asked.content, "application/merge-patch+json");
-    assert_eq!((report.failed, report.requests), (None, 1));
+    assert_eq!((failure_of(&report), report.requests), (None, 1));
     assert!(!report.unseen.is_empty(), "it waits until the caches show it");
     asked.body
 }

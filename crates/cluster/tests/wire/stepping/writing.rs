@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 
+use cluster::ActReport;
 use cluster::act::history;
-use cluster::act::rollout::{RolloutActReport, act};
+use cluster::act::rollout::act;
 use cluster::status;
 use cluster::{Error, Proceed};
 use engine::front::rollout::{Action, Phase, Policy, ReleasePlan, StepState, decide};
@@ -20,11 +21,7 @@ const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/exch/deployments/web";
 const CONTROL: &str = "batchrelease.rollouts.kruise.io/control-info";
 
 /// What is asked, and what is reported, when the far side answers with these.
-async fn acted(
-    objects: Objects,
-    action: &Action,
-    replies: Vec<Reply>,
-) -> (Vec<Asked>, RolloutActReport) {
+async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<Asked>, ActReport) {
     let mut replies: VecDeque<Reply> = replies.into();
     let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&played);
@@ -40,7 +37,7 @@ fn done() -> Reply {
 async fn written(objects: Objects, action: &Action) -> (String, Value) {
     let (mut asked, report) = acted(objects, action, vec![done()]).await;
     assert_eq!(asked.len(), 1, "{asked:?}");
-    assert!(report.failed.is_none() && report.waits.is_none());
+    assert!(report.failed.is_none() && report.postponed.is_none());
     assert!(!report.unseen.is_empty(), "it waits until the caches show it");
     let asked = asked.remove(0);
     (asked.line, asked.body)
@@ -167,7 +164,7 @@ async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
         let verbs: Vec<&str> =
             asked.iter().map(|asked| asked.line.split(' ').next().unwrap()).collect();
         assert_eq!(verbs, expect);
-        assert_eq!(report.waits.as_deref(), waits);
+        assert_eq!(report.postponed.as_deref(), waits);
         if let Some(last) = asked.last().filter(|asked| asked.line.starts_with("PATCH")) {
             assert_eq!(last.body["metadata"]["finalizers"], json!(["other/one"]));
         }

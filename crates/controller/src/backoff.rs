@@ -1,0 +1,198 @@
+//! When a write is tried again. The rule is the same for every resource:
+//!
+//! - After a failure the subject is reconciled again after a pause. It doubles until a write succeeds, and is
+//!   at least the server's `Retry-After`.
+//! - After a failed action, actions wait for that pause even if an event triggers a reconcile. An urgent action
+//!   only waits after its own failure. Nothing waits after a conflict, which the next event resolves.
+//! - An action that another client keeps reverting is repeated less and less often.
+
+use std::time::Duration;
+
+use cluster::Error;
+use jiff::{SignedDuration, Timestamp};
+
+/// An action, as far as its backoff is concerned.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Attempt {
+    /// Tells a repeated write from a new one.
+    pub(crate) key: String,
+    /// Whether Pods keep moving, or a user's change keeps waiting, until it is done.
+    pub(crate) urgent: bool,
+    /// Whether having to repeat it means that another client reverted it.
+    pub(crate) revertible: bool,
+}
+
+/// The backoff of one series of writes.
+#[derive(Debug)]
+pub(crate) struct Backoff {
+    pauses: cluster::backoff::Backoff,
+    /// The key of the action that failed last, and when its pause ends.
+    failed: Option<(String, Timestamp)>,
+    repeats: Option<Repeats>,
+}
+
+/// The last revertible write.
+#[derive(Debug)]
+struct Repeats {
+    key: String,
+    at: Timestamp,
+    /// How many times in a row it was repeated.
+    times: u32,
+}
+
+impl Backoff {
+    /// A write only counts as a repeat within this window.
+    const REPEAT_WINDOW: SignedDuration = SignedDuration::from_secs(120);
+    /// The longest pause between repeats.
+    const LONGEST_REPEAT_PAUSE: SignedDuration = SignedDuration::from_secs(30);
+
+    /// `seed` seeds the jitter.
+    pub(crate) fn new(seed: u64) -> Self {
+        Self { pauses: cluster::backoff::Backoff::new(seed), failed: None, repeats: None }
+    }
+
+    /// Until when `attempt` has to wait; `None` if it may go ahead.
+    pub(crate) fn until(&self, attempt: &Attempt, now: Timestamp) -> Option<Timestamp> {
+        let failed = self.failed.as_ref().filter(|(key, _)| !attempt.urgent || *key == attempt.key);
+        // The first repeat is not delayed.
+        let repeats = self.repeats.as_ref().filter(|it| it.key == attempt.key && it.times > 0);
+        let reverted = repeats.map(|it| {
+            let pause = SignedDuration::from_secs(2_i64.saturating_pow(it.times));
+            after(it.at, pause.min(Self::LONGEST_REPEAT_PAUSE))
+        });
+        failed.map(|(_, until)| *until).max(reverted).filter(|until| *until > now)
+    }
+
+    /// Until when the last write counts as contested: it was reverted at least twice, and recently.
+    pub(crate) fn contested_until(&self, now: Timestamp) -> Option<Timestamp> {
+        let repeats = self.repeats.as_ref().filter(|it| it.times >= 2)?;
+        Some(after(repeats.at, Self::REPEAT_WINDOW)).filter(|until| *until > now)
+    }
+
+    /// Records a write that could not be made yet, and returns when to try again.
+    pub(crate) fn postponed(&mut self, now: Timestamp) -> Timestamp {
+        after(now, self.pauses.pause())
+    }
+
+    /// Records a failed write, and returns when to try again.
+    pub(crate) fn write_failed(&mut self, error: &Error, now: Timestamp) -> Timestamp {
+        let asked = match error {
+            Error::Unknown { retry_after: Some(seconds), .. } => u64::from(*seconds),
+            _ => 0,
+        };
+        self.postponed(now).max(after(now, Duration::from_secs(asked)))
+    }
+
+    /// Records a successful write.
+    pub(crate) fn write_succeeded(&mut self) {
+        self.pauses.reset();
+    }
+
+    /// Records a failed action, and returns when to try again.
+    pub(crate) fn action_failed(
+        &mut self,
+        attempt: &Attempt,
+        error: &Error,
+        now: Timestamp,
+    ) -> Timestamp {
+        let retry = self.write_failed(error, now);
+        if !error.is_conflict() {
+            self.failed = Some((attempt.key.clone(), retry));
+        }
+        retry
+    }
+
+    /// Records a successful action.
+    pub(crate) fn action_succeeded(&mut self, attempt: &Attempt, now: Timestamp) {
+        self.write_succeeded();
+        self.failed = None;
+        if attempt.revertible {
+            let same = |it: &Repeats| {
+                it.key == attempt.key && now.duration_since(it.at) < Self::REPEAT_WINDOW
+            };
+            let times = self.repeats.take().filter(same).map_or(0, |it| it.times.saturating_add(1));
+            self.repeats = Some(Repeats { key: attempt.key.clone(), at: now, times });
+        }
+    }
+}
+
+/// The time `pause` after `at`.
+pub(crate) fn after(at: Timestamp, pause: impl Into<jiff::TimestampArithmetic>) -> Timestamp {
+    at.checked_add(pause).unwrap_or(Timestamp::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(second).expect("a time")
+    }
+
+    fn attempt(key: &str) -> Attempt {
+        Attempt { key: key.to_owned(), urgent: false, revertible: true }
+    }
+
+    fn unavailable(retry_after: Option<u32>) -> Error {
+        Error::Unknown { verb: "patch", object: String::new(), message: String::new(), retry_after }
+    }
+
+    /// The seconds at which a write is made that is needed again every second.
+    fn repeated(backoff: &mut Backoff, attempt: &Attempt, seconds: i64) -> Vec<i64> {
+        let made = |second: &i64| {
+            let allowed = backoff.until(attempt, at(*second)).is_none();
+            if allowed {
+                backoff.action_succeeded(attempt, at(*second));
+            }
+            allowed
+        };
+        (0..seconds).filter(made).collect()
+    }
+
+    #[test]
+    fn a_reverted_write_is_repeated_less_and_less_often() {
+        let (mut backoff, hold) = (Backoff::new(1), attempt("hold"));
+        assert_eq!(repeated(&mut backoff, &hold, 100), [0, 1, 3, 7, 15, 31, 61, 91]);
+        assert_eq!(backoff.until(&attempt("label"), at(100)), None, "another one need not wait");
+        assert_eq!(backoff.contested_until(at(100)), Some(at(211)));
+        backoff.action_succeeded(&hold, at(300));
+        assert_eq!(backoff.until(&hold, at(300)), None, "that was long ago");
+    }
+
+    #[test]
+    fn a_write_that_nobody_reverts_may_be_repeated_at_once() {
+        let update = Attempt { revertible: false, ..attempt("update") };
+        assert_eq!(repeated(&mut Backoff::new(1), &update, 5), [0, 1, 2, 3, 4]);
+    }
+
+    #[test]
+    fn after_a_failure_every_action_waits_except_an_urgent_one() {
+        let mut backoff = Backoff::new(1);
+        let hold = Attempt { urgent: true, ..attempt("hold") };
+        assert_eq!(backoff.action_failed(&hold, &unavailable(Some(9)), at(0)), at(9));
+        assert_eq!(backoff.until(&hold, at(8)), Some(at(9)));
+        backoff.action_failed(&attempt("label"), &unavailable(Some(9)), at(0));
+        assert_eq!(backoff.until(&hold, at(8)), None);
+        assert_eq!(backoff.until(&attempt("remove-finalizer"), at(8)), Some(at(9)));
+        assert_eq!(backoff.until(&attempt("remove-finalizer"), at(9)), None);
+    }
+
+    #[test]
+    fn a_conflict_sets_a_timer_but_delays_no_action() {
+        let (mut backoff, hold) = (Backoff::new(1), attempt("hold"));
+        let conflict = Error::Conflict { object: String::new(), message: String::new() };
+        assert!(backoff.action_failed(&hold, &conflict, at(0)) > at(0));
+        assert_eq!(backoff.until(&hold, at(0)), None);
+    }
+
+    #[test]
+    fn the_pause_doubles_until_a_write_succeeds() {
+        let mut backoff = Backoff::new(1);
+        for most in [1, 2, 4, 8] {
+            let retry = backoff.write_failed(&unavailable(None), at(0));
+            assert!(at(most / 2) < retry && retry <= at(most), "{retry} of {most} s");
+        }
+        backoff.write_succeeded();
+        assert!(backoff.write_failed(&unavailable(None), at(0)) <= at(1));
+    }
+}

@@ -1,0 +1,179 @@
+//! The order of a reconcile, for every resource: observe, decide, write the status, send notices, act, back off.
+//!
+//! The status holds the intent and the notices, and is written at the resourceVersion that was read. So a
+//! crash after that write loses nothing, and a second leader fails at it before it touches a Pod.
+
+use cluster::{ActReport, Error};
+use engine::front::batch_release::Change;
+use jiff::Timestamp;
+use tracing::{debug, info};
+
+use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role};
+use super::{Next, Scope, earlier};
+use crate::backoff::{Backoff, after};
+use crate::state::ReconcileState;
+
+/// Reconciles the subject once. `None` if it is gone.
+pub(super) async fn run<R: Resource>(
+    scope: &Scope<'_>,
+    state: &mut ReconcileState,
+) -> Option<Next> {
+    scope.caches().prune_pending(&mut state.unseen);
+    let resource = match R::observe(scope, state) {
+        Observation::Found(resource) => resource,
+        Observation::Stale { retry_in, gauges } => {
+            return Some(Next { wake: Some(after(scope.now(), retry_in)), gauges: Some(gauges) });
+        }
+        Observation::Gone => {
+            debug!("deleted or unreadable");
+            return None;
+        }
+    };
+    // These may be left over from a crash or an earlier leader.
+    state.notices.send(scope.outbox(), scope.subject, resource.uid(), resource.stored_notices());
+    let now = scope.now();
+    let plan = resource.decide(scope, state, now);
+    let wake = Sequence { scope, state, resource, now }.carry_out(&plan).await;
+    Some(Next { wake, gauges: Some(plan.gauges) })
+}
+
+/// The writes that follow a decision.
+struct Sequence<'a, R> {
+    scope: &'a Scope<'a>,
+    state: &'a mut ReconcileState,
+    resource: R,
+    /// The time of the decision.
+    now: Timestamp,
+}
+
+impl<R: Resource> Sequence<'_, R> {
+    /// Makes the plan's writes, and returns when to reconcile next.
+    async fn carry_out(mut self, plan: &Plan<R>) -> Option<Timestamp> {
+        let (scope, now) = (self.scope, self.now);
+        let action = plan.action.as_ref().map(|action| (action, self.resource.describe(action)));
+        let backoff_until =
+            action.as_ref().and_then(|(_, info)| self.backoff(info).until(&info.attempt, now));
+        if backoff_until.is_some() && R::ANNOUNCES_ACTIONS {
+            return backoff_until;
+        }
+        let action = action.filter(|_| backoff_until.is_none());
+        let mut wake = earlier(plan.wake, backoff_until);
+
+        match self.status_due(plan) {
+            None => {}
+            Some(due) if due > now => wake = earlier(wake, Some(due)),
+            Some(_) => {
+                let (outbox, uid) = (scope.outbox(), self.resource.uid().clone());
+                let events = plan.events.iter().cloned();
+                let notices = self.state.notices.with(outbox, scope.subject, &uid, events);
+                if let Err(error) =
+                    self.resource.write_status(scope, &plan.decision, &notices).await
+                {
+                    let retry = self.failed(&error, "cannot write the status");
+                    if let Some((hold, info)) = action.filter(|(_, it)| it.role == Role::LateHold) {
+                        self.state.notices.send(outbox, scope.subject, &uid, &notices);
+                        self.act(hold, &info).await;
+                    }
+                    return retry.filter(|_| !error.is_gone());
+                }
+                self.status_written(plan);
+                self.state.notices.send(outbox, scope.subject, &uid, &notices);
+            }
+        }
+
+        if let Err(error) = self.resource.write_history(scope, &plan.decision, self.state).await {
+            wake = earlier(wake, self.failed(&error, "cannot write the RolloutHistory"));
+        }
+        if let Some((action, info)) = action {
+            let retry = self.act(action, &info).await;
+            wake = R::wake_after_action(scope, wake, scope.now()).max(retry);
+        }
+        match self.resource.annotate(scope, &plan.decision).await {
+            Ok(written) => self.state.unseen.add(&written),
+            Err(error) => wake = earlier(wake, self.failed(&error, "cannot write an annotation")),
+        }
+        wake
+    }
+
+    /// When the status is to be written; `None` if it says nothing new. Only a change of counts can wait.
+    fn status_due(&self, plan: &Plan<R>) -> Option<Timestamp> {
+        if plan.new_receipts || self.has_new_events(plan) {
+            return Some(self.now);
+        }
+        match plan.change {
+            Change::None => None,
+            Change::State => Some(self.now),
+            Change::Numbers => {
+                Some(self.state.wrote_at.map_or(self.now, |at| after(at, R::COUNTS_INTERVAL)))
+            }
+        }
+    }
+
+    /// An action that is retried reports the same thing each time. Storing that again would trigger the next
+    /// reconcile, in a loop.
+    fn has_new_events(&self, plan: &Plan<R>) -> bool {
+        let stored = self.resource.stored_notices();
+        plan.events.iter().any(|event| !stored.iter().any(|it| event.repeats(it, self.now)))
+    }
+
+    fn status_written(&mut self, plan: &Plan<R>) {
+        self.scope.context().metrics.status_write();
+        self.state.backoff.write_succeeded();
+        // Recording a receipt must not delay the reaction to the next event.
+        if !(plan.new_receipts && plan.change == Change::None) {
+            self.state.wrote_at = Some(self.now);
+        }
+        let (Position { phase, step, state }, detail) = (plan.to, plan.message.as_str());
+        if plan.from == plan.to {
+            debug!(detail, "status written");
+        } else {
+            info!(from = plan.from.phase, to = phase, step, state, detail, "status written");
+        }
+    }
+
+    /// Carries out `action`. Returns when to try again, if it failed or was postponed.
+    async fn act(&mut self, action: &R::Action, info: &ActionInfo) -> Option<Timestamp> {
+        let (scope, resource) = (self.scope, &self.resource);
+        if info.role == Role::RemoveFinalizer {
+            self.state.notices.flush().await;
+        }
+        scope.context().metrics.action(info.name);
+        info!(action = info.name, pods = info.pods, "acting");
+        let report =
+            resource.act(scope, action, &|| scope.proceed(|| resource.is_current(scope))).await;
+        scope.context().metrics.disruptions("accepted", report.accepted.len());
+        scope.context().metrics.disruptions("refused", report.refused.len());
+        let retry = self.back_off(info, &report);
+        self.state.record(report);
+        retry
+    }
+
+    fn back_off(&mut self, info: &ActionInfo, report: &ActReport) -> Option<Timestamp> {
+        let (scope, backoff) = (self.scope, self.backoff(info));
+        if let Some(error) = &report.failed {
+            scope.log_failure(error, "the action did not complete");
+            return Some(backoff.action_failed(&info.attempt, error, scope.now()));
+        }
+        if let Some(why) = &report.postponed {
+            info!(why, "action postponed");
+            return Some(backoff.postponed(scope.now()));
+        }
+        if report.requests > 0 {
+            backoff.action_succeeded(&info.attempt, scope.now());
+        }
+        None
+    }
+
+    /// Handles a failed write other than the action, and returns when to try again.
+    fn failed(&mut self, error: &Error, what: &str) -> Option<Timestamp> {
+        self.scope.log_failure(error, what);
+        Some(self.state.backoff.write_failed(error, self.scope.now()))
+    }
+
+    fn backoff(&mut self, info: &ActionInfo) -> &mut Backoff {
+        match info.role {
+            Role::WebhookLabel => &mut self.state.label_backoff,
+            Role::Ordinary | Role::LateHold | Role::RemoveFinalizer => &mut self.state.backoff,
+        }
+    }
+}
