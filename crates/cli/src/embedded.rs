@@ -34,7 +34,7 @@ pub(crate) struct EmbeddedArgs {
     pub(crate) nodes: u16,
 
     /// How long a Pod takes to start, such as 500ms or 10s
-    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = operator::flags::go::duration)]
+    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = process::flags::go::duration)]
     pub(crate) start_up: Duration,
 
     /// Also run Kruise's CloneSets, Advanced StatefulSets and Advanced DaemonSets

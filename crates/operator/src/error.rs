@@ -55,6 +55,6 @@ pub enum Error {
     )]
     LeaseLost { lease: String },
     /// The shutdown exceeded its time limit.
-    #[error("not stopped within {0:?} (--shutdown-timeout); unfinished work was cancelled")]
-    StopTimedOut(Duration),
+    #[error(transparent)]
+    StopTimedOut(#[from] process::drain::StopTimedOut),
 }

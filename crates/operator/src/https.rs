@@ -1,10 +1,10 @@
 //! An HTTPS server whose certificate can change while it runs.
 
-use crate::drain::Drain;
 use axum::Router;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use hyper_util::service::TowerToHyperService;
+use process::drain::Drain;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};

@@ -1,21 +1,18 @@
-//! The operator process around the controller: flags, certificates, leader election, metrics,
-//! probes and signals.
+//! The operator process around the controller: flags, certificates, leader election, metrics
+//! and probes.
 //!
 //! Start at [`run`], which serves until its `shutdown` argument resolves. It installs no signal
-//! handlers; the binary passes it [`signals::shutdown`].
+//! handlers; the binary passes it [`process::signals::shutdown`].
 
 mod error;
 mod run;
 pub mod flags;
-pub mod logs;
-pub mod signals;
 
 mod client;
 mod identity;
-pub mod drain;
 mod election;
 mod retry;
-pub mod probes;
+mod probes;
 pub mod ready;
 
 mod admission;

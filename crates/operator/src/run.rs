@@ -3,9 +3,8 @@
 use crate::admission::WebhookMaintainer;
 use crate::certificates::CertResolver;
 use crate::client::{self, ApiConnection};
-use crate::drain::Drain;
 use crate::election::Election;
-use crate::flags::{Address, Flags};
+use crate::flags::Flags;
 use crate::ready::Readiness;
 use crate::registration::{Endpoint, at_port};
 use crate::servers::{Servers, listen};
@@ -15,6 +14,8 @@ use cluster::Clock;
 use controller::admission::Webhook;
 use controller::{Context, Controller, ControllerSettings, Integrations, Metrics, Triggers};
 use futures::FutureExt;
+use process::drain::Drain;
+use process::flags::Address;
 use prometheus_client::registry::Registry;
 use std::future::Future;
 use std::sync::Arc;
@@ -56,7 +57,7 @@ async fn process(flags: &Flags, drain: &Drain, stop: &CancellationToken) -> Resu
     let metrics = listen(METRICS, flags.metrics_bind_address).await?;
     let health = listen(HEALTH, flags.health_probe_bind_address).await?;
     let webhook = listen(WEBHOOK, flags.webhook_bind_address).await?;
-    servers.plain(METRICS, metrics, probes::metrics(parts.registry.clone()));
+    servers.plain(METRICS, metrics, process::metrics::router(parts.registry.clone()));
     servers.plain(HEALTH, health, probes::health(parts.readiness.clone()));
     // Handshakes fail until the first certificate is issued.
     let resolver = match webhook {

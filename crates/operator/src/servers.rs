@@ -1,8 +1,8 @@
 //! The process's own servers: plain HTTP for probes and metrics, HTTPS for admission.
 
 use crate::Error;
-use crate::flags::Address;
 use axum::Router;
+use process::flags::Address;
 use std::future::Future;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;

@@ -1,6 +1,7 @@
 //! Graceful shutdown with a timeout.
 
 use crate::Error;
+use process::drain::StopTimedOut;
 use std::future::Future;
 use std::pin::pin;
 use std::time::Duration;
@@ -26,7 +27,7 @@ pub(crate) async fn run_until_shutdown(
     info!("shutting down; finishing current work for at most {limit:?}");
     stop.cancel();
     let ended = tokio::time::timeout(limit, process).await;
-    let ended = ended.unwrap_or(Err(Error::StopTimedOut(limit)));
+    let ended = ended.unwrap_or(Err(StopTimedOut(limit).into()));
     if ended.is_ok() {
         info!("stopped");
     }
@@ -58,7 +59,7 @@ mod tests {
     async fn a_stop_that_takes_too_long_is_cut_off() {
         let begun = tokio::time::Instant::now();
         let error = run_until_shutdown(pending(), ready(()), CancellationToken::new(), LIMIT).await;
-        assert!(matches!(error, Err(Error::StopTimedOut(LIMIT))), "{error:?}");
+        assert!(matches!(error, Err(Error::StopTimedOut(StopTimedOut(LIMIT)))), "{error:?}");
         assert_eq!(begun.elapsed(), LIMIT);
     }
 

@@ -61,7 +61,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     Floor {
         name: "operator",
         floor: 4,
-        holds: "the process: flags, TLS, lease, metrics, health, signals",
+        holds: "the process around the loop: flags, TLS, lease, health, manifests",
         must_not_reach: &["simcluster", "aws-lc-rs", "openssl"],
         // Decisions are made below.
         must_not_name: &["engine"],
@@ -183,6 +183,14 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
         must_not_name: &[],
         must_not_say: &["std::env"],
+    },
+    Floor {
+        name: "process",
+        floor: 0,
+        holds: "what long-running commands share: logs, signals, metrics, flag values",
+        must_not_reach: &["aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &[],
     },
     Floor {
         name: "simcluster",

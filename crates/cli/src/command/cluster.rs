@@ -20,7 +20,7 @@ pub(crate) struct ClusterArgs {
 
 /// Runs the command.
 pub(crate) async fn run(flags: &ClusterArgs, out: &mut Out) -> CommandResult {
-    let shutdown = operator::signals::shutdown()?;
+    let shutdown = process::signals::shutdown()?;
     let cluster = Embedded::start(&flags.cluster).await?;
     let kubeconfig = cluster.kubeconfig().display().to_string();
     let url = cluster.url.clone();

@@ -51,7 +51,7 @@ pub(crate) struct DemoArgs {
 
 /// Runs the command.
 pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
-    let shutdown = operator::signals::shutdown()?;
+    let shutdown = process::signals::shutdown()?;
     let cluster = Embedded::start(&flags.cluster).await?;
     let kubeconfig = cluster.kubeconfig().to_owned();
     let connection = ConnectionArgs {

@@ -33,7 +33,7 @@ pub(crate) struct InstallArgs {
         num_args = 0..=1,
         require_equals = true,
         default_missing_value = "true",
-        value_parser = operator::flags::go::boolean,
+        value_parser = process::flags::go::boolean,
     )]
     crds: Option<bool>,
 

@@ -11,8 +11,8 @@ pub(crate) struct OperatorArgs {
 
 /// Runs it until SIGTERM or SIGINT.
 pub(crate) async fn run(flags: OperatorArgs) -> CommandResult {
-    operator::logs::start(flags.flags.log_format, &flags.flags.log_level);
-    let shutdown = operator::signals::shutdown()?;
+    process::logs::start(flags.flags.log_format, &flags.flags.log_level);
+    let shutdown = process::signals::shutdown()?;
     match operator::run(flags.flags, shutdown).await {
         Ok(()) => Ok(Exit::Done),
         Err(error) => Err(Failure::Failed(error.to_string())),

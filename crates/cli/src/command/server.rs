@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use cluster::{Clock, chain};
 use futures::FutureExt;
-use operator::drain::Drain;
-use operator::flags::{Address, LogFormat, go};
+use process::drain::Drain;
+use process::flags::{Address, go};
+use process::logs::LogFormat;
 use release::ReleaseSettings;
 use release::settings::{ClusterSettings, StageSettings};
 use serde::Deserialize;
@@ -102,7 +103,7 @@ pub(crate) struct ServerArgs {
 
     /// Log level: error, warn, info, debug, trace, or per module, as in info,server=debug
     #[arg(long, env = "SLUICE_LOG_LEVEL", value_name = "LEVEL", default_value = "info")]
-    #[arg(value_parser = operator::logs::level)]
+    #[arg(value_parser = process::logs::level)]
     log_level: String,
 
     /// Output format of the ready message
@@ -120,7 +121,7 @@ struct SettingsFile {
 
 /// Runs the server until SIGTERM or SIGINT.
 pub(crate) async fn run(flags: &ServerArgs, out: &mut Out) -> CommandResult {
-    operator::logs::start(flags.log_format, &flags.log_level);
+    process::logs::start(flags.log_format, &flags.log_level);
     let file = flags.settings.as_deref().map(read_settings).transpose()?.unwrap_or_default();
     flags.check_address(&file.access)?;
     let listener = listen("--bind-address", flags.bind_address).await?;
@@ -144,11 +145,11 @@ pub(crate) async fn run(flags: &ServerArgs, out: &mut Out) -> CommandResult {
     let client = outbound::Client::new().map_err(failed)?;
     let server = Server::with(releases, settings, &client).map_err(failed)?;
 
-    let shutdown = operator::signals::shutdown()?;
+    let shutdown = process::signals::shutdown()?;
     let url = &server.releases.settings().public_url;
     let mut ready = json!({"url": url});
     for (name, listener, router) in [
-        ("metrics", metrics, operator::probes::metrics(server.registry().into())),
+        ("metrics", metrics, process::metrics::router(server.registry().into())),
         ("probes", probes, server.probes()),
     ] {
         let Some(listener) = listener else { continue };
@@ -181,7 +182,7 @@ async fn serve(
     tokio::select! { biased;
         ended = work => ended,
         () = shutdown.clone().then(|()| tokio::time::sleep(limit)) => {
-            Err(failed(operator::Error::StopTimedOut(limit)))
+            Err(failed(process::drain::StopTimedOut(limit)))
         }
     }
 }

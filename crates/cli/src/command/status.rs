@@ -39,11 +39,11 @@ pub(crate) struct StatusArgs {
     goals: Vec<Goal>,
 
     /// How long to wait, such as 90s or 10m; 0 waits forever
-    #[arg(long, value_name = "DURATION", default_value = "0", value_parser = operator::flags::go::duration)]
+    #[arg(long, value_name = "DURATION", default_value = "0", value_parser = process::flags::go::duration)]
     timeout: Duration,
 
     /// How long a rollout may be blocked before the wait ends with code 3
-    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = operator::flags::go::duration)]
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = process::flags::go::duration)]
     blocked_after: Duration,
 
     /// Keep waiting while the rollout is blocked

@@ -1,7 +1,7 @@
 //! `--feature-gates`, in the syntax of Kubernetes: `Name=true,Other=false`.
 
-use super::go;
 use controller::Gates;
+use process::flags::go;
 use std::collections::BTreeMap;
 
 /// Former OpenKruise Rollouts gates that have no effect here, each with the reason.

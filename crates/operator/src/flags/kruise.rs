@@ -1,7 +1,7 @@
 //! Flags of the OpenKruise Rollouts manager, so that its manifests can run this operator unchanged.
 
-use super::go;
 use clap::Args;
+use process::flags::go;
 use std::time::Duration;
 
 /// The flags that take effect.

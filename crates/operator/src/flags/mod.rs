@@ -1,16 +1,15 @@
 //! The flags of `sluice operator`. Each can also be set by a `SLUICE_*` environment variable.
 
-mod address;
 mod callback;
 mod consul;
 pub(crate) mod gates;
-pub mod go;
 mod kruise;
 mod slack;
 
-use crate::drain::Drain;
-pub use address::Address;
-use clap::{Args, ValueEnum};
+use clap::Args;
+use process::drain::Drain;
+use process::flags::{Address, go};
+use process::logs::LogFormat;
 pub use slack::SlackFlags;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -185,7 +184,7 @@ pub struct Flags {
         env = "SLUICE_LOG_LEVEL",
         value_name = "LEVEL",
         default_value = "info",
-        value_parser = crate::logs::level,
+        value_parser = process::logs::level,
     )]
     pub log_level: String,
 }
@@ -193,15 +192,6 @@ pub struct Flags {
 /// Unlike clap's path parser, this accepts the value of an empty environment variable.
 fn path(text: &str) -> Result<PathBuf, std::convert::Infallible> {
     Ok(PathBuf::from(text))
-}
-
-/// Log format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum LogFormat {
-    /// Plain text.
-    Text,
-    /// One JSON object per line.
-    Json,
 }
 
 impl Flags {
@@ -314,7 +304,7 @@ mod tests {
 
     #[test]
     fn only_a_webhook_behind_a_service_delays_the_shutdown_by_default() {
-        let delay = |arguments: &[&str]| parsed(arguments).drain().delay.as_secs();
+        let delay = |arguments: &[&str]| parsed(arguments).drain().delay().as_secs();
         let (on, url) = ("--webhook-bind-address=:9443", "--webhook-url=https://192.0.2.7:9443");
         assert_eq!([delay(&[]), delay(&[on]), delay(&[on, url])], [0, 5, 0]);
         assert_eq!(delay(&[on, "--shutdown-delay=0"]), 0);

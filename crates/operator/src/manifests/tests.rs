@@ -1,11 +1,11 @@
 use super::*;
 use crate::Flags;
-use crate::flags::Address;
 use clap::Parser;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Namespace, Service, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
+use process::flags::Address;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
@@ -200,7 +200,7 @@ fn a_stop_has_time_to_give_the_lease_back() {
     let pod = found(&install(None), "Deployment", NAME)["spec"]["template"]["spec"].clone();
     let grace = pod["terminationGracePeriodSeconds"].as_u64().unwrap();
     let flags = flags(&install(None));
-    assert!(grace > (flags.drain().delay + flags.shutdown_timeout).as_secs());
+    assert!(grace > (flags.drain().delay() + flags.shutdown_timeout).as_secs());
 }
 
 #[test]

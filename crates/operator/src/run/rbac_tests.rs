@@ -113,7 +113,7 @@ impl Stage {
         let stopped = stop.clone();
         let ended = tokio::spawn(async move {
             let parts = Parts::new(&flags, connection, clock);
-            let off = flags.webhook_bind_address == crate::flags::Address::Off;
+            let off = flags.webhook_bind_address == process::flags::Address::Off;
             parts
                 .serve(
                     &flags,

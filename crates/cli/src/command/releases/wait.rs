@@ -20,12 +20,12 @@ pub(crate) struct WaitFlags {
 
     /// How long to wait, such as 90s or 10m; 0 waits forever
     #[arg(long, value_name = "DURATION", default_value = "0", requires = "wait")]
-    #[arg(value_parser = operator::flags::go::duration)]
+    #[arg(value_parser = process::flags::go::duration)]
     timeout: Duration,
 
     /// How long the release may be blocked before the wait ends with code 3
     #[arg(long, value_name = "DURATION", default_value = "30s", requires = "wait")]
-    #[arg(value_parser = operator::flags::go::duration)]
+    #[arg(value_parser = process::flags::go::duration)]
     blocked_after: Duration,
 }
 

@@ -15,10 +15,15 @@ use tracing::info;
 /// The default of `--shutdown-delay` for a server that a Service can lead to.
 const BEHIND_SERVICE: Duration = Duration::from_secs(5);
 
+/// The shutdown that follows the drain exceeded its time limit.
+#[derive(Debug, thiserror::Error)]
+#[error("not stopped within {0:?} (--shutdown-timeout); unfinished work was cancelled")]
+pub struct StopTimedOut(pub Duration);
+
 /// The time between a stop signal and the shutdown. Clones share it.
 #[derive(Debug, Clone)]
 pub struct Drain {
-    pub(crate) delay: Duration,
+    delay: Duration,
     begun: CancellationToken,
 }
 
@@ -57,8 +62,13 @@ impl Drain {
         }))
     }
 
+    /// How long the server keeps answering after the signal.
+    pub fn delay(&self) -> Duration {
+        self.delay
+    }
+
     /// Is cancelled at the signal.
-    pub(crate) fn begun(&self) -> CancellationToken {
+    pub fn begun(&self) -> CancellationToken {
         self.begun.clone()
     }
 }

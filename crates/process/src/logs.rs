@@ -1,8 +1,17 @@
 //! Sets up logging to standard error, as text or JSON.
 
-use crate::flags::LogFormat;
+use clap::ValueEnum;
 use std::io::IsTerminal;
 use tracing_subscriber::EnvFilter;
+
+/// Log format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum LogFormat {
+    /// Plain text.
+    Text,
+    /// One JSON object per line.
+    Json,
+}
 
 /// Validates `--log-level`: one level, or levels per module.
 pub fn level(text: &str) -> Result<String, String> {
