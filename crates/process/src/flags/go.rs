@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+/// About 584 years. A clock can still add this much.
+const LONGEST: Duration = Duration::from_nanos(u64::MAX);
+
 /// A Go duration: a sequence of numbers with units, `500ms`, `2s`, `1h30m`, `1.5s`; `0` alone.
 /// Negative durations are refused: no flag has a use for one.
 ///
@@ -9,56 +12,28 @@ use std::time::Duration;
 /// Says what a duration looks like; clap adds the flag and the value.
 pub fn duration(text: &str) -> Result<Duration, String> {
     let wrong = || "a duration looks like 500ms, 2s or 1h30m".to_owned();
-    if text == "0" {
-        return Ok(Duration::ZERO);
-    }
-    let mut rest = text.strip_prefix('+').unwrap_or(text);
-    if rest.is_empty() {
+    let unsigned = text.strip_prefix('+').unwrap_or(text);
+    // kube reads the empty text as zero, and panics on a negative part and on overflow.
+    if unsigned.is_empty() || unsigned.contains(['+', '-']) || may_overflow(unsigned) {
         return Err(wrong());
     }
-    let mut total = Duration::ZERO;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or_else(|| {
-            format!("the unit is missing, as in {text}s; units are ns, us, ms, s, m and h")
-        })?;
-        let (number, tail) = rest.split_at(digits);
-        let end = tail.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(tail.len());
-        let (unit, tail) = tail.split_at(end);
-        let part = nanoseconds(number, unit_nanoseconds(unit).ok_or_else(wrong)?);
-        total = part.and_then(|part| total.checked_add(part)).ok_or_else(wrong)?;
-        rest = tail;
+    if unsigned != "0" && unsigned.ends_with(|c: char| c.is_ascii_digit()) {
+        return Err(format!(
+            "the unit is missing, as in {text}s; units are ns, us, ms, s, m and h"
+        ));
     }
-    Ok(total)
+    let parsed = Duration::from(unsigned.parse::<kube::core::Duration>().map_err(|_| wrong())?);
+    if parsed > LONGEST { Err(wrong()) } else { Ok(parsed) }
 }
 
-fn unit_nanoseconds(unit: &str) -> Option<u64> {
-    Some(match unit {
-        "ns" => 1,
-        // U+00B5 and U+03BC: both are typed as micro.
-        "us" | "µs" | "μs" => 1_000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        "m" => 60_000_000_000,
-        "h" => 3_600_000_000_000,
-        _ => return None,
-    })
-}
-
-/// `number` is digits with at most one point and at least one digit; what lies below a nanosecond
-/// is cut off.
-fn nanoseconds(number: &str, unit: u64) -> Option<Duration> {
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') {
-        return None;
-    }
-    let whole: u64 = if whole.is_empty() { 0 } else { whole.parse().ok()? };
-    let mut total = whole.checked_mul(unit)?;
-    let mut place = unit;
-    for digit in fraction.bytes() {
-        place /= 10;
-        total = total.checked_add(u64::from(digit - b'0') * place)?;
-    }
-    Some(Duration::from_nanos(total))
+/// Whether the numbers in `text` could add up to more seconds than a `Duration` holds, whatever their units.
+fn may_overflow(text: &str) -> bool {
+    let parts = text.split_inclusive(char::is_alphabetic).filter_map(|part| {
+        let number: f64 = part.trim_end_matches(char::is_alphabetic).parse().ok()?;
+        // Only nanoseconds and microseconds need such large numbers below `LONGEST`.
+        Some(if part.ends_with(['n', 'u', 'µ', 'μ']) { number / 1e6 } else { number })
+    });
+    parts.sum::<f64>() > 1e15
 }
 
 /// A duration that can't be zero, for periods.
@@ -105,6 +80,11 @@ mod tests {
         check("0.1h", Duration::from_secs(360));
         check("7us", Duration::from_micros(7));
         check("7µs", Duration::from_micros(7));
+        check("7μs", Duration::from_micros(7));
+        check("1.1s", Duration::from_millis(1100));
+        check("4.35m", Duration::from_secs(261));
+        check("8760h", Duration::from_secs(365 * 86_400));
+        check("2000000000000000ns", Duration::from_secs(2_000_000));
         check("3ns", Duration::from_nanos(3));
         check("0", Duration::ZERO);
         check("0s", Duration::ZERO);
@@ -128,6 +108,13 @@ mod tests {
             "1s2",
             "٣s",
             "99999999999999999999h",
+            "600000000h",
+            "1s-2s",
+            "1s+2s",
+            "++2s",
+            "1s0",
+            "1e3s",
+            "infs",
         ] {
             assert!(duration(text).is_err(), "{text}");
         }
