@@ -1,23 +1,19 @@
 //! Prometheus metrics. Labels never contain object names, so the number of series is bounded.
 
 use cluster::Front;
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 
-/// The `word` label, whose values come from a fixed set.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub struct MetricLabel {
-    word: String,
-}
+/// The labels of a series.
+type Labels = [(&'static str, String); 2];
 
-impl MetricLabel {
-    fn new(word: impl Into<String>) -> Self {
-        Self { word: word.into() }
-    }
+/// `value`, which comes from a fixed set, under `name` and under `word`. Queries written for earlier versions
+/// select by `word`.
+fn labels(name: &'static str, value: &str) -> Labels {
+    [(name, value.to_owned()), ("word", value.to_owned())]
 }
 
 /// The counters and gauges of the loop; clones share them.
@@ -25,19 +21,19 @@ impl MetricLabel {
 pub struct Metrics {
     passes: Counter,
     status_writes: Counter,
-    actions: Family<MetricLabel, Counter>,
-    disruptions: Family<MetricLabel, Counter>,
-    errors: Family<MetricLabel, Counter>,
-    rollouts: Family<MetricLabel, Gauge>,
-    releases: Family<MetricLabel, Gauge>,
-    blocked: Family<MetricLabel, Gauge>,
+    actions: Family<Labels, Counter>,
+    disruptions: Family<Labels, Counter>,
+    errors: Family<Labels, Counter>,
+    rollouts: Family<Labels, Gauge>,
+    releases: Family<Labels, Gauge>,
+    blocked: Family<Labels, Gauge>,
     leaked: Gauge,
     awaiting_approval: Gauge,
     queued: Gauge,
     leading: Gauge,
     kruise_manager: Gauge,
     orphans: Gauge,
-    admissions: Family<MetricLabel, Counter>,
+    admissions: Family<Labels, Counter>,
 }
 
 impl Metrics {
@@ -87,16 +83,16 @@ impl Metrics {
     }
 
     pub(crate) fn action(&self, name: &str) {
-        self.actions.get_or_create(&MetricLabel::new(name)).inc();
+        self.actions.get_or_create(&labels("action", name)).inc();
     }
 
-    pub(crate) fn disruptions(&self, what: &str, pods: usize) {
+    pub(crate) fn disruptions(&self, result: &str, pods: usize) {
         let pods = u64::try_from(pods).unwrap_or(u64::MAX);
-        self.disruptions.get_or_create(&MetricLabel::new(what)).inc_by(pods);
+        self.disruptions.get_or_create(&labels("result", result)).inc_by(pods);
     }
 
     pub(crate) fn error(&self, name: &str) {
-        self.errors.get_or_create(&MetricLabel::new(name)).inc();
+        self.errors.get_or_create(&labels("reason", name)).inc();
     }
 
     pub(crate) fn queue_length(&self, rollouts: usize) {
@@ -116,7 +112,7 @@ impl Metrics {
     }
 
     pub(crate) fn admission(&self, verdict: &str) {
-        self.admissions.get_or_create(&MetricLabel::new(verdict)).inc();
+        self.admissions.get_or_create(&labels("result", verdict)).inc();
     }
 
     /// Replaces one rollout's contribution to the gauges.
@@ -127,9 +123,9 @@ impl Metrics {
                 Front::StatefulsetRollout | Front::Rollout => &self.rollouts,
                 Front::BatchRelease => &self.releases,
             };
-            phases.get_or_create(&MetricLabel::new(gauges.phase)).inc_by(by);
+            phases.get_or_create(&labels("phase", gauges.phase)).inc_by(by);
             if let Some(reason) = &gauges.blocked {
-                self.blocked.get_or_create(&MetricLabel::new(reason)).inc_by(by);
+                self.blocked.get_or_create(&labels("reason", reason)).inc_by(by);
             }
             self.leaked.inc_by(by * i64::from(gauges.leaked));
             self.awaiting_approval.inc_by(by * i64::from(gauges.awaits_approval));
@@ -210,11 +206,41 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
+    fn a_series_has_a_named_label_and_the_same_value_under_word() {
+        let (metrics, mut registry) = (Metrics::default(), Registry::default());
+        metrics.register(&mut registry);
+        metrics.action("evict");
+        metrics.disruptions("accepted", 1);
+        metrics.error("conflict");
+        metrics.admission("denied");
+        for front in [Front::Rollout, Front::BatchRelease] {
+            let blocked = (front == Front::Rollout).then(|| "BudgetExhausted".to_owned());
+            let gauges =
+                Gauges { front, phase: "Progressing", blocked, leaked: 0, awaits_approval: false };
+            metrics.rollouts(None, Some(&gauges));
+        }
+        let mut served = String::new();
+        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
+        for (metric, label, value) in [
+            ("actions_total", "action", "evict"),
+            ("disruptions_total", "result", "accepted"),
+            ("errors_total", "reason", "conflict"),
+            ("admissions_total", "result", "denied"),
+            ("rollouts", "phase", "Progressing"),
+            ("releases", "phase", "Progressing"),
+            ("rollouts_blocked", "reason", "BudgetExhausted"),
+        ] {
+            let line = format!("sluice_{metric}{{{label}=\"{value}\",word=\"{value}\"}} 1\n");
+            assert!(served.contains(&line), "{line} is not in {served}");
+        }
+    }
+
+    #[test]
     fn the_docs_list_exactly_the_registered_metrics() {
         let (metrics, mut registry) = (Metrics::default(), Registry::default());
         metrics.register(&mut registry);
         // A family without series is not encoded.
-        let label = MetricLabel::new("any");
+        let label = labels("any", "any");
         for family in [metrics.actions, metrics.disruptions, metrics.errors, metrics.admissions] {
             family.get_or_create(&label).inc();
         }

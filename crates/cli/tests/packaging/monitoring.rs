@@ -27,7 +27,7 @@ fn every_panel_shows_data_and_only_registered_metrics_are_used() {
         assert!(series.contains(&name), "{name} is not served");
     }
     let input =
-        |name| json!({"series": format!("{name}{{word='RolloutFailed'}}"), "values": "1+1x9"});
+        |name| json!({"series": format!("{name}{{phase='RolloutFailed'}}"), "values": "1+1x9"});
     let shows_data = |target: &Value| {
         let expr = text(&target["expr"]).replace("$__rate_interval", "5m");
         let one = json!([{"labels": "{}", "value": 1}]);

@@ -30,7 +30,7 @@ tests:
 - name: SluiceRolloutFailed
   interval: 1m
   input_series:
-  - series: sluice_rollouts{word="RolloutFailed"}
+  - series: sluice_rollouts{phase="RolloutFailed"}
     values: 0+0x19 1+0x300
   promql_expr_test:
   - expr: count by (alertname) (ALERTS{alertname="SluiceRolloutFailed",alertstate="firing"})
@@ -42,7 +42,7 @@ tests:
 - name: SluiceRolloutBlocked
   interval: 1m
   input_series:
-  - series: sluice_rollouts_blocked{word="BudgetExhausted"}
+  - series: sluice_rollouts_blocked{reason="BudgetExhausted"}
     values: 0+0x19 1+0x300
   promql_expr_test:
   - expr: count by (alertname) (ALERTS{alertname="SluiceRolloutBlocked",alertstate="firing"})
@@ -66,7 +66,7 @@ tests:
 - name: SluiceStatusRefused
   interval: 1m
   input_series:
-  - series: sluice_errors_total{word="refused"}
+  - series: sluice_errors_total{reason="refused"}
     values: 0+0x19 1+1x300
   promql_expr_test:
   - expr: count by (alertname) (ALERTS{alertname="SluiceStatusRefused",alertstate="firing"})

@@ -19,18 +19,18 @@ groups:
       summary: The API server refuses changes because it cannot reach Sluice's webhook.
       description: Check the operator's Pods and the Service sluice-webhook. `sluice abort` works without them.
   - alert: SluiceRolloutFailed
-    expr: sum(sluice_rollouts{word="RolloutFailed"}) > 0
+    expr: sum(sluice_rollouts{phase="RolloutFailed"}) > 0
     for: 1m
     labels: {severity: warning}
     annotations:
       summary: A StatefulsetRollout failed.
       description: Find it with `sluice list -A --stuck`.
   - alert: SluiceRolloutBlocked
-    expr: sum by (word) (sluice_rollouts_blocked) > 0
+    expr: sum by (reason) (sluice_rollouts_blocked) > 0
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: A rollout is blocked by {{ $labels.word }}.
+      summary: A rollout is blocked by {{ $labels.reason }}.
       description: Find it with `sluice list -A --stuck`.
   - alert: SluicePodsLeaked
     expr: sum(sluice_leaked_pods) > 0
@@ -40,7 +40,7 @@ groups:
       summary: Pods run a version that no step released.
       description: Find the rollout with `sluice list -A`, and consider its leak policy.
   - alert: SluiceStatusRefused
-    expr: sum(rate(sluice_errors_total{word="refused"}[10m])) > 0
+    expr: sum(rate(sluice_errors_total{reason="refused"}[10m])) > 0
     for: 5m
     labels: {severity: warning}
     annotations:
