@@ -1,4 +1,4 @@
-//! The same against the embedded cluster, whose answers are held against those of a real one.
+//! Requests against the embedded cluster, which is itself compared with a real one.
 
 use std::sync::Arc;
 use std::time::Duration;

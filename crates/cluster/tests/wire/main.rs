@@ -1,21 +1,20 @@
-//! What goes over the wire, and what is made of the answers: against a far side that is played, on
-//! a paused clock.
+//! The requests that `cluster` sends and how it reads the responses, against a fake server on a paused clock.
 
 #![allow(clippy::unwrap_used, reason = "a test that panics has failed")]
 
-mod acting;
-mod caching;
-mod coming;
-mod disrupting;
-mod electing;
+mod statefulset_rollout_actions;
+mod caches;
+mod optional_kinds;
+mod evictions;
+mod leader_election;
 mod embedded;
-mod far;
-mod played;
-mod releasing;
-mod stepping;
-mod telling;
-mod watching;
-mod writing;
+mod fake_server;
+mod fake_cluster;
+mod batch_release;
+mod rollout;
+mod events;
+mod watch;
+mod status;
 
 /// The kind of error that ended an action.
 fn failure_of(report: &cluster::ActReport) -> Option<&'static str> {

@@ -81,7 +81,7 @@ async fn a_statefulset_under_on_delete_is_let_alone() {
 async fn a_set_of_a_statefulset_rollout_belongs_to_that() {
     let annotations = json!({"sluice.dev/owned-by": "uid-of-web"});
     let mut objects = of_statefulset(json!({"type": "OnDelete"}), annotations);
-    objects.push(("statefulsetrollouts", crate::played::rollout("web", 41)));
+    objects.push(("statefulsetrollouts", crate::fake_cluster::rollout("web", 41)));
     let (_, body) = seen(objects).await;
     assert_eq!(body.control, Control::Other { owner: "StatefulsetRollout/web".into() });
 }

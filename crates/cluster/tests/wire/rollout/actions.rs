@@ -1,4 +1,4 @@
-//! What is written.
+//! A Rollout's actions and status writes.
 
 use std::collections::VecDeque;
 
@@ -13,20 +13,24 @@ use engine::world::Uid;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::far::{Asked, Reply};
+use crate::fake_server::{Reply, SentRequest};
 
 const ROLLOUT: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/exch/rollouts/web";
 const RELEASES: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/exch/batchreleases";
 const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/exch/deployments/web";
 const CONTROL: &str = "batchrelease.rollouts.kruise.io/control-info";
 
-/// What is asked, and what is reported, when the far side answers with these.
-async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<Asked>, ActReport) {
+/// What is asked, and what is reported, when the server answers with these.
+async fn acted(
+    objects: Objects,
+    action: &Action,
+    replies: Vec<Reply>,
+) -> (Vec<SentRequest>, ActReport) {
     let mut replies: VecDeque<Reply> = replies.into();
-    let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
-    let observed = look(&played);
-    let report = act(&played.api_client, &observed, action, &|| Proceed::Yes).await;
-    (played.far.take(), report)
+    let fake = FakeCluster::start(objects, move |_| replies.pop_front().unwrap()).await;
+    let observed = look(&fake);
+    let report = act(&fake.api_client, &observed, action, &|| Proceed::Yes).await;
+    (fake.log.take(), report)
 }
 
 fn done() -> Reply {
@@ -182,15 +186,15 @@ async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
 
 #[tokio::test(start_paused = true)]
 async fn nothing_is_written_once_the_lead_is_lost() {
-    let played = Played::start(of_deployment(deployment()), nothing).await;
-    let seen = look(&played);
+    let fake = FakeCluster::start(of_deployment(deployment()), nothing).await;
+    let seen = look(&fake);
     for action in
         [Action::Label, Action::RemoveFinalizer, Action::AddFinalizer, Action::Create(plan())]
     {
-        let report = act(&played.api_client, &seen, &action, &|| Proceed::NotLeading).await;
+        let report = act(&fake.api_client, &seen, &action, &|| Proceed::NotLeading).await;
         assert_eq!(report.stopped, Some(Proceed::NotLeading));
     }
-    assert_eq!(played.far.lines(), Vec::<String>::new());
+    assert_eq!(fake.log.lines(), Vec::<String>::new());
 }
 
 #[tokio::test(start_paused = true)]
@@ -198,44 +202,44 @@ async fn a_status_is_written_under_the_version_that_was_read_and_seen_from_then_
     let mut objects = of_deployment(deployment());
     objects[0].1["metadata"]["annotations"] = json!({"rollouts.kruise.io/hash": "other"});
     objects[0].1["status"] = json!({"later": {"kept": true}});
-    let played =
-        Played::start(objects, |_| Reply::ok(json!({"metadata": {"resourceVersion": "41"}}))).await;
-    let observed = look(&played);
-    let decision = decide(&observed.world, played.api_client.clock.now());
-    let version =
-        status::rollout(&played.api_client, &played.caches, &observed, &decision.status, &[])
-            .await
-            .unwrap();
+    let fake =
+        FakeCluster::start(objects, |_| Reply::ok(json!({"metadata": {"resourceVersion": "41"}})))
+            .await;
+    let observed = look(&fake);
+    let decision = decide(&observed.world, fake.api_client.clock.now());
+    let version = status::rollout(&fake.api_client, &fake.caches, &observed, &decision.status, &[])
+        .await
+        .unwrap();
     assert_eq!(version, "41");
-    let asked = played.far.take();
+    let asked = fake.log.take();
     assert_eq!(asked[0].line, format!("PUT {ROLLOUT}/status?fieldManager=sluice"));
     assert_eq!(asked[0].body["metadata"]["resourceVersion"], "40");
     assert_eq!(asked[0].body["status"]["phase"], "Healthy");
     assert_eq!(asked[0].body["status"]["later"], json!({"kept": true}));
-    let again = look(&played);
+    let again = look(&fake);
     assert_eq!(again.resource_version, "41");
     assert_eq!(again.world.status.phase, Some(Phase::Healthy));
     // An approval that a user wrote meanwhile is newer.
     let mut approved = rollout("Deployment");
     approved["metadata"]["resourceVersion"] = json!("42");
     approved["status"] = json!({"canaryStatus": {"currentStepState": "StepReady"}});
-    played.push("rollouts", "MODIFIED", approved).await;
-    let canary = look(&played).world.status.canary.unwrap();
+    fake.push("rollouts", "MODIFIED", approved).await;
+    let canary = look(&fake).world.status.canary.unwrap();
     assert_eq!(canary.state, StepState::StepReady);
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_approval_in_between_makes_the_write_a_conflict() {
-    let played = Played::start(of_deployment(deployment()), |_| {
+    let fake = FakeCluster::start(of_deployment(deployment()), |_| {
         Reply::failure(409, "the object has been modified")
     })
     .await;
-    let observed = look(&played);
+    let observed = look(&fake);
     let written =
-        status::rollout(&played.api_client, &played.caches, &observed, &observed.world.status, &[])
+        status::rollout(&fake.api_client, &fake.caches, &observed, &observed.world.status, &[])
             .await;
     assert!(written.is_err_and(|error| error.is_conflict()));
-    assert_eq!(look(&played).resource_version, "40");
+    assert_eq!(look(&fake).resource_version, "40");
 }
 
 #[tokio::test(start_paused = true)]
@@ -254,14 +258,15 @@ async fn a_history_is_made_once_and_completed_with_the_pods_of_each_step() {
         Reply::failure(404, "not found"),
     ]
     .into();
-    let played =
-        Played::start(of_deployment(deployment()), move |_| replies.pop_front().unwrap()).await;
-    let observed = look(&played);
-    history::begin(&played.api_client, &observed, "v2").await.unwrap();
+    let fake =
+        FakeCluster::start(of_deployment(deployment()), move |_| replies.pop_front().unwrap())
+            .await;
+    let observed = look(&fake);
+    history::begin(&fake.api_client, &observed, "v2").await.unwrap();
     for _ in 0..3 {
-        history::complete(&played.api_client, &observed, "v2").await.unwrap();
+        history::complete(&fake.api_client, &observed, "v2").await.unwrap();
     }
-    let asked = played.far.take();
+    let asked = fake.log.take();
     let first = &asked[0].body;
     let name = first["metadata"]["name"].as_str().unwrap();
     let (head, letters) = name.split_once('-').unwrap();

@@ -1,4 +1,4 @@
-//! What is seen.
+//! Observing a Rollout and its workload.
 
 use cluster::observe::orphans::orphans;
 use serde_json::{Value, json};
@@ -115,8 +115,8 @@ async fn of_two_rollouts_the_one_whose_mark_stands_leads_then_one_that_is_under_
 #[tokio::test(start_paused = true)]
 async fn a_marked_workload_without_rollout_and_release_is_an_orphan() {
     async fn check(objects: Objects, expect: usize) {
-        let played = Played::start(objects, nothing).await;
-        assert_eq!(orphans(&played.caches).len(), expect);
+        let fake = FakeCluster::start(objects, nothing).await;
+        assert_eq!(orphans(&fake.caches).len(), expect);
     }
     let marked = with(deployment(), json!({MARK: "{}"}));
     check(vec![("deployments", marked.clone())], 1).await;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
-use super::far::{Asked, Far, Reply, far};
+use super::fake_server::{Reply, RequestLog, SentRequest, serve};
 
 fn at(seconds: i64) -> Timestamp {
     Timestamp::from_second(1_767_225_600 + seconds).unwrap()
@@ -47,16 +47,16 @@ struct Stored {
 
 impl Server {
     /// A client that gets no answer while `mute` is set.
-    fn client(&self, mute: Arc<AtomicBool>) -> (Client, Far) {
+    fn client(&self, mute: Arc<AtomicBool>) -> (Client, RequestLog) {
         let server = self.clone();
-        far(
+        serve(
             move |asked| {
                 if mute.load(Ordering::SeqCst) { Reply::Silence } else { server.answer(asked) }
             },
         )
     }
 
-    fn answer(&self, asked: &Asked) -> Reply {
+    fn answer(&self, asked: &SentRequest) -> Reply {
         let mut stored = self.0.lock().unwrap();
         let method = asked.line.split(' ').next().unwrap();
         match (method, stored.lease.clone()) {
@@ -90,20 +90,20 @@ struct Candidate {
     hear: watch::Receiver<Leadership>,
     stop: oneshot::Sender<()>,
     task: JoinHandle<()>,
-    far: Far,
+    log: RequestLog,
     mute: Arc<AtomicBool>,
 }
 
 fn candidate(server: &Server, me: &str, clock: &Clock) -> Candidate {
     let mute = Arc::new(AtomicBool::new(false));
-    let (client, far) = server.client(Arc::clone(&mute));
+    let (client, log) = server.client(Arc::clone(&mute));
     let (elector, hear) =
         Elector::new(client, clock.clone(), me, "sluice-system", Durations::default(), 1);
     let (stop, stopped) = oneshot::channel::<()>();
     let task = tokio::spawn(elector.run(async {
         let _ = stopped.await;
     }));
-    Candidate { hear, stop, task, far, mute }
+    Candidate { hear, stop, task, log, mute }
 }
 
 async fn pass(seconds: u64) {
@@ -116,7 +116,7 @@ async fn a_lease_is_created_and_then_kept_by_one_write_every_two_seconds() {
     let one = candidate(&server, "one", &clock);
     pass(1).await;
     assert!(one.hear.borrow().holds(clock.now()));
-    let asked = one.far.take();
+    let asked = one.log.take();
     let leases = "/apis/coordination.k8s.io/v1/namespaces/sluice-system/leases";
     let lines: Vec<&str> = asked.iter().map(|asked| asked.line.as_str()).collect();
     assert_eq!(lines, [format!("GET {leases}/sluice"), format!("POST {leases}")]);
@@ -136,7 +136,7 @@ async fn a_lease_is_created_and_then_kept_by_one_write_every_two_seconds() {
         })
     );
     pass(10).await;
-    let lines = one.far.lines();
+    let lines = one.log.lines();
     assert!((4..=5).contains(&lines.len()), "{lines:?}");
     assert!(lines.iter().all(|line| *line == format!("PUT {leases}/sluice")), "{lines:?}");
 }
@@ -202,7 +202,7 @@ async fn a_leader_whose_lease_was_taken_from_it_stops_at_its_next_attempt() {
 async fn a_candidate_that_may_not_read_leases_does_not_lead_and_goes_on_trying() {
     let clock = Clock::starting_at(at(0));
     let words = "leases.coordination.k8s.io \"sluice\" is forbidden";
-    let (client, asked) = far(move |_| Reply::failure(403, words));
+    let (client, asked) = serve(move |_| Reply::failure(403, words));
     let (elector, hear) =
         Elector::new(client, clock, "me", "sluice-system", Durations::default(), 1);
     let _ =

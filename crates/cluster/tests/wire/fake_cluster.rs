@@ -1,4 +1,4 @@
-//! A played cluster: lists, open watches that tests push events into, and caches fed by them.
+//! A fake cluster: lists, open watches that tests push events into, and caches fed by them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -10,7 +10,7 @@ use engine::world::{Outcome, Settings};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
-use super::far::{Asked, Far, Reply, api_client, far};
+use super::fake_server::{Reply, RequestLog, SentRequest, api_client, serve};
 
 pub(crate) const KINDS: [&str; 13] = [
     "statefulsetrollouts",
@@ -37,23 +37,23 @@ fn listed(path: &str) -> Option<&'static str> {
 
 type Senders = Arc<Mutex<BTreeMap<&'static str, UnboundedSender<Value>>>>;
 
-pub(crate) struct Played {
+pub(crate) struct FakeCluster {
     pub(crate) caches: Arc<Caches>,
     pub(crate) api_client: ApiClient,
-    pub(crate) far: Far,
+    pub(crate) log: RequestLog,
     woken: Arc<Mutex<Vec<(Subject, Trigger)>>>,
     watches: Senders,
 }
 
-impl Played {
+impl FakeCluster {
     /// Caches of these objects, by plural; other requests than lists and watches get `answer`.
     pub(crate) async fn start(
         objects: Vec<(&'static str, Value)>,
-        mut answer: impl FnMut(&Asked) -> Reply + Send + 'static,
+        mut answer: impl FnMut(&SentRequest) -> Reply + Send + 'static,
     ) -> Self {
         let watches = Senders::default();
         let open = Arc::clone(&watches);
-        let (client, far) = far(move |asked| {
+        let (client, log) = serve(move |asked| {
             let path = asked.line.split('?').next().unwrap_or_default().to_owned();
             let plural = listed(&path);
             // A list by labels is none of the watches'.
@@ -80,10 +80,10 @@ impl Played {
         for (_, watch) in caches.watches(&client, None, 1) {
             tokio::spawn(watch);
         }
-        let played = Self { caches, api_client: api_client(client), far, woken, watches };
-        played.settle().await;
-        played.far.take();
-        played
+        let fake = Self { caches, api_client: api_client(client), log, woken, watches };
+        fake.settle().await;
+        fake.log.take();
+        fake
     }
 
     /// Lets everything happen that is about to.
@@ -202,6 +202,6 @@ pub(crate) fn usual() -> Vec<(&'static str, Value)> {
 }
 
 /// What an unexpected request gets.
-pub(crate) fn nothing(asked: &Asked) -> Reply {
+pub(crate) fn nothing(asked: &SentRequest) -> Reply {
     panic!("unexpected request: {}", asked.line)
 }

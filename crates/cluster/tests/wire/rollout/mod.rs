@@ -3,15 +3,15 @@
 #![allow(clippy::needless_pass_by_value, reason = "objects read better where they are made")]
 
 mod kruise;
-mod seeing;
-mod writing;
+mod observe;
+mod actions;
 
 use cluster::Key;
 use cluster::observe::rollout::{Observed, observe};
 use engine::front::rollout::{RolloutSettings, WorkloadSummary};
 use serde_json::{Value, json};
 
-use super::played::{Played, nothing};
+use super::fake_cluster::{FakeCluster, nothing};
 
 const MARK: &str = "rollouts.kruise.io/in-progressing";
 
@@ -120,12 +120,12 @@ fn of_deployment(live: Value) -> Objects {
     ]
 }
 
-fn look(played: &Played) -> Observed {
-    observe(&played.caches, &Key::new("exch", "web"), &RolloutSettings::default()).unwrap()
+fn look(fake: &FakeCluster) -> Observed {
+    observe(&fake.caches, &Key::new("exch", "web"), &RolloutSettings::default()).unwrap()
 }
 
 async fn seen(objects: Objects) -> Observed {
-    look(&Played::start(objects, nothing).await)
+    look(&FakeCluster::start(objects, nothing).await)
 }
 
 async fn of(objects: Objects) -> WorkloadSummary {

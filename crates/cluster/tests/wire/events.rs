@@ -1,4 +1,4 @@
-//! Events: what is written, and how the same thing is told again.
+//! Events: what is written, and how repeats form a series.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use cluster::{Event, Events, Front, Key, Regarding, Subject};
 use engine::world::Uid;
 use serde_json::json;
 
-use super::far::{Far, Reply, api_client, far};
+use super::fake_server::{Reply, RequestLog, api_client, serve};
 
 fn told(note: &str) -> Event {
     Event {
@@ -18,9 +18,11 @@ fn told(note: &str) -> Event {
     }
 }
 
-fn events(answer: impl FnMut(&super::far::Asked) -> Reply + Send + 'static) -> (Events, Far) {
-    let (client, far) = far(answer);
-    (Events::new(api_client(client), "sluice-0"), far)
+fn events(
+    answer: impl FnMut(&super::fake_server::SentRequest) -> Reply + Send + 'static,
+) -> (Events, RequestLog) {
+    let (client, log) = serve(answer);
+    (Events::new(api_client(client), "sluice-0"), log)
 }
 
 fn web() -> Regarding {
@@ -54,9 +56,9 @@ async fn a_stored_notice_may_only_name_an_event_of_its_object() {
 
 #[tokio::test(start_paused = true)]
 async fn an_event_has_every_field_that_the_api_server_asks_for() {
-    let (events, far) = events(|_| Reply::Json(201, json!({})));
+    let (events, log) = events(|_| Reply::Json(201, json!({})));
     tell(&events, "evicting 2 Pods").await;
-    let asked = far.take();
+    let asked = log.take();
     assert_eq!(asked[0].line, "POST /apis/events.k8s.io/v1/namespaces/exch/events");
     let name = asked[0].body["metadata"]["name"].as_str().unwrap();
     assert!(name.starts_with("web.") && name.len() == "web.".len() + 16, "{name}");
@@ -86,12 +88,12 @@ async fn an_event_has_every_field_that_the_api_server_asks_for() {
 
 #[tokio::test(start_paused = true)]
 async fn the_same_thing_told_again_counts_and_another_note_is_another_event() {
-    let (events, far) = events(|_| Reply::ok(json!({})));
+    let (events, log) = events(|_| Reply::ok(json!({})));
     for note in ["one", "one", "two"] {
         tell(&events, note).await;
         tokio::time::advance(Duration::from_secs(1)).await;
     }
-    let asked = far.take();
+    let asked = log.take();
     let first = asked[0].body["metadata"]["name"].as_str().unwrap();
     assert_eq!(
         asked[1].line,
@@ -107,7 +109,7 @@ async fn the_same_thing_told_again_counts_and_another_note_is_another_event() {
 
 #[tokio::test(start_paused = true)]
 async fn after_six_minutes_or_when_the_event_has_expired_a_new_one_is_written() {
-    let (events, far) = events(|asked| {
+    let (events, log) = events(|asked| {
         if asked.line.starts_with("PATCH") {
             Reply::failure(404, "not found")
         } else {
@@ -115,7 +117,7 @@ async fn after_six_minutes_or_when_the_event_has_expired_a_new_one_is_written() 
         }
     });
     let methods = || {
-        let lines = far.lines();
+        let lines = log.lines();
         lines.iter().map(|line| line.split(' ').next().unwrap().to_owned()).collect::<Vec<_>>()
     };
     tell(&events, "one").await;
@@ -137,10 +139,10 @@ async fn an_event_that_cannot_be_written_holds_nobody_up() {
 
 #[tokio::test(start_paused = true)]
 async fn a_long_note_is_cut_at_a_character() {
-    let (events, far) = events(|_| Reply::ok(json!({})));
+    let (events, log) = events(|_| Reply::ok(json!({})));
     tell(&events, &"ü".repeat(600)).await;
     tell(&events, &format!("a{}", "ü".repeat(600))).await;
-    let asked = far.take();
+    let asked = log.take();
     assert_eq!(asked[0].body["note"].as_str().unwrap().len(), 1024);
     assert_eq!(asked[1].body["note"].as_str().unwrap().len(), 1023);
 }

@@ -1,9 +1,9 @@
 //! Releases in batches: what is seen of each kind of workload, and what is written on it. One file a kind, and
-//! [`any`] for what is the same on all.
+//! [`all_kinds`] for what is the same on all.
 
 #![allow(clippy::needless_pass_by_value, reason = "objects read better where they are made")]
 
-mod any;
+mod all_kinds;
 mod daemonset;
 mod deployment;
 mod kruise;
@@ -24,8 +24,8 @@ use engine::traits::KindTraits;
 use engine::world::{Outcome, Settings, Strategy, Uid};
 use serde_json::{Value, json};
 
-use super::far::{Asked, Reply};
-use super::played::{Played, nothing};
+use super::fake_cluster::{FakeCluster, nothing};
+use super::fake_server::{Reply, SentRequest};
 use crate::failure_of;
 
 const KEPT: &str = r#"{"partition":0,"paused":false,"rollingStyle":"Partition","rollingUpdate":{"maxSurge":2,"maxUnavailable":0}}"#;
@@ -129,7 +129,7 @@ fn of_deployment(live: Value) -> Objects {
     ]
 }
 
-fn look(played: &Played) -> Observed {
+fn look(fake: &FakeCluster) -> Observed {
     let release_settings = BatchReleaseSettings {
         settings: &Settings::default(),
         keep_paused: false,
@@ -137,23 +137,27 @@ fn look(played: &Played) -> Observed {
     };
     let mut unseen = PendingWrites::default();
     let key = Key::new("exch", "rel");
-    observe(&played.caches, &key, release_settings, Outcome::default(), &mut unseen).unwrap()
+    observe(&fake.caches, &key, release_settings, Outcome::default(), &mut unseen).unwrap()
 }
 
 async fn seen(objects: Objects) -> (Observed, TargetWorkload) {
-    let played = Played::start(objects, nothing).await;
-    let observed = look(&played);
+    let fake = FakeCluster::start(objects, nothing).await;
+    let observed = look(&fake);
     let Target::Found(body) = observed.world.target.clone() else { panic!("no workload") };
     (observed, *body)
 }
 
-/// What is asked, and what is reported, when the far side answers with these.
-async fn acted(objects: Objects, action: &Action, replies: Vec<Reply>) -> (Vec<Asked>, ActReport) {
+/// What is asked, and what is reported, when the server answers with these.
+async fn acted(
+    objects: Objects,
+    action: &Action,
+    replies: Vec<Reply>,
+) -> (Vec<SentRequest>, ActReport) {
     let mut replies: VecDeque<Reply> = replies.into();
-    let played = Played::start(objects, move |_| replies.pop_front().unwrap()).await;
-    let observed = look(&played);
-    let report = act(&played.api_client, &observed, action, &|| Proceed::Yes).await;
-    (played.far.take(), report)
+    let fake = FakeCluster::start(objects, move |_| replies.pop_front().unwrap()).await;
+    let observed = look(&fake);
+    let report = act(&fake.api_client, &observed, action, &|| Proceed::Yes).await;
+    (fake.log.take(), report)
 }
 
 fn done(version: u32) -> Reply {

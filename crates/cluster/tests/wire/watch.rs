@@ -1,4 +1,4 @@
-//! A watch that breaks in every way, and what it tells all the same.
+//! How a watch recovers from each kind of failure.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::far::{Far, Reply, failure, far};
+use super::fake_server::{Reply, RequestLog, failure, serve};
 
 const LIST: &str = "GET /apis/policy/v1/poddisruptionbudgets?&limit=500";
 
@@ -53,10 +53,10 @@ impl Log {
     }
 }
 
-/// Watches for `time` while the far side answers with these, and then with silence.
-async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, Far) {
+/// Watches for `time` while the server answers with these, and then with silence.
+async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, RequestLog) {
     let mut replies = replies.into_iter();
-    let (client, asked) = far(move |_| replies.next().unwrap_or(Reply::Silence));
+    let (client, asked) = serve(move |_| replies.next().unwrap_or(Reply::Silence));
     let (log, start) = (Log::default(), Instant::now());
     let heard = log.clone();
     let tell = move |seen: WatchUpdate<CachedBudget>| {

@@ -1,4 +1,4 @@
-//! The far side of the wire: answers by a script and remembers what it was asked.
+//! A fake API server that answers from a script and records its requests.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 
 /// A request as it came in.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Asked {
+pub(crate) struct SentRequest {
     pub(crate) line: String,
     pub(crate) content: String,
     pub(crate) body: Value,
@@ -48,26 +48,28 @@ pub(crate) fn failure(code: u16, message: &str) -> Value {
     })
 }
 
-/// What the far side was asked, in order.
+/// What the server was asked, in order.
 #[derive(Clone, Default)]
-pub(crate) struct Far(Arc<Mutex<Vec<Asked>>>);
+pub(crate) struct RequestLog(Arc<Mutex<Vec<SentRequest>>>);
 
-impl Far {
+impl RequestLog {
     /// `METHOD path?query` of all requests since the last time, in order.
     pub(crate) fn lines(&self) -> Vec<String> {
         self.take().into_iter().map(|asked| asked.line).collect()
     }
 
     /// All requests since the last time.
-    pub(crate) fn take(&self) -> Vec<Asked> {
+    pub(crate) fn take(&self) -> Vec<SentRequest> {
         std::mem::take(&mut *self.0.lock().unwrap())
     }
 }
 
 /// A client whose requests `answer` answers.
-pub(crate) fn far(answer: impl FnMut(&Asked) -> Reply + Send + 'static) -> (Client, Far) {
-    let (far, answer) = (Far::default(), Arc::new(Mutex::new(answer)));
-    let heard = far.clone();
+pub(crate) fn serve(
+    answer: impl FnMut(&SentRequest) -> Reply + Send + 'static,
+) -> (Client, RequestLog) {
+    let (log, answer) = (RequestLog::default(), Arc::new(Mutex::new(answer)));
+    let heard = log.clone();
     let router = Router::new().fallback(move |request: Request| {
         let (heard, answer) = (heard.clone(), Arc::clone(&answer));
         async move {
@@ -77,13 +79,13 @@ pub(crate) fn far(answer: impl FnMut(&Asked) -> Reply + Send + 'static) -> (Clie
             send(reply).await
         }
     });
-    (Client::new(router, "default"), far)
+    (Client::new(router, "default"), log)
 }
 
 /// A client that gets these answers, one after another, and then silence.
-pub(crate) fn script(replies: impl IntoIterator<Item = Reply>) -> (Client, Far) {
+pub(crate) fn script(replies: impl IntoIterator<Item = Reply>) -> (Client, RequestLog) {
     let mut replies: VecDeque<Reply> = replies.into_iter().collect();
-    far(move |_| replies.pop_front().unwrap_or(Reply::Silence))
+    serve(move |_| replies.pop_front().unwrap_or(Reply::Silence))
 }
 
 /// Hands with a clock that starts with the year 2026.
@@ -91,12 +93,12 @@ pub(crate) fn api_client(client: Client) -> ApiClient {
     ApiClient { client, clock: Clock::starting_at("2026-01-01T00:00:00Z".parse().unwrap()) }
 }
 
-async fn read(request: Request) -> Asked {
+async fn read(request: Request) -> SentRequest {
     let line = format!("{} {}", request.method(), request.uri());
     let content = request.headers().get("content-type");
     let content = content.map_or("", |value| value.to_str().unwrap()).to_owned();
     let body = axum::body::to_bytes(request.into_body(), usize::MAX).await.unwrap();
-    Asked { line, content, body: serde_json::from_slice(&body).unwrap_or_default() }
+    SentRequest { line, content, body: serde_json::from_slice(&body).unwrap_or_default() }
 }
 
 async fn send(reply: Reply) -> Response {

@@ -1,4 +1,4 @@
-//! What is the same on workloads of all kinds.
+//! Behaviour that all kinds of workload share.
 
 use super::*;
 use crate::failure_of;
@@ -44,10 +44,10 @@ async fn a_failure_ends_the_labelling() {
 
 #[tokio::test(start_paused = true)]
 async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
-    let played = Played::start(of_deployment(deployment()), |_| done(190)).await;
-    let observed = look(&played);
+    let fake = FakeCluster::start(of_deployment(deployment()), |_| done(190)).await;
+    let observed = look(&fake);
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
-    let mut report = act(&played.api_client, &observed, &action, &|| Proceed::Yes).await;
+    let mut report = act(&fake.api_client, &observed, &action, &|| Proceed::Yes).await;
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
     let sees = |unseen: &mut PendingWrites| {
@@ -56,7 +56,7 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
             keep_paused: false,
             min_ready_gate: false,
         };
-        !observe(&played.caches, &key, release_settings, Outcome::default(), unseen)
+        !observe(&fake.caches, &key, release_settings, Outcome::default(), unseen)
             .unwrap()
             .world
             .unseen
@@ -64,25 +64,25 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
     assert!(!sees(unseen));
     let mut sized = set("web:v1", "old", 3, 5);
     sized["metadata"]["resourceVersion"] = json!("190");
-    played.push("replicasets", "MODIFIED", sized).await;
+    fake.push("replicasets", "MODIFIED", sized).await;
     assert!(sees(unseen));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_pause_by_annotation_is_another_wish() {
-    let played = Played::start(of_deployment(deployment()), nothing).await;
-    let observed = look(&played);
+    let fake = FakeCluster::start(of_deployment(deployment()), nothing).await;
+    let observed = look(&fake);
     let subject = Subject::new(Front::BatchRelease, Key::new("exch", "rel"));
-    let asks = || played.caches.is_unchanged_with_annotations(&subject, &observed.meta);
+    let asks = || fake.caches.is_unchanged_with_annotations(&subject, &observed.meta);
     assert!(asks());
     let mut same = release("Deployment");
     same["metadata"]["resourceVersion"] = json!("191");
-    played.push("batchreleases", "MODIFIED", same.clone()).await;
+    fake.push("batchreleases", "MODIFIED", same.clone()).await;
     assert!(asks(), "a status is no wish");
     same["metadata"]["annotations"] = json!({"sluice.dev/paused": "true"});
-    played.push("batchreleases", "MODIFIED", same).await;
+    fake.push("batchreleases", "MODIFIED", same).await;
     assert!(!asks());
-    assert!(look(&played).world.release.paused);
+    assert!(look(&fake).world.release.paused);
 }
 
 #[tokio::test(start_paused = true)]

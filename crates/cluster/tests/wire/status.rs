@@ -5,8 +5,8 @@ use cluster::status;
 use engine::front::statefulset_rollout::{Phase, Status};
 use serde_json::{Value, json};
 
-use super::far::{Asked, Reply};
-use super::played::{Played, rollout, usual};
+use super::fake_cluster::{FakeCluster, rollout, usual};
+use super::fake_server::{Reply, SentRequest};
 
 fn in_progress() -> Status {
     Status {
@@ -17,19 +17,19 @@ fn in_progress() -> Status {
     }
 }
 
-fn stored(version: u32) -> impl FnMut(&Asked) -> Reply + Send + 'static {
+fn stored(version: u32) -> impl FnMut(&SentRequest) -> Reply + Send + 'static {
     move |_| Reply::ok(rollout("web", version))
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_status_is_put_under_the_version_that_was_read() {
-    let played = Played::start(usual(), stored(101)).await;
-    let seen = played.look("web").unwrap();
+    let fake = FakeCluster::start(usual(), stored(101)).await;
+    let seen = fake.look("web").unwrap();
     let version =
-        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
+        status::statefulset_rollout(&fake.api_client, &fake.caches, &seen, &in_progress(), &[])
             .await;
     assert_eq!(version.unwrap(), "101");
-    let asked = played.far.take();
+    let asked = fake.log.take();
     assert_eq!(
         asked[0].line,
         "PUT /apis/bedrock.operator.slack.com/v1/namespaces/exch/statefulsetrollouts/web/status\
@@ -45,19 +45,19 @@ async fn a_status_is_put_under_the_version_that_was_read() {
 
 #[tokio::test(start_paused = true)]
 async fn what_we_wrote_is_read_back_before_the_watch_shows_it() {
-    let played = Played::start(usual(), stored(105)).await;
-    let seen = played.look("web").unwrap();
-    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
+    let fake = FakeCluster::start(usual(), stored(105)).await;
+    let seen = fake.look("web").unwrap();
+    status::statefulset_rollout(&fake.api_client, &fake.caches, &seen, &in_progress(), &[])
         .await
         .unwrap();
     let ours = |version: &str, phase| {
-        let seen = played.look("web").unwrap();
+        let seen = fake.look("web").unwrap();
         assert_eq!((seen.resource_version.as_str(), seen.world.status.phase), (version, phase));
     };
     ours("105", Some(Phase::InProgress));
 
     // Somebody's label, written before our status and shown after it.
-    played.push("statefulsetrollouts", "MODIFIED", rollout("web", 103)).await;
+    fake.push("statefulsetrollouts", "MODIFIED", rollout("web", 103)).await;
     ours("105", Some(Phase::InProgress));
 
     let with_phase = |version: u32, phase: &str| -> Value {
@@ -66,33 +66,33 @@ async fn what_we_wrote_is_read_back_before_the_watch_shows_it() {
         object
     };
     let shown = with_phase(105, "RolloutInProgress");
-    played.push("statefulsetrollouts", "MODIFIED", shown).await;
+    fake.push("statefulsetrollouts", "MODIFIED", shown).await;
     ours("105", Some(Phase::InProgress));
     let later = with_phase(106, "RolloutPaused");
-    played.push("statefulsetrollouts", "MODIFIED", later).await;
+    fake.push("statefulsetrollouts", "MODIFIED", later).await;
     ours("106", Some(Phase::Paused));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_rollout_that_was_made_anew_does_not_inherit_what_we_wrote() {
-    let played = Played::start(usual(), stored(105)).await;
-    let seen = played.look("web").unwrap();
-    status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
+    let fake = FakeCluster::start(usual(), stored(105)).await;
+    let seen = fake.look("web").unwrap();
+    status::statefulset_rollout(&fake.api_client, &fake.caches, &seen, &in_progress(), &[])
         .await
         .unwrap();
     let mut anew = rollout("web", 104);
     anew["metadata"]["uid"] = json!("another");
-    played.push("statefulsetrollouts", "MODIFIED", anew).await;
-    let seen = played.look("web").unwrap();
+    fake.push("statefulsetrollouts", "MODIFIED", anew).await;
+    let seen = fake.look("web").unwrap();
     assert_eq!((seen.resource_version.as_str(), seen.world.status.phase), ("104", None));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_conflict_and_a_rollout_that_is_gone_are_told_apart() {
     async fn written(reply: fn() -> Reply) -> Error {
-        let played = Played::start(usual(), move |_| reply()).await;
-        let seen = played.look("web").unwrap();
-        status::statefulset_rollout(&played.api_client, &played.caches, &seen, &in_progress(), &[])
+        let fake = FakeCluster::start(usual(), move |_| reply()).await;
+        let seen = fake.look("web").unwrap();
+        status::statefulset_rollout(&fake.api_client, &fake.caches, &seen, &in_progress(), &[])
             .await
             .unwrap_err()
     }

@@ -1,4 +1,4 @@
-//! Actions: which requests they make, where they stop, and what they report.
+//! A StatefulsetRollout's actions: their requests, where they stop, and what they report.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -9,8 +9,8 @@ use engine::action::{Action, Victim};
 use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
 use serde_json::json;
 
-use super::far::{Asked, Reply, failure};
-use super::played::{Played, usual};
+use super::fake_cluster::{FakeCluster, usual};
+use super::fake_server::{Reply, SentRequest, failure};
 use crate::failure_of;
 
 fn victims(ordinals: &[u32]) -> Vec<Victim> {
@@ -40,23 +40,27 @@ fn uid(ordinal: u32) -> Uid {
     Uid(format!("uid-of-{ordinal}"))
 }
 
-/// Acts while the far side answers with these; what was asked and what is reported.
-async fn acted(action: &Action, replies: Vec<Reply>, stop_at: usize) -> (Vec<Asked>, ActReport) {
+/// Acts while the server answers with these; what was asked and what is reported.
+async fn acted(
+    action: &Action,
+    replies: Vec<Reply>,
+    stop_at: usize,
+) -> (Vec<SentRequest>, ActReport) {
     let mut replies: VecDeque<Reply> = replies.into();
-    let played =
-        Played::start(usual(), move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
-    let seen = played.look("web").unwrap();
+    let fake =
+        FakeCluster::start(usual(), move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
+    let seen = fake.look("web").unwrap();
     let asked = Mutex::new(0);
     let proceed = || {
         let mut asked = asked.lock().unwrap();
         *asked += 1;
         if *asked > stop_at { Proceed::Changed } else { Proceed::Yes }
     };
-    let report = act(&played.api_client, &seen, action, &proceed).await;
-    (played.far.take(), report)
+    let report = act(&fake.api_client, &seen, action, &proceed).await;
+    (fake.log.take(), report)
 }
 
-async fn all(action: &Action, replies: Vec<Reply>) -> (Vec<Asked>, ActReport) {
+async fn all(action: &Action, replies: Vec<Reply>) -> (Vec<SentRequest>, ActReport) {
     acted(action, replies, usize::MAX).await
 }
 
@@ -173,15 +177,16 @@ async fn a_strategy_alone_leaves_standing_what_was_applied_but_covers_no_foreign
         let mut objects = usual();
         objects[1].1["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
         let mut done = Some(Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}})));
-        let played = Played::start(objects, move |_| done.take().unwrap_or(Reply::Silence)).await;
-        let mut seen = played.look("web").unwrap();
+        let fake =
+            FakeCluster::start(objects, move |_| done.take().unwrap_or(Reply::Silence)).await;
+        let mut seen = fake.look("web").unwrap();
         let applied =
             |generation| Applied { uid: "uid-of-set".into(), hash: "h".into(), generation };
         seen.world.status.applied = applied_at.map(applied);
         let action = Action::SetStrategy { strategy: Strategy::OnDelete };
-        let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
+        let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(
-            played.far.take()[0].body["spec"],
+            fake.log.take()[0].body["spec"],
             json!({"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}})
         );
         assert_eq!(report.applied, expect.map(applied), "{image} {applied_at:?}");
@@ -231,11 +236,11 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
     let mut objects = usual();
     objects[0].1["spec"]["statefulset"]["spec"]["serviceName"] = json!("web");
     let mut replies: VecDeque<Reply> = [refusal, Reply::ok(live)].into();
-    let played =
-        Played::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
-    let seen = played.look("web").unwrap();
+    let fake =
+        FakeCluster::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
+    let seen = fake.look("web").unwrap();
     let action = Action::Apply { strategy: Strategy::OnDelete };
-    let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
+    let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
     let message = report.apply_refused.unwrap().message;
     assert!(message.contains("spec.statefulset.spec.serviceName differs"), "{message}");
 }
@@ -253,16 +258,16 @@ async fn replicas_that_are_no_longer_asked_for_are_handed_over_before_the_apply(
         let mut objects = usual();
         let asked = objects[0].1["spec"]["statefulset"]["spec"].as_object_mut().unwrap();
         asked.remove("replicas");
-        let played = Played::start(objects, move |asked| match asked.line.starts_with("GET ") {
+        let fake = FakeCluster::start(objects, move |asked| match asked.line.starts_with("GET ") {
             true => Reply::ok(live.clone()),
             false => Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 9}})),
         })
         .await;
-        let seen = played.look("web").unwrap();
+        let seen = fake.look("web").unwrap();
         let action = Action::Apply { strategy: Strategy::OnDelete };
-        let report = act(&played.api_client, &seen, &action, &|| Proceed::Yes).await;
+        let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(report.applied.unwrap().generation, 9);
-        let asked = played.far.take();
+        let asked = fake.log.take();
         let path = "/apis/apps/v1/namespaces/exch/statefulsets/web";
         let lines: Vec<String> = asked.iter().map(|asked| asked.line.replace(path, "")).collect();
         assert_eq!(lines, expect);
@@ -310,7 +315,7 @@ fn a_report_replaces_refusals_and_adds_to_what_was_accepted() {
 
 #[tokio::test(start_paused = true)]
 async fn a_set_that_was_replaced_under_its_name_is_a_conflict_and_no_invalid_spec() {
-    let mut answer = super::far::failure(422, "metadata.uid: field is immutable");
+    let mut answer = super::fake_server::failure(422, "metadata.uid: field is immutable");
     answer["details"]["causes"] = json!([{"reason": "FieldValueInvalid", "field": "metadata.uid"}]);
     let action = Action::Apply { strategy: Strategy::OnDelete };
     let (_, report) = all(&action, vec![Reply::Json(422, answer)]).await;

@@ -90,28 +90,29 @@ async fn an_advanced_daemonset_is_told_by_its_status_and_its_revisions_and_held_
 
 #[tokio::test(start_paused = true)]
 async fn a_workload_of_kruise_wakes_who_names_it_and_its_namesake_of_kubernetes_does_not() {
-    let played = Played::start(objects("StatefulSet", statefulset(json!({})), &["web-1"]), nothing);
-    let played = played.await;
-    played.woken();
+    let fake =
+        FakeCluster::start(objects("StatefulSet", statefulset(json!({})), &["web-1"]), nothing);
+    let fake = fake.await;
+    fake.woken();
     let scaled = |version: &str| {
         let mut live = statefulset(json!({}));
         live["metadata"]["resourceVersion"] = json!(version);
         live
     };
-    played.push("statefulsets", "MODIFIED", scaled("101")).await;
-    assert_eq!(played.woken(), []);
-    played.push("statefulsets.apps.kruise.io", "MODIFIED", scaled("102")).await;
-    assert_eq!(played.woken().len(), 1);
+    fake.push("statefulsets", "MODIFIED", scaled("101")).await;
+    assert_eq!(fake.woken(), []);
+    fake.push("statefulsets.apps.kruise.io", "MODIFIED", scaled("102")).await;
+    assert_eq!(fake.woken().len(), 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn one_of_kruise_that_nobody_releases_any_more_is_an_orphan_by_its_own_name() {
     let marked = with(statefulset(json!({})), json!({MARK: "{}"}));
     let alone = vec![("statefulsets.apps.kruise.io", marked.clone())];
-    let played = Played::start(alone, nothing).await;
-    let found = orphans(&played.caches);
+    let fake = FakeCluster::start(alone, nothing).await;
+    let found = orphans(&fake.caches);
     assert_eq!(found.len(), 1);
     assert!(found[0].text().starts_with("Advanced StatefulSet web is marked"), "{found:?}");
-    let played = Played::start(objects("StatefulSet", marked, &[]), nothing).await;
-    assert_eq!(orphans(&played.caches), []);
+    let fake = FakeCluster::start(objects("StatefulSet", marked, &[]), nothing).await;
+    assert_eq!(orphans(&fake.caches), []);
 }

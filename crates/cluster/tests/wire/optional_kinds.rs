@@ -1,4 +1,4 @@
-//! Kinds that come late, go again, or are served in an older version: on the embedded cluster.
+//! Kinds whose CRD is installed late, removed, or serves an older version; on the embedded cluster.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -6,7 +6,7 @@ use engine::action::Victim;
 use engine::world::{Refusal, Uid};
 use serde_json::{Value, json};
 
-use super::far::{Reply, failure, script};
+use super::fake_server::{Reply, failure, script};
 
 const RECORDED: &str = include_str!("fixtures/evictions.json");
 
@@ -38,9 +38,9 @@ fn refused(refusal: Refusal) -> Disruption {
 
 #[tokio::test(start_paused = true)]
 async fn an_eviction_carries_the_uid_where_the_server_reads_it() {
-    let (client, far) = script([recorded("accepted")]);
+    let (client, log) = script([recorded("accepted")]);
     disrupt(&client, "exch", &victim(), Removal::Evict).await.unwrap();
-    let asked = far.take();
+    let asked = log.take();
     assert_eq!(asked.len(), 1);
     assert_eq!(asked[0].line, "POST /api/v1/namespaces/exch/pods/web-3/eviction");
     assert_eq!(asked[0].content, "application/json");
@@ -139,10 +139,10 @@ async fn nobody_knows_what_came_of_a_request_without_a_clear_answer() {
 
 #[tokio::test(start_paused = true)]
 async fn a_deletion_is_guarded_by_uid_and_resource_version() {
-    let (client, far) = script([Reply::ok(json!({"kind": "Pod"}))]);
+    let (client, log) = script([Reply::ok(json!({"kind": "Pod"}))]);
     let disruption = disrupt(&client, "exch", &victim(), Removal::Delete).await.unwrap();
     assert_eq!(disruption, Disruption::Accepted);
-    let asked = far.take();
+    let asked = log.take();
     assert_eq!(asked[0].line, "DELETE /api/v1/namespaces/exch/pods/web-3");
     assert_eq!(
         asked[0].body,
