@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_virtual_clock_goes_with_the_paused_time_and_only_with_it() {
+    async fn a_virtual_clock_follows_tokios_paused_time() {
         let epoch: Timestamp = "2026-01-01T00:00:00Z".parse().unwrap();
         let clock = Clock::starting_at(epoch);
         let copy = clock.clone();

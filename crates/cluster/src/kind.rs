@@ -176,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_is_told_by_group_and_name_in_whatever_version() {
+    fn a_kind_is_found_by_group_and_name_in_any_version() {
         fn check(api_version: &str, name: &str, expect: Option<Kind>) {
             assert_eq!(Kind::of_version(api_version, name), expect, "{api_version} {name}");
         }
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn no_two_kinds_are_called_the_same() {
+    fn kind_names_are_unique() {
         let all = |call: fn(Kind) -> &'static str| {
             let names: std::collections::BTreeSet<_> = Kind::ALL.into_iter().map(call).collect();
             names.len()

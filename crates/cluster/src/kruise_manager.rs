@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_runs_for_as_long_as_its_lease_is_renewed() {
+    async fn the_manager_counts_as_running_while_its_lease_is_renewed() {
         let clock = Clock::starting_at("2026-01-01T00:00:00Z".parse().unwrap());
         let woken = Arc::new(AtomicU32::new(0));
         let count = Arc::clone(&woken);

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_earlier_of_two_requests_stands() {
+    fn the_earlier_of_two_requests_wins() {
         let mut queue = Queue::default();
         queue.schedule(&subject("a"), at(5));
         queue.schedule(&subject("a"), at(9));
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_is_never_looked_at_twice_at_once() {
+    fn a_subject_is_never_reconciled_twice_at_once() {
         let mut queue = Queue::default();
         queue.schedule(&subject("a"), at(0));
         assert_eq!(queue.take(at(0)), Some(subject("a")));

@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_taken_away_or_altered_is_told_again_at_once_and_nothing_is_asked_meanwhile() {
+    async fn a_deleted_or_edited_registration_is_restored_at_once_without_polling() {
         let stage = Stage::set().await;
         let readiness = Readiness::default();
         let resolver = CertResolver::default();
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_changes_it_back_each_time_is_answered_with_growing_pauses() {
+    async fn a_registration_that_keeps_being_reverted_is_restored_with_backoff() {
         let stage = Stage::set().await;
         let resolver = CertResolver::default();
         let handle = Readiness::default().wait_for("admission");

@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn requests_are_never_repeated_behind_our_back() {
+    async fn the_client_never_retries_by_itself() {
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(
             br#"{"apiVersion":"v1","kind":"Config","current-context":"a",

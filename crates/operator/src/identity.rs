@@ -25,7 +25,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_container_that_is_restarted_is_somebody_else() {
+    fn a_restarted_container_gets_a_new_identity() {
         let at = |second| identity(Timestamp::from_second(second).unwrap());
         assert_ne!(at(1), at(2));
         assert_ne!(seed(&at(1)), seed(&at(2)));

@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn readiness_lists_what_is_waited_for() {
+    async fn readyz_lists_pending_dependencies() {
         let readiness = Readiness::default();
         let handle = readiness.wait_for("API server");
         handle.set_state("connection refused");

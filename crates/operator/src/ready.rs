@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ready_is_when_every_handle_is_released() {
+    fn ready_once_every_handle_is_released() {
         let readiness = Readiness::default();
         assert!(readiness.waiting().is_empty());
         let server = readiness.wait_for("API server");
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_that_knows_by_itself_is_asked_each_time() {
+    fn a_readiness_check_is_called_on_each_probe() {
         let readiness = Readiness::default();
         let listed = Arc::new(Mutex::new(vec!["pods".to_owned()]));
         let answer = listed.clone();

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_port_of_0_is_the_one_that_is_listened_on() {
+    fn port_0_is_replaced_by_the_bound_port() {
         fn check(url: &str, expect: &str) {
             assert_eq!(at_port(url, 4711), expect);
         }
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn inside_of_the_cluster_the_way_is_a_service() {
+    fn inside_the_cluster_the_webhook_is_registered_by_service() {
         let endpoint =
             Endpoint::Service { namespace: "sluice".into(), name: "sluice-webhook".into() };
         assert_eq!(endpoint.names().unwrap()[0], "sluice-webhook.sluice.svc");
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn outside_of_the_cluster_the_way_is_a_url() {
+    fn outside_the_cluster_the_webhook_is_registered_by_url() {
         let endpoint = Endpoint::Url("https://192.0.2.7:9443/".into());
         assert_eq!(endpoint.names().unwrap(), ["192.0.2.7"]);
         for hook in registered(&endpoint).mutating["webhooks"].as_array().unwrap() {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_converted_is_what_the_definitions_say() {
+    fn the_converted_resources_match_the_crds() {
         let converted: Vec<String> = api::crds()
             .into_iter()
             .filter(|crd| crd.spec.conversion.is_some())

@@ -57,7 +57,7 @@ mod tests {
     use tokio::time::Instant;
 
     #[tokio::test(start_paused = true)]
-    async fn it_is_tried_until_it_works_and_readiness_says_why_not() {
+    async fn retries_until_success_and_reports_the_error_in_readiness() {
         let readiness = Readiness::default();
         let handle = readiness.wait_for("API server");
         let begun = Instant::now();
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_try_that_hangs_is_cut_off() {
+    async fn a_hanging_attempt_times_out() {
         let readiness = Readiness::default();
         let handle = readiness.wait_for("API server");
         let mut tries = 0;

@@ -82,7 +82,7 @@ mod tests {
     use std::time::Duration;
 
     #[tokio::test]
-    async fn a_port_that_is_taken_is_said_with_its_flag() {
+    async fn a_port_in_use_is_reported_with_its_flag() {
         let first = listen("--metrics-bind-address", "127.0.0.1:0".parse().unwrap()).await;
         let taken = first.unwrap().unwrap();
         let address = Address::At(taken.local_addr().unwrap());

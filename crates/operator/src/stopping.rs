@@ -42,7 +42,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(20);
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_under_way_ends_before_the_stop() {
+    async fn running_work_finishes_before_the_stop() {
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         let process = async move {

@@ -149,7 +149,7 @@ async fn holder(client: &Client) -> Option<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_missing_at_the_start_is_named_and_waited_for() {
+async fn a_missing_dependency_is_named_and_awaited_at_startup() {
     let server = free().await;
     let process = Process::start(server).await;
     process.says(&format!("waiting for API server: http://{server}")).await;
@@ -176,7 +176,7 @@ async fn what_is_missing_at_the_start_is_named_and_waited_for() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replica_that_stands_by_takes_over_from_one_that_stops() {
+async fn a_standby_replica_takes_over_from_a_stopped_leader() {
     let server = free().await;
     let client = serve(server).await;
     install(&client).await;
@@ -228,14 +228,14 @@ async fn a_lost_lease_ends_the_process() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_that_waits_for_the_server_stops_at_once() {
+async fn an_operator_waiting_for_the_api_server_stops_at_once() {
     let process = Process::start(free().await).await;
     process.says("waiting for API server").await;
     process.stopped().await.unwrap();
 }
 
 #[tokio::test]
-async fn a_port_that_is_taken_is_said_before_anything_is_sent() {
+async fn a_port_in_use_is_reported_before_any_request() {
     let taken = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = taken.local_addr().unwrap();
     let kubeconfig = kubeconfig(free().await);

@@ -51,14 +51,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kubes_line_for_each_failed_request_comes_only_when_asked_for() {
+    fn kubes_request_errors_are_logged_only_if_the_filter_names_kube() {
         assert_eq!(quiet("info"), "info,kube_client::client::builder=off");
         assert_eq!(quiet("info,kube=debug"), "info,kube=debug");
         assert!(level(&quiet("controller=debug")).is_ok());
     }
 
     #[test]
-    fn a_level_is_one_for_all_or_one_by_part() {
+    fn a_level_is_global_or_per_module() {
         fn check(text: &str, expect: bool) {
             assert_eq!(level(text).is_ok(), expect, "{text}");
         }

@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn templates_that_mean_the_same_are_the_same() {
+    fn equivalent_templates_have_the_same_fingerprint() {
         #[expect(clippy::needless_pass_by_value, reason = "its callers read better")]
         fn check(one: Value, other: Value, same: bool) {
             assert_eq!(fingerprint(&one) == fingerprint(&other), same, "{one} {other}");

@@ -75,7 +75,7 @@ fn patched(before: &Owners, writer: &str, changed: &[&str], removed: &[&str]) ->
 }
 
 #[test]
-fn a_hold_leaves_the_strategy_with_its_owner_and_gives_nobody_a_field_that_they_never_stated() {
+fn a_hold_keeps_the_strategys_owner_and_adds_no_owned_fields() {
     let before = owners(&[("helm", &[SELECTOR, TYPE, SURGE])]);
     let after = patched(&before, "sluice", &[TYPE, PAUSED, MARK], &[SURGE]);
     let expected = owners(&[("helm", &[SELECTOR, TYPE, SURGE]), ("sluice", &[MARK])]);
@@ -102,7 +102,7 @@ fn a_restored_field_of_an_injected_container_goes_to_the_injector() {
 }
 
 #[test]
-fn a_restart_goes_to_nobody() {
+fn the_restart_annotation_gets_no_owner() {
     let before = owners(&[("helm", &[SELECTOR])]);
     let after = patched(&before, COMMAND_MANAGER, &[NOTES, RESTART], &[]);
     assert_eq!(given_back(&object(&before), &after), Some(before));
@@ -149,7 +149,7 @@ fn field_sets_are_sets() {
 }
 
 #[test]
-fn whoever_owned_what_nothing_stays_borrowed_and_nobody_loses() {
+fn giving_back_leaves_nothing_borrowed_and_takes_nothing_from_other_owners() {
     for seed in 0..2000 {
         let random = &mut fastrand::Rng::with_seed(seed);
         let mut before = owners(&[

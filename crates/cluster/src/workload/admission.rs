@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_rollouts_that_name_a_workload_one_leads() {
+    fn one_of_several_rollouts_manages_a_workload() {
         fn check(rollouts: &[Value], mark: &str, expect: Option<&str>) {
             let caches = caches(rollouts, &[], &[]);
             let mark = json!({"rolloutName": mark}).to_string();
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rollout_says_whether_it_holds_and_whether_it_gives_back() {
+    fn a_rollouts_state_decides_between_hold_and_hand_back() {
         fn check(rollout: &Value, idle: bool, ending: bool) {
             let caches = caches(std::slice::from_ref(rollout), &[], &[]);
             let leader = around(&caches, &json!({})).0.unwrap();
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn control_info_counts_for_as_long_as_its_release_is_there() {
+    fn control_info_counts_only_while_its_release_exists() {
         fn check(release: &Value, uid: &str, expect: ReleaseState) {
             let caches = caches(&[], std::slice::from_ref(release), &[]);
             let control = json!({"name": "web", "uid": uid}).to_string();

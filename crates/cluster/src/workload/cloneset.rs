@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn with_an_order_of_the_users_own_nobody_knows_which_pods_go_first() {
+    fn a_custom_update_order_makes_the_next_pods_unknown() {
         fn check(strategy: &Value, expect: ReplacementOrder) {
             let spec = json!({"updateStrategy": strategy});
             assert_eq!(traits(&spec).first, expect, "{spec}");

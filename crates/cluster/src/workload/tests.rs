@@ -149,7 +149,7 @@ fn kept(kind: Kind, held: &Value, write: Value, keep: KeepHeld, expect: Value) {
 }
 
 #[test]
-fn a_held_deployment_stays_held_and_what_is_asked_for_is_kept() {
+fn a_held_deployment_stays_held_and_saves_the_requested_strategy() {
     let check = |write, expect| {
         kept(Kind::Deployment, &deployment(), write, KeepHeld::default(), expect);
     };
@@ -169,7 +169,7 @@ fn a_held_deployment_stays_held_and_what_is_asked_for_is_kept() {
 }
 
 #[test]
-fn a_deployment_whose_strategy_is_not_kept_yet_does_not_turn_to_recreate() {
+fn a_deployment_without_a_saved_strategy_is_not_switched_to_recreate() {
     let rolling = json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1}});
     let held =
         annotated(&object(json!({"paused": true, "strategy": rolling})), &[(IN_PROGRESSING, "m")]);
@@ -184,7 +184,7 @@ fn a_deployment_whose_strategy_is_not_kept_yet_does_not_turn_to_recreate() {
 }
 
 #[test]
-fn a_held_statefulset_stays_held_and_what_is_asked_for_is_kept() {
+fn a_held_statefulset_stays_held_and_saves_the_requested_strategy() {
     let check = |write, expect| {
         kept(Kind::StatefulSet, &statefulset(4), write, KeepHeld::default(), expect);
     };
@@ -218,7 +218,7 @@ fn a_held_statefulset_stays_held_and_what_is_asked_for_is_kept() {
 }
 
 #[test]
-fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is_applied() {
+fn a_corrupt_saved_strategy_is_detected_and_repaired_by_an_apply() {
     fn check(kind: Kind, name: &str, object: &Value, asked: Value) {
         let corrupt_annotation =
             with(object, json!({"metadata": {"annotations": {name: "{spoilt"}}}));
@@ -255,7 +255,7 @@ fn a_strategy_that_was_put_aside_and_is_spoilt_is_seen_and_mended_by_one_that_is
 }
 
 #[test]
-fn whoever_releases_a_statefulset_says_so_beside_the_partition() {
+fn a_partition_is_let_through_if_its_annotation_agrees() {
     let write = json!({
         "metadata": {"annotations": {HELD_PARTITION: "2"}},
         "spec": {"updateStrategy": {"rollingUpdate": {"partition": 2}}},
@@ -269,7 +269,7 @@ fn own_of(held: &Value) -> Option<Strategy> {
 }
 
 #[test]
-fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own() {
+fn a_partition_set_by_a_release_is_not_restored_as_the_users() {
     let own = Strategy::RollingUpdate { partition: 0 };
     for lost in [Value::Null, json!("{spoilt"), json!("[]")] {
         let lost = json!({"metadata": {"annotations": {ORIGINAL_STRATEGY: lost}}});
@@ -290,14 +290,14 @@ fn a_partition_that_a_release_has_put_there_is_not_given_back_as_the_users_own()
 }
 
 #[test]
-fn a_statefulset_of_which_nobody_said_where_it_is_held_is_let_be() {
+fn a_statefulset_without_a_recorded_partition_is_left_alone() {
     let left = with(&statefulset(4), json!({"metadata": {"annotations": {HELD_PARTITION: null}}}));
     let write = json!({"spec": {"updateStrategy": {"rollingUpdate": {"partition": 1}}}});
     kept(Kind::StatefulSet, &left, write.clone(), KeepHeld::default(), write);
 }
 
 #[test]
-fn a_held_daemonset_stays_held_and_what_is_asked_for_is_kept() {
+fn a_held_daemonset_stays_held_and_saves_the_requested_strategy() {
     let rolls = json!({"spec": {"updateStrategy": {"type": "RollingUpdate"}}});
     let mut held = daemonset();
     kept(Kind::DaemonSet, &held, rolls.clone(), KeepHeld::default(), json!({}));
@@ -309,7 +309,7 @@ fn a_held_daemonset_stays_held_and_what_is_asked_for_is_kept() {
 }
 
 #[test]
-fn another_template_on_top_closes_what_was_open() {
+fn a_second_template_change_holds_all_pods_again() {
     let restart = KeepHeld { restart: true, ..KeepHeld::default() };
     let template = json!({"spec": {"template": {"spec": {"containers": [{"image": "app:v3"}]}}}});
     kept(Kind::Deployment, &deployment(), template.clone(), restart, template.clone());
@@ -326,7 +326,7 @@ fn another_template_on_top_closes_what_was_open() {
 }
 
 #[test]
-fn a_write_of_the_whole_object_loses_nothing_of_ours() {
+fn a_replace_keeps_our_metadata() {
     fn check(kind: Kind, held: &Value, mut own: Value) {
         let held = with(held, json!({"metadata": {"labels": {WORKLOAD_TYPE: "x"}}}));
         let mut new = held.clone();

@@ -57,7 +57,7 @@ async fn every_rollout_is_woken_once_when_all_kinds_have_been_listed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn until_then_nothing_is_seen_and_what_stands_in_the_way_is_named() {
+async fn before_cache_sync_nothing_is_observed_and_the_obstacle_is_named() {
     let (client, _) = serve(|asked| {
         if asked.line.contains("/pods") {
             return Reply::failure(403, "pods is forbidden");
@@ -130,7 +130,7 @@ async fn each_change_wakes_the_rollouts_that_it_concerns_and_no_other() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_that_goes_wakes_those_that_wait_for_its_statefulset() {
+async fn a_deleted_rollout_wakes_those_that_wait_for_its_statefulset() {
     let mut objects = usual();
     objects.push(("statefulsetrollouts", aged("younger", "2026-01-02T00:00:00Z")));
     let fake = FakeCluster::start(objects, nothing).await;
@@ -162,7 +162,7 @@ async fn a_statefulset_has_one_owner_the_one_that_claims_it_or_else_the_oldest()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_statefulset_in_a_release_in_batches_is_not_taken_over_before_its_end() {
+async fn a_statefulset_is_not_taken_over_during_a_batch_release() {
     let mut held = set("web");
     held["metadata"]["annotations"] = json!({"batchrelease.rollouts.kruise.io/control-info": "{}"});
     let mut objects = usual();
@@ -199,7 +199,7 @@ async fn a_statefulset_in_a_release_in_batches_is_not_taken_over_before_its_end(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_created_again_is_let_in_though_the_end_of_the_one_before_is_not_told_yet() {
+async fn a_recreated_rollout_is_admitted_before_the_cache_shows_the_deletion() {
     let mut objects = usual();
     objects.push(("statefulsetrollouts", aged("older", "2025-12-31T00:00:00Z")));
     let fake = FakeCluster::start(objects, nothing).await;
@@ -230,7 +230,7 @@ async fn pods_of_another_owner_under_the_same_name_are_not_counted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_keeps_a_pod_down_is_named() {
+async fn the_cause_of_an_unready_pod_is_read() {
     async fn check(status: Value, phase: PodPhase, expect: Option<(&str, &str)>) {
         let mut object = pod(0, 70);
         object["status"] = status;
@@ -309,7 +309,7 @@ async fn a_budget_that_its_controller_has_not_seen_is_not_trusted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_keeps_a_deleted_pod_is_read() {
+async fn what_delays_a_pods_deletion_is_read() {
     let mut going = pod(1, 101);
     going["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:01:00Z");
     going["metadata"]["finalizers"] = json!(["example.com/drain"]);
@@ -320,7 +320,7 @@ async fn what_keeps_a_deleted_pod_is_read() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_accepted_pod_is_remembered_until_it_is_seen_going() {
+async fn an_evicted_pod_is_remembered_until_the_cache_shows_it_terminating() {
     let fake = FakeCluster::start(usual(), nothing).await;
     let accepted = || Outcome {
         accepted: ["uid-of-1", "uid-of-2", "uid-of-gone"].map(Uid::from).into(),
@@ -335,7 +335,7 @@ async fn an_accepted_pod_is_remembered_until_it_is_seen_going() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_that_is_going_or_cannot_be_read_is_left_alone() {
+async fn a_terminating_or_unreadable_rollout_is_left_alone() {
     let mut going = rollout("web", 101);
     going["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:01:00Z");
     let fake = FakeCluster::start(usual(), nothing).await;
@@ -352,7 +352,7 @@ async fn a_rollout_that_is_going_or_cannot_be_read_is_left_alone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_set_in_another_namespace_is_refused_in_words() {
+async fn a_set_in_another_namespace_is_refused_with_a_message() {
     let mut elsewhere = rollout("elsewhere", 101);
     elsewhere["spec"]["statefulset"]["metadata"]["namespace"] = json!("other");
     let fake = FakeCluster::start(usual(), nothing).await;
@@ -379,7 +379,7 @@ async fn a_pause_is_seen_before_the_next_single_disruption() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_asks_to_be_let_in_comes_last() {
+async fn a_rollout_under_admission_ranks_after_existing_ones() {
     let fake = FakeCluster::start(usual(), nothing).await;
     let settings = Settings::default();
     let candidate = |object: &Value| {

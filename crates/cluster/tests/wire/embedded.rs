@@ -141,7 +141,7 @@ async fn an_apply_creates_the_set_which_then_matches_and_is_ours() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_second_apply_of_the_same_changes_nothing() {
+async fn a_repeated_apply_changes_nothing() {
     let embedded = Embedded::deployed().await;
     let before = embedded.look().workload_version;
     let report = embedded.act(&Action::Apply { strategy: Strategy::OnDelete }).await;
@@ -151,7 +151,7 @@ async fn a_second_apply_of_the_same_changes_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_pod_goes_and_the_next_is_refused_by_the_budget() {
+async fn one_pod_is_evicted_and_the_budget_refuses_the_next() {
     let embedded = Embedded::deployed().await;
     let pods = embedded.victims();
     let report = embedded.act(&Action::Evict { pods: pods.clone() }).await;
@@ -180,7 +180,7 @@ async fn a_pod_that_has_changed_since_is_not_deleted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_strategy_goes_there_and_back_and_the_next_apply_is_valid() {
+async fn an_apply_is_valid_after_the_strategy_was_changed_and_restored() {
     let embedded = Embedded::deployed().await;
     let held = Strategy::RollingUpdate { partition: 4 };
     for strategy in [held, Strategy::OnDelete, held] {
@@ -197,7 +197,7 @@ async fn a_strategy_goes_there_and_back_and_the_next_apply_is_valid() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_status_comes_back_as_it_was_written_and_an_older_look_meets_a_conflict() {
+async fn a_status_round_trips_and_a_stale_write_conflicts() {
     let embedded = Embedded::start().await;
     let seen = embedded.look();
     let wanted = Status {
@@ -233,7 +233,7 @@ async fn a_pause_reaches_the_caches_as_a_new_generation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn events_and_the_lease_are_taken() {
+async fn events_and_lease_writes_are_accepted() {
     let embedded = Embedded::start().await;
     let Embedded { client, api_client, .. } = &embedded;
     let seen = embedded.look();

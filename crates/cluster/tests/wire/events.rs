@@ -87,7 +87,7 @@ async fn an_event_has_every_field_that_the_api_server_asks_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_same_thing_told_again_counts_and_another_note_is_another_event() {
+async fn a_repeat_raises_the_count_and_another_note_is_another_event() {
     let (events, log) = events(|_| Reply::ok(json!({})));
     for note in ["one", "one", "two"] {
         tell(&events, note).await;
@@ -130,7 +130,7 @@ async fn after_six_minutes_or_when_the_event_has_expired_a_new_one_is_written() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_event_that_cannot_be_written_holds_nobody_up() {
+async fn an_event_that_cannot_be_written_blocks_nothing() {
     let (events, _) = events(|_| Reply::Silence);
     let start = tokio::time::Instant::now();
     tell(&events, "one").await;

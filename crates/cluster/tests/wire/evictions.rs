@@ -56,7 +56,7 @@ async fn an_eviction_carries_the_uid_where_the_server_reads_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_recorded_answers_of_the_eviction_api_are_told_apart() {
+async fn recorded_eviction_responses_are_classified() {
     async fn check(title: &str, expect: Disruption) {
         assert_eq!(evicted(recorded(title)).await, expect, "{title}");
     }
@@ -88,7 +88,7 @@ async fn the_recorded_answers_of_the_eviction_api_are_told_apart() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_budget_that_is_not_yet_observed_is_a_budget_and_says_when_to_come_back() {
+async fn an_unobserved_budget_is_a_budget_refusal_with_retry_after() {
     let mut body =
         failure(429, "Cannot evict pod as it would violate the pod's disruption budget.");
     body["details"] = json!({
@@ -105,7 +105,7 @@ async fn a_budget_that_is_not_yet_observed_is_a_budget_and_says_when_to_come_bac
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_busy_server_is_no_budget() {
+async fn a_busy_server_is_not_a_budget_refusal() {
     let expect = Disruption::Refused { refusal: Refusal::Overloaded, retry_after: Some(7) };
     assert_eq!(evicted(Reply::Busy(7)).await, expect);
     assert_eq!(deleted(Reply::Busy(7)).await, expect);
@@ -121,7 +121,7 @@ async fn a_failure_inside_a_success_is_a_failure() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_webhook_or_a_missing_permission_is_told_in_the_servers_words() {
+async fn a_policy_refusal_keeps_the_servers_message() {
     let words = "admission webhook \"pub.kruise.io\" denied the request: unavailable budget is 0";
     let expect = refused(Refusal::Policy(words.into()));
     assert_eq!(evicted(Reply::failure(403, words)).await, expect);
@@ -129,7 +129,7 @@ async fn a_webhook_or_a_missing_permission_is_told_in_the_servers_words() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nobody_knows_what_came_of_a_request_without_a_clear_answer() {
+async fn a_server_error_or_timeout_has_an_unknown_result() {
     for reply in [Reply::failure(500, "etcd"), Reply::failure(504, "Timeout"), Reply::Silence] {
         assert!(matches!(evict(reply).await, Err(Error::Unknown { .. })));
     }

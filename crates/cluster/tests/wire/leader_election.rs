@@ -164,7 +164,7 @@ async fn two_candidates_never_lead_at_once_and_a_cut_off_leader_gives_up_first()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_stops_gives_the_lease_back_and_the_next_need_not_wait() {
+async fn a_stopping_leader_releases_the_lease_to_the_next_at_once() {
     let (server, clock) = (Server::default(), Clock::starting_at(at(0)));
     let one = candidate(&server, "one", &clock);
     pass(1).await;
@@ -212,7 +212,7 @@ async fn a_candidate_that_may_not_read_leases_does_not_lead_and_goes_on_trying()
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_answer_that_is_lost_does_not_cost_the_lead() {
+async fn one_lost_response_does_not_lose_the_lease() {
     let (server, clock) = (Server::default(), Clock::starting_at(at(0)));
     let one = candidate(&server, "one", &clock);
     pass(1).await;

@@ -115,8 +115,7 @@ async fn pass(seconds: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_kind_that_is_not_there_holds_nobody_up_and_is_found_when_it_comes_and_missed_when_it_goes()
- {
+async fn a_missing_kind_blocks_nothing_and_its_installation_and_removal_are_noticed() {
     let stage = Stage::set().await;
     assert!(stage.caches.ready(), "not waited for: {:?}", stage.caches.waiting_for());
     assert_eq!(stage.caches.broken(), std::collections::BTreeMap::new());
@@ -150,7 +149,7 @@ async fn a_kind_that_is_not_there_holds_nobody_up_and_is_found_when_it_comes_and
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_kind_that_is_served_in_its_older_version_alone_is_spoken_to_in_that() {
+async fn a_kind_served_only_in_its_older_version_is_used_in_that_version() {
     let stage = Stage::set().await;
     stage.install(&["v1alpha1"]).await;
     pass(31).await;

@@ -65,7 +65,7 @@ async fn all(action: &Action, replies: Vec<Reply>) -> (Vec<SentRequest>, ActRepo
 }
 
 #[tokio::test(start_paused = true)]
-async fn evictions_go_one_after_another_and_stop_at_the_first_want_of_budget() {
+async fn evictions_are_sequential_and_stop_at_the_first_budget_refusal() {
     let (asked, report) = all(&evict(&[3, 2, 1]), vec![accepted(), no_room()]).await;
     let lines: Vec<&str> = asked.iter().map(|asked| asked.line.as_str()).collect();
     assert_eq!(
@@ -99,14 +99,14 @@ async fn a_pause_between_two_evictions_stops_the_second() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_asked_of_anybody_when_the_lead_is_lost_before() {
+async fn no_request_is_sent_after_the_lease_is_lost() {
     let (asked, report) = acted(&evict(&[3]), vec![], 0).await;
     assert_eq!(asked, []);
     assert_eq!((report.acted_at, report.requests), (None, 0));
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_eviction_of_which_nobody_knows_ends_the_batch_and_is_neither_accepted_nor_refused() {
+async fn an_eviction_with_an_unknown_result_ends_the_batch() {
     for reply in [Reply::Silence, Reply::failure(503, "down")] {
         let (asked, report) = all(&evict(&[3, 2]), vec![reply]).await;
         assert_eq!(asked.len(), 1);
@@ -116,7 +116,7 @@ async fn an_eviction_of_which_nobody_knows_ends_the_batch_and_is_neither_accepte
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_busy_server_is_left_alone_for_as_long_as_it_asks() {
+async fn retry_after_from_a_busy_server_is_honoured() {
     let (_, report) = all(&evict(&[3]), vec![Reply::Busy(30)]).await;
     assert_eq!(report.refused, [(uid(3), Refusal::Overloaded)].into());
     let acted_at = report.acted_at.unwrap();
@@ -124,7 +124,7 @@ async fn a_busy_server_is_left_alone_for_as_long_as_it_asks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_partition_is_lowered_alone_and_only_on_the_set_that_was_seen() {
+async fn lowering_a_partition_patches_only_the_strategy_of_the_observed_set() {
     let done = Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}}));
     let (asked, report) = all(&Action::Open { partition: 3, percent: None }, vec![done]).await;
     assert_eq!(asked.len(), 1);
@@ -146,7 +146,7 @@ async fn a_partition_is_lowered_alone_and_only_on_the_set_that_was_seen() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_asked_for_is_applied_whole_by_force_and_to_the_set_that_was_seen() {
+async fn the_desired_set_is_force_applied_to_the_observed_one() {
     let action = Action::Apply { strategy: Strategy::RollingUpdate { partition: 4 } };
     let (asked, report) =
         all(&action, vec![Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 9}}))])
@@ -171,7 +171,7 @@ async fn what_is_asked_for_is_applied_whole_by_force_and_to_the_set_that_was_see
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_strategy_alone_leaves_standing_what_was_applied_but_covers_no_foreign_change() {
+async fn a_strategy_patch_keeps_the_applied_hash_unless_another_client_edited_the_set() {
     /// `image` is what the set runs; the rollout asks for `repo/web:v2`.
     async fn check(image: &str, applied_at: Option<i64>, expect: Option<i64>) {
         let mut objects = usual();
@@ -219,7 +219,7 @@ async fn a_refused_write_says_whether_the_rollout_has_to_change() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_that_the_server_could_not_do_is_reported_in_its_words_and_refuses_nothing() {
+async fn a_server_error_is_reported_with_its_message_and_not_as_a_refusal() {
     let action = Action::Apply { strategy: Strategy::OnDelete };
     let words = "failed calling webhook \"x.example\": connection refused";
     let (_, report) = all(&action, vec![Reply::failure(500, words)]).await;
@@ -246,7 +246,7 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn replicas_that_are_no_longer_asked_for_are_handed_over_before_the_apply() {
+async fn replicas_dropped_from_the_spec_change_owner_before_the_apply() {
     /// What is asked of the server when the manager of `replicas` is this one.
     async fn check(manager: &str, expect: &[&str]) {
         let live = json!({
@@ -283,7 +283,7 @@ async fn replicas_that_are_no_longer_asked_for_are_handed_over_before_the_apply(
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_of_which_nobody_knows_is_no_refusal() {
+async fn a_write_with_an_unknown_result_is_not_a_refusal() {
     for reply in [Reply::failure(409, "uid mismatch"), Reply::failure(500, "etcd"), Reply::Silence]
     {
         let action = Action::Apply { strategy: Strategy::OnDelete };

@@ -74,7 +74,7 @@ async fn what_we_wrote_is_read_back_before_the_watch_shows_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_that_was_made_anew_does_not_inherit_what_we_wrote() {
+async fn a_recreated_rollout_does_not_inherit_the_written_status() {
     let fake = FakeCluster::start(usual(), stored(105)).await;
     let seen = fake.look("web").unwrap();
     status::statefulset_rollout(&fake.api_client, &fake.caches, &seen, &in_progress(), &[])
@@ -88,7 +88,7 @@ async fn a_rollout_that_was_made_anew_does_not_inherit_what_we_wrote() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_conflict_and_a_rollout_that_is_gone_are_told_apart() {
+async fn a_conflict_and_a_deleted_rollout_are_different_errors() {
     async fn written(reply: fn() -> Reply) -> Error {
         let fake = FakeCluster::start(usual(), move |_| reply()).await;
         let seen = fake.look("web").unwrap();

@@ -82,7 +82,7 @@ fn event(kind: &str, object: &Value) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_list_comes_in_pages_and_is_told_whole() {
+async fn a_paged_list_is_delivered_whole() {
     let page = json!({
         "metadata": {"resourceVersion": "7", "continue": "more"},
         "items": [budget("x", 5)],
@@ -95,7 +95,7 @@ async fn a_list_comes_in_pages_and_is_told_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_watch_that_has_run_its_time_goes_on_where_it_was() {
+async fn an_expired_watch_resumes_at_its_last_version() {
     let mark = json!({
         "kind": "PodDisruptionBudget", "apiVersion": "policy/v1",
         "metadata": {"resourceVersion": "12"},
@@ -128,7 +128,7 @@ async fn after_a_410_at_the_opening_the_same_version_is_not_asked_for_again() {
 // A real API server that is killed and comes back no longer knows the version; the operator was blind
 // for as long as the pause had grown while it was away, to a pause that was asked for too.
 #[tokio::test(start_paused = true)]
-async fn after_a_410_the_pauses_that_grew_before_are_over() {
+async fn a_410_resets_the_backoff() {
     let mut replies = vec![list(10, &["x"])];
     replies.extend((0..5).map(|_| Reply::failure(503, "down")));
     replies.extend([Reply::failure(410, "expired"), list(20, &["x"])]);
@@ -149,7 +149,7 @@ async fn an_event_that_cannot_be_read_leads_to_a_new_list() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn pauses_grow_while_nothing_works_and_a_list_ends_them() {
+async fn the_backoff_grows_until_a_list_succeeds() {
     let mut replies: Vec<Reply> = (0..5).map(|_| Reply::failure(503, "down")).collect();
     replies.push(list(10, &["x"]));
     replies.push(Reply::failure(503, "down"));
@@ -173,7 +173,7 @@ async fn a_watch_that_ends_at_once_is_not_opened_again_without_a_pause() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_server_that_says_when_to_come_back_is_believed() {
+async fn a_watch_honours_retry_after() {
     let mut busy = failure(429, "too many requests");
     busy["details"] = json!({"retryAfterSeconds": 20});
     let replies = vec![Reply::Json(429, busy), list(10, &[])];
@@ -191,7 +191,7 @@ async fn a_connection_that_falls_silent_is_opened_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_watch_that_is_open_again_is_no_longer_called_broken() {
+async fn a_reopened_watch_is_no_longer_reported_as_broken() {
     let (open, _kept) = events([]);
     let replies = vec![list(10, &["x"]), Reply::failure(503, "down"), open];
     let (log, asked) = watched(Duration::from_secs(5), replies).await;

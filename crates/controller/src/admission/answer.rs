@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_changes_is_told_in_steps_and_what_does_not_is_not_told() {
+    fn a_response_patches_only_what_changed() {
         fn check(object: Value, merge: Value, expect: Option<Value>) {
             assert_eq!(steps(&object, &merge), expect, "{object} {merge}");
         }

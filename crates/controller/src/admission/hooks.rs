@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn an_operator_that_is_down_keeps_nobody_from_pausing_and_lets_no_change_run_ahead() {
+    fn failure_policies_allow_a_pause_but_no_unheld_change_during_an_outage() {
         for hook in webhooks(&validating(&client_config, None)) {
             assert_eq!(hook["failurePolicy"], "Ignore", "{hook}");
         }
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn only_workloads_that_a_rollout_has_labelled_are_asked_about() {
+    fn the_webhook_selects_only_labelled_workloads() {
         for hook in webhooks(&mutating(&client_config, None)) {
             let selector = &hook["objectSelector"]["matchExpressions"];
             assert_eq!(*selector, json!([{"key": WORKLOAD_TYPE, "operator": "Exists"}]), "{hook}");
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn each_kind_is_asked_about_in_every_version_that_it_may_be_served_in() {
+    fn the_webhook_covers_every_version_of_each_kind() {
         let all = webhooks(&mutating(&client_config, None)).into_iter().map(|hook| {
             let rule = &hook["rules"][0];
             let words = |field: &str| rule[field].as_array().unwrap().clone();
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn an_operator_of_one_namespace_is_asked_about_that_alone() {
+    fn a_namespaced_operators_webhook_selects_only_its_namespace() {
         let both =
             [validating(&client_config, Some("shop")), mutating(&client_config, Some("shop"))];
         for hook in both.iter().flat_map(webhooks) {

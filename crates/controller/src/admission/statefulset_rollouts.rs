@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_is_wrong_is_refused_with_its_field() {
+    async fn an_invalid_spec_is_denied_with_its_field() {
         let refused = answer(&rollout("other", false), &Value::Null);
         assert_eq!(refused["allowed"], false);
         let message = refused["status"]["message"].as_str().unwrap_or_default();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_was_wrong_before_does_not_keep_anybody_from_pausing() {
+    async fn an_already_invalid_rollout_can_be_paused() {
         let paused = answer(&rollout("other", true), &rollout("other", false));
         assert_eq!(paused["allowed"], true);
         let refused = answer(&rollout("other", true), &rollout("web", false));
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn without_caches_everything_sound_is_let_in_and_that_is_said() {
+    async fn admits_valid_objects_with_warning_before_cache_sync() {
         let allowed = answer(&rollout("web", false), &Value::Null);
         assert_eq!(allowed["allowed"], true);
         assert!(allowed["warnings"].to_string().contains("only the rollout itself was checked"));

@@ -14,7 +14,7 @@ async fn post(path: &str, body: &str) -> (StatusCode, Value) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_that_is_no_review_is_answered_and_not_judged() {
+async fn a_request_that_is_not_a_review_gets_an_http_error() {
     for (path, body, code) in [
         ("/", "{}", 404),
         (STATEFULSET_ROLLOUTS, "no JSON", 400),
@@ -58,7 +58,7 @@ fn answer(path: &str, request: &Value) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_is_refused_with_the_originals_words_and_let_in_without_caches() {
+async fn an_invalid_rollout_gets_kruises_message_and_a_valid_one_needs_no_caches() {
     let rollout = |steps: Value| {
         json!({
             "apiVersion": "rollouts.kruise.io/v1beta1",
@@ -153,7 +153,7 @@ fn patched(request: &Value) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whoever_lets_go_of_a_workload_in_release_is_told_that_it_stays_held() {
+async fn resuming_a_workload_during_a_release_warns_that_it_stays_held() {
     let check = |mark: &str, change: fn(&mut Value), expect: &str| {
         let mut old = deployment("web:v2");
         old["metadata"]["annotations"]["rollouts.kruise.io/in-progressing"] = json!(mark);
@@ -172,7 +172,7 @@ async fn whoever_lets_go_of_a_workload_in_release_is_told_that_it_stays_held() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_caches_a_workload_in_release_stays_held_by_what_stands_on_it() {
+async fn before_cache_sync_a_workload_stays_held_by_its_annotations() {
     let old = deployment("app:v1");
     let mut new = old.clone();
     new["spec"]["paused"] = json!(false);
@@ -184,7 +184,7 @@ async fn without_caches_a_workload_in_release_stays_held_by_what_stands_on_it() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_caches_a_first_change_has_to_wait_and_everything_else_has_not() {
+async fn before_cache_sync_only_a_first_template_change_is_denied() {
     let bare = |image: &str, replicas: u32| {
         let mut deployment = deployment(image);
         deployment["metadata"]["annotations"] = json!({});
@@ -224,7 +224,7 @@ fn kruise(kind: &str, version: &str, strategy: &Value, change: &Value) -> Value 
 }
 
 #[tokio::test(start_paused = true)]
-async fn workloads_of_kruise_stay_held_in_whichever_version_they_are_written() {
+async fn kruise_workloads_stay_held_in_every_api_version() {
     fn check(kind: &str, strategy: &Value, change: &Value) {
         for version in ["v1alpha1", "v1beta1"] {
             let found = kruise(kind, version, strategy, change);

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_ageing_authority_is_succeeded_and_stays_trusted() {
+    async fn an_expiring_authority_is_replaced_and_stays_trusted() {
         let kept = Arc::default();
         let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();
         let later = now() + SignedDuration::from_hours(24 * 365 * 7);
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn of_two_that_create_at_once_one_looks_again() {
+    async fn the_loser_of_a_concurrent_create_reads_the_secret_again() {
         let kept: Arc<Mutex<Option<Secret>>> = Arc::default();
         let late = Authority::create(now()).unwrap();
         let first = store(Arc::clone(&kept)).authority(now()).await.unwrap();

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_version_knew_is_refused_and_what_is_known_is_named() {
+    fn an_unknown_gate_is_refused_and_the_known_ones_are_listed() {
         fn check(text: &str, set_state: &str) {
             let error = read(text).unwrap_err();
             assert!(error.contains(set_state), "{text}: {error}");
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gate_that_means_nothing_here_is_taken_and_said() {
+    fn an_ignored_gate_is_accepted_with_a_remark() {
         let (gates, remarks) = read("AppendPodSelector=true").unwrap();
         assert_eq!(gates, Gates::default());
         assert_eq!(remarks.len(), 1);

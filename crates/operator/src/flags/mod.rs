@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn the_arguments_of_the_original_are_taken() {
+    fn the_flags_of_openkruise_rollouts_are_accepted() {
         let flags = parsed(&[
             "--health-probe-bind-address=:8081",
             "--metrics-bind-address=127.0.0.1:8080",

@@ -99,7 +99,7 @@ fn one_namespace_is_served_without_anything_outside_of_namespaces() {
 }
 
 #[test]
-fn both_roles_stand_beside_each_other_in_one_namespace() {
+fn both_roles_can_share_a_namespace() {
     let all = titles(&install(Some("ops")));
     assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len(), "{all:?}");
 }
@@ -113,7 +113,7 @@ fn the_crds_come_first() {
 }
 
 #[test]
-fn versions_are_converted_where_the_operator_lives() {
+fn the_conversion_webhook_points_at_the_operators_namespace() {
     let install = Install { crds: true, ..install(None) };
     let all = install.manifests();
     let services = all.iter().map(|one| &one["spec"]["conversion"]["webhook"]["clientConfig"]);
@@ -224,7 +224,7 @@ fn services_and_budget_choose_the_pods_of_the_deployment() {
 }
 
 #[test]
-fn the_yaml_says_what_has_to_be_known_first_and_is_the_same_objects() {
+fn the_yaml_starts_with_its_notes_and_holds_the_same_objects() {
     for install in [install(None), install(Some("shop")), Install { crds: true, ..install(None) }] {
         let text = install.yaml();
         assert!(text.starts_with("# No image is published: build registry.example.org/sluice:1"));

@@ -408,7 +408,7 @@ async fn the_roles_for_one_namespace_are_what_the_operator_asks_for() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_operator_that_lives_where_it_serves_needs_no_more() {
+async fn an_operator_in_the_namespace_it_serves_needs_no_other_role() {
     check(SERVED, Some(SERVED)).await;
 }
 

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn what_go_refuses_is_refused() {
+    fn malformed_negative_and_huge_durations_are_refused() {
         for text in [
             "",
             "+",

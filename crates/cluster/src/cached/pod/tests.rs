@@ -91,7 +91,7 @@ fn without_the_readiness_gate_an_in_place_update_is_ready_once_the_new_image_run
 }
 
 #[test]
-fn a_pod_that_is_updated_in_place_is_ready_when_kruise_says_so_too() {
+fn an_in_place_update_is_ready_only_once_kruise_agrees() {
     fn check(in_place: Option<(&str, &str)>, expect: Option<&str>) {
         let at = |time: &str| format!("2026-01-01T00:00:{time}Z");
         let mut conditions =

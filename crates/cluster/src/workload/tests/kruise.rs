@@ -15,7 +15,7 @@ pub(super) fn kruise(within: Option<&str>, partition: Value) -> Value {
 }
 
 #[test]
-fn kruises_workloads_stay_held_in_whatever_units_and_what_is_asked_for_is_kept() {
+fn kruise_workloads_stay_held_in_any_unit_and_save_the_requested_strategy() {
     fn check(kind: Kind, within: Option<&str>, held: Value, asked: Value, stays: Value) {
         let object = kruise(within, held);
         let write = |partition: &Value| {
@@ -45,7 +45,7 @@ fn kruises_workloads_stay_held_in_whatever_units_and_what_is_asked_for_is_kept()
 }
 
 #[test]
-fn a_partition_of_a_cloneset_is_written_as_a_percentage_where_one_comes_to_it() {
+fn a_cloneset_partition_is_a_percentage_where_one_gives_the_same_count() {
     fn check(replicas: u32, pods: u32, percent: Option<u32>, expect: Value) {
         let live = object(json!({"replicas": replicas, "updateStrategy": {}}));
         let patcher = Kind::CloneSet.adapter(&live).patcher;
@@ -86,7 +86,7 @@ pub(super) const PAUSED: [(Kind, Option<&str>); 3] = [
 ];
 
 #[test]
-fn a_workload_of_kruise_that_is_paused_in_release_stays_so_until_that_is_taken_back() {
+fn a_kruise_workload_paused_during_a_release_stays_paused_until_resumed() {
     for (kind, within) in PAUSED {
         let object = kruise(within, json!(4));
         let own = Original::Strategy(Strategy::RollingUpdate { partition: 0 });
@@ -109,8 +109,7 @@ fn a_workload_of_kruise_that_is_paused_in_release_stays_so_until_that_is_taken_b
 }
 
 #[test]
-fn a_workload_of_kruise_that_was_paused_before_is_paused_when_it_is_given_back_unless_he_takes_it_out()
- {
+fn a_paused_kruise_workload_is_handed_back_paused_unless_resumed() {
     for (kind, within) in PAUSED {
         let mut object = kruise(within, json!(4));
         let bounds = json!({"partition": 0, "paused": true});
@@ -133,7 +132,7 @@ fn a_workload_of_kruise_that_was_paused_before_is_paused_when_it_is_given_back_u
 }
 
 #[test]
-fn whoever_takes_a_paused_workload_of_kruise_over_and_lets_it_move_is_let_do_so() {
+fn a_takeover_may_unpause_a_kruise_workload() {
     let paused = json!({"spec": {"updateStrategy": {"paused": true}}});
     let own = json!({"partition": 0, "paused": true}).to_string();
     let mut held = with(&kruise(None, json!("100%")), paused);

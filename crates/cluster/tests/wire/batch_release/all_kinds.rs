@@ -4,7 +4,7 @@ use super::*;
 use crate::failure_of;
 
 #[tokio::test(start_paused = true)]
-async fn pods_are_labelled_one_patch_each_in_order_and_one_that_is_gone_stops_nobody() {
+async fn pods_are_labelled_in_order_and_a_deleted_one_is_skipped() {
     let label = |name: &str| Label {
         name: name.into(),
         uid: Uid(format!("uid-of-{name}")),
@@ -43,7 +43,7 @@ async fn a_failure_ends_the_labelling() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
+async fn a_write_is_pending_until_the_watch_of_its_kind_shows_it() {
     let fake = FakeCluster::start(of_deployment(deployment()), |_| done(190)).await;
     let observed = look(&fake);
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
@@ -69,7 +69,7 @@ async fn a_write_is_unseen_until_the_watch_of_its_kind_has_come_to_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pause_by_annotation_is_another_wish() {
+async fn a_pause_by_annotation_counts_as_a_change() {
     let fake = FakeCluster::start(of_deployment(deployment()), nothing).await;
     let observed = look(&fake);
     let subject = Subject::new(Front::BatchRelease, Key::new("exch", "rel"));
@@ -99,7 +99,7 @@ async fn the_finalizers_of_others_stay() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_workload_of_another_living_release_is_theirs_and_of_one_that_is_gone_free() {
+async fn a_workload_belongs_to_another_release_only_while_that_exists() {
     let control = json!({"kind": "BatchRelease", "name": "other", "uid": "uid-of-other"});
     let mut live = deployment();
     live["metadata"]["annotations"][CONTROL] = json!(control.to_string());

@@ -25,7 +25,7 @@ fn of_daemonset(strategy: Value, annotations: Value) -> Objects {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
+async fn a_daemonset_is_held_by_on_delete_and_fully_restored() {
     let own =
         json!({"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 2, "maxSurge": 0}});
     let objects = of_daemonset(own.clone(), json!({}));
@@ -59,7 +59,7 @@ async fn a_daemonset_is_held_by_on_delete_and_given_back_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_daemonset_whose_revision_has_not_been_shown_is_not_seen_by_its_controller() {
+async fn a_daemonset_counts_as_unobserved_until_its_revision_is_cached() {
     let mut objects = of_daemonset(json!({"type": "OnDelete"}), json!({}));
     objects.remove(3);
     let (_, body) = seen(objects).await;

@@ -26,7 +26,7 @@ async fn a_deployment_is_seen_with_its_replica_sets_and_their_pods() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_template_that_only_writes_an_amount_otherwise_has_its_replica_set_already() {
+async fn a_template_with_an_equivalent_quantity_matches_its_replica_set() {
     let resources = |cpu: &str| json!({"limits": {"cpu": cpu}});
     let mut live = deployment();
     live["spec"]["template"]["spec"]["containers"][0]["resources"] = resources("1000m");
@@ -80,7 +80,7 @@ async fn a_deployment_is_taken_over_and_given_back_in_one_write_each() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn whose_own_strategy_is_recreate_gets_that_back() {
+async fn an_original_recreate_strategy_is_restored() {
     let mut live = deployment();
     live["spec"]["strategy"] = json!({"type": "Recreate"});
     let keep = Some(Original::Rolling(Rolling::default()));
@@ -92,7 +92,7 @@ async fn whose_own_strategy_is_recreate_gets_that_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_let_go_as_it_is_loses_only_the_name_on_it() {
+async fn a_hand_back_without_restore_removes_only_the_control_info() {
     let body =
         patched(of_deployment(deployment()), &Action::HandBack { restore: None }, DEPLOYMENT);
     let mut body = body.await;
@@ -101,7 +101,7 @@ async fn what_is_let_go_as_it_is_loses_only_the_name_on_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_replica_set_is_sized_with_what_it_was_sized_for() {
+async fn scaling_a_replica_set_records_the_deployments_size() {
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
     let path = "/apis/apps/v1/namespaces/exch/replicasets/web-old";
     let body = patched(of_deployment(deployment()), &action, path).await;
@@ -123,8 +123,7 @@ async fn a_replica_set_is_sized_with_what_it_was_sized_for() {
 const CREATE: Action = Action::Size(Size::Create { size: 1 });
 
 #[tokio::test(start_paused = true)]
-async fn the_new_replica_set_is_made_as_its_own_controller_would_and_under_another_name_if_it_must()
-{
+async fn a_new_replica_set_matches_the_native_one_and_is_renamed_on_collision() {
     let none = || Reply::ok(json!({"items": []}));
     let taken = || Reply::failure(409, "replicasets.apps already exists");
     let replies = vec![none(), taken(), done(91)];
@@ -158,7 +157,7 @@ async fn the_new_replica_set_is_made_as_its_own_controller_would_and_under_anoth
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_replica_set_that_the_caches_have_not_shown_is_not_made_twice() {
+async fn an_uncached_replica_set_is_not_created_twice() {
     let twin = Reply::ok(json!({"items": [set("web:v2", "native", 0, 6)]}));
     let (asked, report) = acted(of_deployment(deployment()), &CREATE, vec![twin]).await;
     assert_eq!(asked.len(), 1);
@@ -167,7 +166,7 @@ async fn a_replica_set_that_the_caches_have_not_shown_is_not_made_twice() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn somebody_who_was_faster_is_looked_at_first() {
+async fn a_concurrent_edit_is_reported_as_a_conflict() {
     let replies = vec![Reply::failure(409, "has been modified")];
     let action = take(None, HoldBy::Paused);
     let (_, report) = acted(of_deployment(deployment()), &action, replies).await;
@@ -179,7 +178,7 @@ async fn somebody_who_was_faster_is_looked_at_first() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_that_is_refused_is_told_in_the_servers_words() {
+async fn a_refused_write_keeps_the_servers_message() {
     let forbidden = vec![Reply::failure(403, "admission webhook denied the request")];
     let action = take(None, HoldBy::Paused);
     let (_, report) = acted(of_deployment(deployment()), &action, forbidden).await;

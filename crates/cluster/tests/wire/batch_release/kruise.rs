@@ -96,7 +96,7 @@ async fn check(course: Course) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cloneset_is_held_by_all_of_it_and_given_back_whole() {
+async fn a_cloneset_is_held_by_a_full_partition_and_fully_restored() {
     let strategy = |partition: Value, paused: Value| {
         let mut strategy = json!({"type": "InPlaceIfPossible", "maxUnavailable": "20%"});
         strategy["partition"] = partition;
@@ -116,7 +116,7 @@ async fn a_cloneset_is_held_by_all_of_it_and_given_back_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_advanced_statefulset_is_held_above_all_and_given_back_whole() {
+async fn an_advanced_statefulset_is_held_by_a_full_partition_and_fully_restored() {
     let strategy = |partition: u32, paused: bool| {
         let rolling = json!({
             "partition": partition, "paused": paused, "maxUnavailable": 2, "podUpdatePolicy": "ReCreate",
@@ -135,7 +135,7 @@ async fn an_advanced_statefulset_is_held_above_all_and_given_back_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_advanced_daemonset_is_held_above_all_and_given_back_whole() {
+async fn an_advanced_daemonset_is_held_by_a_full_partition_and_fully_restored() {
     let strategy = |partition: Value, paused: bool| {
         let rolling = json!({
             "partition": partition, "paused": paused, "rollingUpdateType": "Standard",
@@ -155,7 +155,7 @@ async fn an_advanced_daemonset_is_held_above_all_and_given_back_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn in_any_order_an_advanced_statefulset_is_of_another_nature() {
+async fn an_unordered_advanced_statefulset_has_other_traits() {
     let rolling = json!({"unorderedUpdate": {}, "minReadySeconds": 7});
     let strategy = json!({"type": "RollingUpdate", "rollingUpdate": rolling});
     let mut objects = of_kruise("statefulsets", &strategy);
@@ -168,7 +168,7 @@ async fn in_any_order_an_advanced_statefulset_is_of_another_nature() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn under_on_delete_those_that_have_it_are_let_alone() {
+async fn kruise_workloads_under_on_delete_keep_their_strategy() {
     let own = json!({"type": "OnDelete"});
     for plural in ["clonesets", "statefulsets", "daemonsets"] {
         let path = format!("{PATH}/{plural}/web");
@@ -183,7 +183,7 @@ async fn under_on_delete_those_that_have_it_are_let_alone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cloneset_whose_pods_bear_short_hashes_is_told_by_them() {
+async fn a_clonesets_pods_are_matched_by_short_hashes() {
     let mut objects = of_kruise("clonesets", &json!({"type": "ReCreate"}));
     objects[4].1["metadata"]["labels"]["controller-revision-hash"] = json!("1");
     let (_, body) = seen(objects).await;

@@ -15,7 +15,7 @@ fn of_statefulset(strategy: Value, annotations: Value) -> Objects {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
+async fn a_statefulset_is_held_by_its_partition_and_fully_restored() {
     let own = json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 1, "maxUnavailable": "50%"}});
     let objects = of_statefulset(own.clone(), json!({}));
     let (_, body) = seen(objects.clone()).await;
@@ -53,7 +53,7 @@ async fn a_statefulset_is_held_by_its_partition_and_given_back_whole() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_partition_that_a_release_left_above_all_is_not_the_users_own() {
+async fn a_full_partition_left_by_a_release_is_not_saved_as_the_users() {
     let left = json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 32767}});
     let keep = Some(Original::Strategy(partition(0)));
     let action = take(keep, HoldBy::AsItIs);
@@ -65,7 +65,7 @@ async fn a_partition_that_a_release_left_above_all_is_not_the_users_own() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_statefulset_under_on_delete_is_let_alone() {
+async fn a_statefulset_under_on_delete_keeps_its_strategy() {
     let own = json!({"type": "OnDelete"});
     let objects = of_statefulset(own.clone(), json!({}));
     let keep = Some(Original::Strategy(Strategy::OnDelete));
@@ -78,7 +78,7 @@ async fn a_statefulset_under_on_delete_is_let_alone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_set_of_a_statefulset_rollout_belongs_to_that() {
+async fn a_set_managed_by_a_statefulset_rollout_counts_as_taken() {
     let annotations = json!({"sluice.dev/owned-by": "uid-of-web"});
     let mut objects = of_statefulset(json!({"type": "OnDelete"}), annotations);
     objects.push(("statefulsetrollouts", crate::fake_cluster::rollout("web", 41)));

@@ -48,7 +48,7 @@ async fn written(objects: Objects, action: &Action) -> (String, Value) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_is_adopted_with_the_finalizers_that_it_has_under_the_version_that_was_read() {
+async fn adding_the_finalizer_keeps_the_others_and_uses_the_observed_version() {
     let mut objects = of_deployment(deployment());
     objects[0].1["metadata"]["finalizers"] = json!(["other/one"]);
     let (line, body) = written(objects, &Action::AddFinalizer).await;
@@ -119,7 +119,7 @@ fn released() -> Objects {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_is_created_changed_promoted_and_deleted_as_the_one_that_was_seen() {
+async fn writes_to_a_batch_release_target_the_observed_object() {
     let (line, body) = written(of_deployment(deployment()), &Action::Create(plan())).await;
     assert_eq!(line, format!("POST {RELEASES}?fieldManager=sluice"));
     assert_eq!(body["metadata"]["ownerReferences"][0]["uid"], "uid-of-web");
@@ -151,7 +151,7 @@ async fn a_release_is_created_changed_promoted_and_deleted_as_the_one_that_was_s
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_release_that_is_gone_already_is_deleted() {
+async fn deleting_a_missing_batch_release_succeeds() {
     for reply in [Reply::failure(404, "not found"), Reply::failure(409, "another uid")] {
         let delete = Action::Delete(Uid("uid-of-release".into()));
         let (_, report) = acted(released(), &delete, vec![reply]).await;
@@ -160,7 +160,7 @@ async fn a_release_that_is_gone_already_is_deleted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
+async fn the_finalizer_is_removed_once_the_server_confirms_the_hand_back() {
     async fn check(release: Reply, live: Reply, expect: &[&str], waits: Option<&str>) {
         let replies = vec![release, live, done()];
         let (asked, report) =
@@ -185,7 +185,7 @@ async fn a_rollout_is_let_go_when_the_server_says_that_nothing_is_left() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nothing_is_written_once_the_lead_is_lost() {
+async fn nothing_is_written_once_the_lease_is_lost() {
     let fake = FakeCluster::start(of_deployment(deployment()), nothing).await;
     let seen = look(&fake);
     for action in
@@ -288,7 +288,7 @@ async fn a_history_is_made_once_and_completed_with_the_pods_of_each_step() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_that_fails_is_told_by_what_may_be_done_about_it() {
+async fn a_failed_write_is_classified_by_how_to_retry() {
     let (_, report) = acted(
         of_deployment(deployment()),
         &Action::Label,

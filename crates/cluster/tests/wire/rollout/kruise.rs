@@ -27,7 +27,7 @@ fn objects(kind: &str, live: Value, pods: &[&str]) -> Objects {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cloneset_is_called_as_the_original_calls_it_and_held_by_as_many_as_have_not_moved() {
+async fn a_cloneset_has_kruises_revision_names_and_is_held_at_its_old_pod_count() {
     async fn check(own: Value, pods: [&str; 4], expect: u32) {
         let observed = seen(objects("CloneSet", statefulset(own), &pods)).await;
         let read = observed.world.workload.unwrap();
@@ -48,8 +48,7 @@ async fn a_cloneset_is_called_as_the_original_calls_it_and_held_by_as_many_as_ha
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_advanced_statefulset_is_held_above_what_has_not_moved_among_those_that_there_are_to_be()
-{
+async fn an_advanced_statefulset_is_held_above_its_old_pods_within_its_replicas() {
     async fn check(rolling: Value, reserved: Value, pods: [&str; 4], expect: u32) {
         let mut live = statefulset(json!({"type": "RollingUpdate", "rollingUpdate": rolling}));
         live["spec"]["reserveOrdinals"] = reserved;
@@ -72,7 +71,7 @@ async fn an_advanced_statefulset_is_held_above_what_has_not_moved_among_those_th
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_advanced_daemonset_is_told_by_its_status_and_its_revisions_and_held_by_a_count() {
+async fn an_advanced_daemonset_is_read_from_status_and_revisions_and_held_by_a_count() {
     let status = json!({
         "desiredNumberScheduled": 3, "currentNumberScheduled": 3, "updatedNumberScheduled": 1,
         "daemonSetHash": "two",
@@ -89,7 +88,7 @@ async fn an_advanced_daemonset_is_told_by_its_status_and_its_revisions_and_held_
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_workload_of_kruise_wakes_who_names_it_and_its_namesake_of_kubernetes_does_not() {
+async fn a_kruise_workload_wakes_its_rollout_and_a_native_namesake_does_not() {
     let fake =
         FakeCluster::start(objects("StatefulSet", statefulset(json!({})), &["web-1"]), nothing);
     let fake = fake.await;
@@ -106,7 +105,7 @@ async fn a_workload_of_kruise_wakes_who_names_it_and_its_namesake_of_kubernetes_
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_of_kruise_that_nobody_releases_any_more_is_an_orphan_by_its_own_name() {
+async fn an_orphaned_kruise_workload_is_reported_under_its_own_kind() {
     let marked = with(statefulset(json!({})), json!({MARK: "{}"}));
     let alone = vec![("statefulsets.apps.kruise.io", marked.clone())];
     let fake = FakeCluster::start(alone, nothing).await;

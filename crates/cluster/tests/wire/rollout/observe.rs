@@ -20,7 +20,7 @@ async fn a_deployment_is_counted_by_its_replica_sets() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_deployment_that_is_back_at_its_label_is_in_a_roll_back() {
+async fn a_deployment_back_at_its_stable_revision_label_is_in_rollback() {
     let marked = |stable: &str| {
         let mut live = with(deployment(), json!({MARK: "{}"}));
         live["metadata"]["labels"]["rollouts.kruise.io/stable-revision"] = json!(stable);
@@ -32,7 +32,7 @@ async fn a_deployment_that_is_back_at_its_label_is_in_a_roll_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_id_is_that_of_the_label_before_that_of_the_annotation() {
+async fn the_rollout_id_label_overrides_the_annotation() {
     let id = "rollouts.kruise.io/rollout-id";
     let annotated = with(deployment(), json!({ id: "a" }));
     assert_eq!(of(of_deployment(annotated.clone())).await.rollout_id.as_deref(), Some("a"));
@@ -43,7 +43,7 @@ async fn an_id_is_that_of_the_label_before_that_of_the_annotation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_statefulset_is_counted_by_its_status_and_held_above_what_has_not_moved() {
+async fn a_statefulset_is_counted_by_its_status_and_held_above_its_old_pods() {
     let rolling = json!({"type": "RollingUpdate", "rollingUpdate": {"partition": 0}});
     let observed = seen(of_statefulset(statefulset(rolling))).await;
     let read = observed.world.workload.unwrap();
@@ -67,7 +67,7 @@ async fn under_on_delete_the_stable_revision_is_what_the_release_began_with() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_daemonset_is_told_by_the_revision_of_its_template() {
+async fn a_daemonsets_update_revision_is_that_of_its_template() {
     let status = json!({
         "desiredNumberScheduled": 3, "currentNumberScheduled": 3, "updatedNumberScheduled": 1,
     });
@@ -86,7 +86,7 @@ async fn a_daemonset_is_told_by_the_revision_of_its_template() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_kind_that_is_not_released_is_said_and_a_missing_workload_is_none() {
+async fn an_unsupported_kind_is_reported_and_a_missing_workload_is_none() {
     let mut other = rollout("Deployment");
     other["spec"]["workloadRef"]["apiVersion"] = json!("apps.kruise.io/v1alpha1");
     let unsupported = of(vec![("rollouts", other)]).await.unsupported;
@@ -96,8 +96,7 @@ async fn a_kind_that_is_not_released_is_said_and_a_missing_workload_is_none() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn of_two_rollouts_the_one_whose_mark_stands_leads_then_one_that_is_under_way_then_the_older()
-{
+async fn rival_rollouts_rank_by_mark_then_progress_then_age() {
     async fn check(live: Value, status: Value, older: bool, expect: Option<&str>) {
         let created = if older { "2025-01-01T00:00:00Z" } else { "2027-01-01T00:00:00Z" };
         let mut objects = of_deployment(live);
