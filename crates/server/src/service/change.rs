@@ -1,29 +1,22 @@
 //! Changes. Each is one transaction with its events, its audit entry and the answer for a repeat.
 //! The driver carries it to the clusters afterwards.
 
-use bedrock::Bedrock;
 use cluster::chain;
 use release::decide::advance::advance;
 use release::decide::plan::{self, LaunchDraft, PlanInput};
-use release::decide::{earlier_version, launch, observe, verb, version};
+use release::decide::{earlier_version, launch, observe, verb};
 use release::model::{
     AuditEntry, AuditOutcome, CallbackRequest, LaunchPlan, LaunchRequest, ReleaseEvent,
-    ReleaseVerb, ReleaseView, Through, VerbRequest, VerbResponse, VersionRequest, VersionView,
+    ReleaseVerb, ReleaseView, Through, VerbRequest, VerbResponse, VersionRequest,
 };
-use release::record::{ReleaseRecord, VersionRecord};
+use release::record::ReleaseRecord;
 use release::{Call, Caller, ErrorCode, Evidence, Refusal};
 use serde::Serialize;
 
+use super::versions::{ResolvedVersion, known_version, store_version};
 use super::{Releases, ServiceError, not_found};
 use crate::random::uuid_v7;
 use crate::store::{StoreError, Tx};
-
-/// A version that a request names or describes.
-struct ResolvedVersion {
-    record: VersionRecord,
-    file: Bedrock,
-    is_new: bool,
-}
 
 type Precondition<'a> = &'a (dyn Fn(&ReleaseView) -> bool + Sync);
 
@@ -128,58 +121,6 @@ impl Releases {
             viewer: self.viewer(caller),
         })?;
         Ok((draft, version, latest))
-    }
-
-    async fn describe_version(
-        &self,
-        tx: &mut Tx,
-        caller: &Caller,
-        request: &VersionRequest,
-    ) -> Result<ResolvedVersion, ServiceError> {
-        let (new, file) = version::from_request(request, &caller.name, self.now())?;
-        let known = tx.version(&new.service, &new.name).await?;
-        match &known {
-            Some(known) => version::check_same(known, &new)?,
-            None => version::check_names(
-                &new.service,
-                &version::stages(&file, &new.service)?,
-                &self.0.catalog.borrow(),
-            )?,
-        }
-        Ok(ResolvedVersion { is_new: known.is_none(), record: known.unwrap_or(new), file })
-    }
-
-    /// Makes a version known. Also returns whether it is new.
-    pub async fn register_version(
-        &self,
-        call: &Call,
-        request: &VersionRequest,
-    ) -> Result<(bool, VersionView), ServiceError> {
-        let mut entry = AuditEntry {
-            service: Some(request.service.clone()),
-            after: request.version.clone(),
-            ..call.audit_entry("register", self.now())
-        };
-        let result = async {
-            call.caller.permissions.may_release(&request.service, None)?;
-            let mut tx = self.database().begin().await?;
-            if let Some((status, answer)) = tx.replay(call, self.now()).await? {
-                return Ok((status == 201, answer));
-            }
-            let version = self.describe_version(&mut tx, &call.caller, request).await?;
-            store_version(&mut tx, &call.caller, &version).await?;
-            entry.after = Some(version.record.name.clone());
-            if version.is_new {
-                tx.audit(&entry).await?;
-            }
-            let view = self.version_view(&mut tx, &call.caller, version.record).await?;
-            Ok((
-                version.is_new,
-                self.commit(tx, call, if version.is_new { 201 } else { 200 }, view).await?,
-            ))
-        }
-        .await;
-        self.audited(entry, result).await
     }
 
     /// Applies a verb, or with `validateOnly` says what it would do.
@@ -328,7 +269,7 @@ impl Releases {
         }
     }
 
-    async fn audited<T>(
+    pub(super) async fn audited<T>(
         &self,
         entry: AuditEntry,
         result: Result<T, ServiceError>,
@@ -343,7 +284,7 @@ impl Releases {
         result
     }
 
-    async fn commit<T: Serialize>(
+    pub(super) async fn commit<T: Serialize>(
         &self,
         mut tx: Tx,
         call: &Call,
@@ -390,50 +331,6 @@ pub(crate) async fn save(
         })
         .await?;
     }
-    Ok(())
-}
-
-async fn known_version(
-    tx: &mut Tx,
-    request: &LaunchRequest,
-) -> Result<ResolvedVersion, ServiceError> {
-    let remedy = "Name a known version, or give its bedrock.yaml and images.";
-    if !request.images.is_empty() || request.git.is_some() || request.title.is_some() {
-        return Err(Refusal::invalid(
-            "/bedrock",
-            "images, git and title describe a new version, which needs bedrock.",
-        )
-        .with_remedy(remedy)
-        .into());
-    }
-    let name = request.version.as_ref().ok_or_else(|| {
-        Refusal::invalid("/version", "The launch has no version.").with_remedy(remedy)
-    })?;
-    let record = tx.version(&request.service, name).await?.ok_or_else(|| {
-        Refusal::invalid("/version", format!("{} has no version {name:?}.", request.service))
-            .with_remedy(remedy)
-    })?;
-    Ok(ResolvedVersion { file: version::parse(&record.bedrock)?, record, is_new: false })
-}
-
-async fn store_version(
-    tx: &mut Tx,
-    caller: &Caller,
-    version: &ResolvedVersion,
-) -> Result<(), ServiceError> {
-    let ResolvedVersion { record, file, is_new: true } = version else { return Ok(()) };
-    tx.insert_version(record, &version::stages(file, &record.service)?).await?;
-    tx.append_event(ReleaseEvent {
-        kind: "version.registered".to_owned(),
-        time: record.created,
-        service: Some(record.service.clone()),
-        version: Some(record.name.clone()),
-        by: Some(caller.name.clone()),
-        through: Some(caller.through),
-        message: format!("registered {}", record.name),
-        ..ReleaseEvent::default()
-    })
-    .await?;
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 mod change;
 mod error;
 mod read;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -44,7 +45,8 @@ struct ServiceState {
 struct CatalogLoad {
     /// The store's change and event counters.
     counters: Option<(i64, i64)>,
-    /// The releases that the catalog lacks, by id. Every load tries them again.
+    /// The releases that the catalog lacks, by id. A repair by hand raises no counter, so while
+    /// there are any, every call loads again.
     unreadable: BTreeMap<String, Arc<UnreadableRelease>>,
 }
 
@@ -156,7 +158,9 @@ impl Releases {
         let revision = self.database().counter("change").await?;
         let mut loaded = self.0.loaded.lock().await;
         let mut catalog = self.0.catalog.borrow().clone();
-        if loaded.counters.is_some_and(|(loaded, _)| loaded >= revision) {
+        if loaded.counters.is_some_and(|(loaded, _)| loaded >= revision)
+            && loaded.unreadable.is_empty()
+        {
             return Ok(catalog);
         }
         let events = self.database().counter("event").await?;

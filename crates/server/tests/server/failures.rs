@@ -53,6 +53,10 @@ async fn an_unreadable_release_stops_neither_the_start_nor_another_release() {
     assert_eq!(rig.releases.release(&caller(), &id).await.unwrap_err().code(), ErrorCode::Internal);
     let listed = rig.releases.releases(&caller(), &ListQuery::default()).await.unwrap().items;
     assert_eq!(Vec::from_iter(listed.iter().map(|it| &it.id)), [&good.id]);
+
+    let repair = "UPDATE releases SET details = '{}' WHERE service = 'bad'";
+    eventually("the repair", async || rig.database.sql(repair).await.ok()).await;
+    rig.until_all(&id, ReasonCode::Succeeded).await;
 }
 
 #[tokio::test]

@@ -1,20 +1,22 @@
 //! What runs where: the overview and the list of workloads.
 
+mod cell;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bedrock::workload_name;
 
-use super::advance::destination;
 use super::reasons::ReasonScope;
-use super::view::{Viewer, needs_person, release_reason, target_reason};
-use super::{earlier_version, most_common, narrow, status};
-use crate::live::{AnyRollout, ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
+use super::view::{Viewer, needs_person};
+use super::{narrow, status};
+use crate::live::{AnyRollout, ClusterCache, FleetCache, WorkloadObjects};
 use crate::model::{
-    ListQuery, Listing, OtherCluster, Overview, OverviewCell, OverviewCounts, OverviewRow,
-    ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
+    ListQuery, Listing, Overview, OverviewCell, OverviewCounts, OverviewRow, ReasonCode,
+    ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
 };
-use crate::record::{ClusterReport, ReleaseRecord, StageClusters, TargetRecord};
+use crate::record::{ClusterReport, ReleaseRecord, StageClusters};
+use cell::{Placement, cell};
 
 const MAX_NEEDS_YOU: usize = 20;
 
@@ -33,17 +35,6 @@ pub struct Survey<'a> {
     pub fleet: &'a FleetCache,
     pub viewer: Viewer<'a>,
     pub query: &'a ListQuery,
-}
-
-/// A service in one cluster of a stage.
-struct Placement<'a> {
-    cluster: &'a str,
-    cache: Option<&'a ClusterCache>,
-    live: WorkloadObjects<'a>,
-    target: Option<(&'a ReleaseRecord, &'a TargetRecord)>,
-    state: ReleaseState,
-    /// Only without a target, which has its own.
-    reason: Option<StateReason>,
 }
 
 /// An overview with all its rows, before versions are compared.
@@ -336,117 +327,6 @@ impl OverviewDraft {
             stages,
             services: page.items,
             next_page_token: page.next_page_token,
-        }
-    }
-}
-
-fn cell(placements: &[Option<Placement<'_>>]) -> OverviewCell {
-    let present = placements.iter().flatten();
-    // One silent cluster would otherwise mark every service of its stage.
-    let Some(worst) = present.clone().min_by_key(|it| (it.state == ReleaseState::Silent, it.state))
-    else {
-        return OverviewCell::default();
-    };
-    let release = present
-        .clone()
-        .filter_map(|it| Some((&it.target?.0.id, it.target?.0)))
-        .collect::<BTreeMap<_, _>>()
-        .into_values()
-        .min_by_key(|it| it.state());
-    let (state, reason) = release
-        .map_or_else(|| (worst.state, worst.reason()), |it| (it.state(), Some(release_reason(it))));
-    let version = release
-        .map(|it| it.version.as_str())
-        .or_else(|| most_common(present.clone().filter_map(Placement::version)));
-    let id = release.map(|it| it.id.as_str()).or_else(|| {
-        present.clone().filter(|it| it.version() == version).filter_map(Placement::release).max()
-    });
-    let other = present.filter(|it| match it.state {
-        ReleaseState::Done => release.is_none() && it.version() != version,
-        other => other != state && other <= ReleaseState::Silent,
-    });
-    let also = other.min_by_key(|it| it.state).map(|it| OtherCluster {
-        cluster: it.cluster.to_owned(),
-        state: it.state,
-        label: it.reason().map_or_else(
-            || format!("runs {}", it.version().unwrap_or("another version")),
-            |reason| reason.label,
-        ),
-    });
-    let letters = placements.iter().map(|place| match place.as_ref().map(|it| it.state) {
-        None => "-",
-        Some(ReleaseState::Done) => ".",
-        Some(state) => &state.name()[..1],
-    });
-    let (label, since) = reason.map(|reason| (reason.label, reason.since)).unzip();
-    OverviewCell {
-        version: version.map(str::to_owned),
-        from: release.and_then(|it| earlier_version(&it.targets)).map(str::to_owned),
-        release: id.map(str::to_owned),
-        state: Some(state),
-        phase: release.map(ReleaseRecord::phase),
-        label,
-        also,
-        since,
-        behind: false,
-        clusters: letters.collect(),
-    }
-}
-
-impl Placement<'_> {
-    fn version(&self) -> Option<&str> {
-        self.live.version().or_else(|| {
-            let (release, target) = self.target?;
-            if target.observed.receipt.is_some() {
-                Some(destination(&release.version, target))
-            } else {
-                target.from_version.as_deref()
-            }
-        })
-    }
-
-    fn release(&self) -> Option<&str> {
-        let written_by = self.live.rollout.and_then(|it| it.common().metadata.release.as_deref());
-        self.target.map(|(release, _)| release.id.as_str()).or(written_by)
-    }
-
-    fn reason(&self) -> Option<StateReason> {
-        self.target
-            .map(|(release, target)| target_reason(release, target))
-            .or_else(|| self.reason.clone())
-    }
-
-    fn view(&self, service: &str, stage: &str) -> WorkloadView {
-        let reason = self.reason();
-        let (kind, namespace, (replicas, ready)) = match self.target {
-            Some((release, it)) => (
-                release.details.kind,
-                it.setup.namespace.clone(),
-                (it.observed.replicas, it.observed.ready),
-            ),
-            None => (
-                self.live.kind,
-                self.cache.map(|it| it.namespace.clone()).unwrap_or_default(),
-                (self.live.replicas().unwrap_or(0), self.live.ready()),
-            ),
-        };
-        WorkloadView {
-            service: service.to_owned(),
-            stage: stage.to_owned(),
-            cluster: self.cluster.to_owned(),
-            kind: ObjectKind::workload(kind).to_string(),
-            namespace,
-            name: workload_name(service, stage),
-            version: self.version().map(str::to_owned),
-            release: self.release().map(str::to_owned),
-            replicas,
-            ready,
-            state: self.state,
-            last_seen: reason
-                .as_ref()
-                .filter(|_| self.state == ReleaseState::Silent)
-                .map(|it| it.since),
-            reason,
         }
     }
 }

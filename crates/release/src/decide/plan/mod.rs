@@ -1,27 +1,26 @@
 //! Works out what a launch would do, and the records that carry it out.
 
+mod obstacle;
+mod target;
+
 use std::collections::BTreeSet;
 
-use bedrock::{Bedrock, Objects, RenderInput, ServiceKind, ServiceSpec, StageSpec};
-use engine::front::rollout::Phase;
+use bedrock::{Bedrock, Objects, RenderInput, ServiceSpec, StageSpec};
 use serde_json::{Value, json};
 
-use super::adopt::{as_found, check_containers, workload_of};
+use super::adopt::{check_containers, workload_of};
 use super::launch::{check_cluster, is_in_the_way};
 use super::reasons::ReasonScope;
 use super::view::Viewer;
-use super::{diff, earlier_version, estimate, listed, pods, total};
+use super::{diff, earlier_version, estimate, listed, total};
 use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
-use crate::live::{AnyRollout, ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
+use crate::live::{ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
 use crate::model::{
-    LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode,
-    ReleaseOutcome, passes,
+    LaunchPlan, LaunchRequest, PlannedChange, PlannedRollback, PlannedTarget, ReasonCode, passes,
 };
-use crate::record::{
-    AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetProgress, TargetRecord, TargetSetup,
-    VersionRecord,
-};
+use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, VersionRecord};
+use obstacle::evicts;
 
 pub struct PlanInput<'a> {
     pub request: &'a LaunchRequest,
@@ -188,35 +187,6 @@ impl Planner<'_> {
         }
     }
 
-    /// Refuses what no write could achieve.
-    fn check_takeover(&self, cluster: &str, cache: &ClusterCache) -> Result<(), Refusal> {
-        let Some(live) = cache.find(&self.name) else { return Ok(()) };
-        if live.kind != self.release.details.kind {
-            let detail = format!(
-                "{} is a {} in {cluster}, and can't change its kind.",
-                self.name,
-                ObjectKind::workload(live.kind)
-            );
-            return Err(Refusal::invalid("/bedrock", detail).with_remedy(
-                "Use another service name, or delete the workload and its rollout first.",
-            ));
-        }
-        let steps = match live.rollout {
-            Some(AnyRollout::BySteps(it)) if it.phase == Some(Phase::Progressing) => {
-                Some(it.steps.len())
-            }
-            _ => None,
-        };
-        match steps.filter(|steps| *steps != self.release.phases.len()) {
-            Some(steps) => Err(Refusal::invalid(
-                "/phases",
-                format!("The Rollout in {cluster} is under way, and must keep its {steps} steps."),
-            )
-            .with_remedy(format!("Launch with {steps} phases, or roll back first."))),
-            None => Ok(()),
-        }
-    }
-
     fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Refusal> {
         let VersionRecord { service, name, images, git, .. } = self.input.version;
         let manifest = live.workload.map(|it| it.metadata.manifest()).unwrap_or_default();
@@ -236,174 +206,11 @@ impl Planner<'_> {
         Ok(bedrock::render(self.input.file, &input)?)
     }
 
-    fn target(
-        &self,
-        cluster: &str,
-        cache: &ClusterCache,
-        live: WorkloadObjects<'_>,
-        previous: Option<&TargetRecord>,
-    ) -> TargetRecord {
-        let orchestration = &self.stage.orchestration;
-        let known = live.replicas().or(previous.map(|it| it.observed.replicas));
-        let replicas = self.stage.replicas.or(known).unwrap_or(1);
-        let inherits_rollout = previous.is_some_and(stopped_halfway);
-        let never_came_up = inherits_rollout
-            && live.ready() == 0
-            && previous.is_some_and(|it| it.setup.first_install);
-        let first_install = cache.answers() && (live.source().is_none() || never_came_up);
-        let ordered = live.workload.is_some_and(|it| {
-            it.metadata.manifest()["spec"]["podManagementPolicy"] == "OrderedReady"
-        });
-        let at_once = match (first_install, live.kind) {
-            (true, _) => replicas,
-            // The default maxSurge and maxUnavailable.
-            (false, ServiceKind::Deployment) => replicas.div_ceil(4) + replicas / 4,
-            (false, ServiceKind::StatefulSet) => {
-                self.service.allowed_disruptions(replicas).min(if ordered { 1 } else { replicas })
-            }
-        };
-        let replaces = match previous {
-            // Our own last write may still be on its way.
-            Some(previous)
-                if !is_cached(previous, live) && (inherits_rollout || !first_install) =>
-            {
-                None
-            }
-            Some(previous) if !cache.is_listed() => {
-                previous.observed.receipt.as_ref().map(|it| it.pod_spec.clone())
-            }
-            _ => Some(live.source().map(|it| it.set.pod_spec.to_string()).unwrap_or_default()),
-        };
-        TargetRecord {
-            cluster: cluster.to_owned(),
-            latest: true,
-            // The rollout that it inherits is paused until this cluster's turn comes.
-            wanted: inherits_rollout.into(),
-            setup: TargetSetup {
-                namespace: cache.namespace.clone(),
-                context: cache.context.clone(),
-                goes_first: orchestration.first_clusters.iter().any(|name| name == cluster),
-                first_install,
-                inherits_rollout,
-                replaces,
-                at_once,
-                eviction_interval: orchestration
-                    .min_pod_eviction_interval_seconds
-                    .filter(|_| !first_install)
-                    .unwrap_or(0),
-            },
-            observed: TargetProgress {
-                replicas,
-                ready: live.ready(),
-                silent_since: cache.silent_since(),
-                startup_seconds: pods::startup_seconds(live)
-                    .or(previous.and_then(|it| it.observed.startup_seconds)),
-                ..TargetProgress::default()
-            },
-            ..TargetRecord::default()
-        }
-    }
-
-    /// The version and document for a rollback: what last succeeded here, or else what runs.
-    fn way_back(
-        &mut self,
-        cache: &ClusterCache,
-        live: WorkloadObjects<'_>,
-        previous: Option<(&ReleaseRecord, &TargetRecord)>,
-        new: &Objects,
-    ) -> Option<(String, String)> {
-        if let Some((release, target)) = previous {
-            let written = target.observed.receipt.as_ref().filter(|receipt| {
-                is_cached(target, live)
-                    && target.attempt().is_some_and(|it| it.identity == receipt.identity)
-            });
-            let changed_by_hand = written
-                .zip(live.source())
-                .is_some_and(|(written, live)| written.pod_spec != *live.set.pod_spec);
-            match target.outcome {
-                _ if changed_by_hand && !stopped_halfway(target) => {}
-                Some(ReleaseOutcome::Succeeded) => {
-                    return Some((release.version.clone(), target.objects.clone()));
-                }
-                _ if !target.is_touched() && target.earlier_objects.is_none() => {}
-                _ => return target.from_version.clone().zip(target.earlier_objects.clone()),
-            }
-        }
-        let version = live.version().unwrap_or("unversioned");
-        let found = as_found(live, cache.budget(&self.name), new, version)?;
-        Some((version.to_owned(), self.store(&found)))
-    }
-
     fn store(&mut self, objects: &Objects) -> String {
         let text = api::canonical::canonical(&json!(objects));
         let hash = sha256_hex(text.as_bytes());
         self.documents.insert(text);
         hash
-    }
-
-    /// What would stop the release in a cluster that answers.
-    fn obstacle(
-        &self,
-        cache: &ClusterCache,
-        live: WorkloadObjects<'_>,
-        objects: &Objects,
-        target: &TargetRecord,
-        at_once: u32,
-    ) -> Option<(ReasonCode, String)> {
-        let (name, desired) = (self.name.as_str(), workload_of(objects));
-        if cache.lacks_crds {
-            return Some((
-                ReasonCode::NoOperator,
-                format!("Sluice is not installed in {}", target.cluster),
-            ));
-        }
-        let rival = cache.all_rollouts().find(|it| {
-            let is_ours =
-                it.kind() == ObjectKind::rollout(live.kind) && &*it.common().metadata.name == name;
-            &*it.common().manages == name && !is_ours
-        });
-        if let Some(rival) = rival {
-            let (kind, other) = (rival.kind(), &rival.common().metadata.name);
-            return Some((
-                ReasonCode::OwnedByAnother,
-                format!("{kind} {other} already manages {name}"),
-            ));
-        }
-        if let Some(finding) = live
-            .workload
-            .and_then(|it| api::bedrock::immutable_changes(&it.metadata.manifest(), desired).pop())
-        {
-            let field = finding.path.rsplit('.').next()?;
-            return Some((
-                ReasonCode::InvalidManifest,
-                format!("The {field} of {name} would change, which Kubernetes doesn't allow"),
-            ));
-        }
-        if !evicts(live, target) || target.observed.replicas == 0 {
-            return None;
-        }
-        let labels = &desired["spec"]["template"]["metadata"]["labels"];
-        if let Some(other) =
-            cache.all_budgets().find(|it| &*it.metadata.name != name && it.selects(labels))
-        {
-            let other = &other.metadata.name;
-            let words =
-                format!("{name} and {other} select the same Pods, so every eviction is refused");
-            return Some((ReasonCode::AmbiguousBudget, words));
-        }
-        if target.setup.at_once == 0 {
-            return Some((
-                ReasonCode::BudgetNeverAllows,
-                format!("The budget {name} wants every Pod healthy, so none can ever move"),
-            ));
-        }
-        let (replicas, ready) = (live.replicas()?, live.ready());
-        (at_once == 0).then(|| {
-            (
-                ReasonCode::BudgetExhausted,
-                format!("The budget {name} has no room now: {ready} of {replicas} Pods are ready"),
-            )
-        })
     }
 
     fn finish(self) -> LaunchDraft {
@@ -476,25 +283,4 @@ impl Planner<'_> {
         };
         LaunchDraft { plan, release, documents }
     }
-}
-
-/// Whether Pods move by eviction, which is all that a budget limits.
-fn evicts(live: WorkloadObjects<'_>, target: &TargetRecord) -> bool {
-    live.kind == ServiceKind::StatefulSet && !target.setup.first_install
-}
-
-/// Whether the caches have caught up with a target's last attempt, which a callback may have ended.
-fn is_cached(target: &TargetRecord, live: WorkloadObjects<'_>) -> bool {
-    match target.attempt() {
-        Some(attempt) => {
-            target.observed.was_cached
-                || live.source().is_some_and(|it| it.metadata.has_identity(&attempt.identity))
-        }
-        None => !target.setup.inherits_rollout,
-    }
-}
-
-fn stopped_halfway(target: &TargetRecord) -> bool {
-    target.is_touched()
-        && !matches!(target.outcome, Some(ReleaseOutcome::Succeeded | ReleaseOutcome::RolledBack))
 }
