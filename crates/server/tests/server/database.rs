@@ -7,26 +7,9 @@ use release::model::{ListQuery, ReasonCode, ReleaseState, ReleaseVerb, VerbReque
 use release::{Call, ErrorCode, IdempotencyKey};
 use server::{Database, Fleet, LiveUpdate, Releases};
 
-use crate::harness::{Rig, TestDatabase, call, caller, eventually, request, settings};
-
-macro_rules! on_both_databases {
-    ($($test:ident),+ $(,)?) => {$(
-        mod $test {
-            use super::TestDatabase;
-
-            #[tokio::test]
-            async fn sqlite() {
-                super::$test(TestDatabase::sqlite()).await;
-            }
-
-            #[tokio::test]
-            #[ignore = "needs initdb"]
-            async fn postgres() {
-                super::$test(TestDatabase::postgres().await).await;
-            }
-        }
-    )+};
-}
+use crate::harness::{
+    Rig, TestDatabase, call, caller, eventually, on_both_databases, request, settings,
+};
 
 on_both_databases!(
     releases_are_stored_listed_guarded_and_pruned,

@@ -91,3 +91,24 @@ impl Drop for TestDatabase {
         }
     }
 }
+
+/// Makes two tests of each function that takes a database.
+macro_rules! on_both_databases {
+    ($($test:ident),+ $(,)?) => {$(
+        mod $test {
+            use crate::harness::TestDatabase;
+
+            #[tokio::test]
+            async fn sqlite() {
+                super::$test(TestDatabase::sqlite()).await;
+            }
+
+            #[tokio::test]
+            #[ignore = "needs initdb"]
+            async fn postgres() {
+                super::$test(TestDatabase::postgres().await).await;
+            }
+        }
+    )+};
+}
+pub(crate) use on_both_databases;

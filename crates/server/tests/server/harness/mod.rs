@@ -17,7 +17,7 @@ use server::{Database, Fleet, Releases, ServiceError};
 use tokio::task::JoinHandle;
 
 pub(crate) use cluster::{Interference, TestCluster};
-pub(crate) use database::TestDatabase;
+pub(crate) use database::{TestDatabase, on_both_databases};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 

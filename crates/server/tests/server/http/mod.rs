@@ -61,11 +61,6 @@ fn secret(name: &str) -> String {
     format!("{name}-secret-for-tests")
 }
 
-/// SQLite, and PostgreSQL if it is installed.
-async fn databases() -> impl Iterator<Item = TestDatabase> {
-    [TestDatabase::sqlite()].into_iter().chain(TestDatabase::postgres().await)
-}
-
 fn build(service: &str, version: &str) -> Value {
     let launch = harness::request(service, version, CLUSTERS);
     json!({"service": service, "version": version, "bedrock": launch.bedrock, "images": launch.images})

@@ -9,7 +9,8 @@ use proptest::test_runner::TestRunner;
 use serde_json::{Value, json};
 
 use super::contract::{resolve, validate};
-use super::{TestApi, build, databases, secret};
+use super::{TestApi, build, secret};
+use crate::harness::{TestDatabase, on_both_databases};
 
 const CASES: usize = 25;
 
@@ -87,40 +88,35 @@ fn operations(document: &Value) -> impl Iterator<Item = (String, &str, &Value)> 
     })
 }
 
-#[tokio::test]
-async fn generated_requests_get_documented_responses_and_no_server_error() {
-    for database in databases().await {
-        let api = TestApi::on(database).await;
-        let release = api.waiting_release().await;
-        let id = release.rsplit('/').next().unwrap();
-        let build = build("search", "v3");
-        let known = json!({
-            "id": id, "release": id, "service": "search", "stage": "dev", "cluster": "playground",
-            "name": "v1", "wait": "1s", "fromPhase": 1, "roles": [{"role": "view"}],
-            "bedrock": build["bedrock"], "images": build["images"],
-        });
-        let generator = Generator { document: &api.document, known };
-        let mut runner = TestRunner::deterministic();
-        for (method, path, operation) in operations(&api.document) {
-            let schema = operation.pointer("/requestBody/content/application~1json/schema");
-            let mut statuses = BTreeMap::<u16, usize>::new();
-            for _ in 0..CASES {
-                let line = format!("{method} {}", generator.url(&mut runner, path, operation));
-                let body = schema.map(|schema| sample(&mut runner, generator.value("", schema)));
-                let text = body.as_ref().map(Value::to_string).unwrap_or_default();
-                let reply = api.send(&secret("admin"), &line, &[], &text).await;
-                assert!(reply.status < 500, "{line} {text}: {reply:?}");
-                if let Some((schema, body)) = schema.zip(body).filter(|_| reply.status < 300) {
-                    assert_eq!(
-                        validate(&api.document, schema, &body),
-                        Ok(()),
-                        "{line} accepted it"
-                    );
-                }
-                *statuses.entry(reply.status).or_default() += 1;
+on_both_databases!(generated_requests_get_documented_responses_and_no_server_error);
+
+async fn generated_requests_get_documented_responses_and_no_server_error(database: TestDatabase) {
+    let api = TestApi::on(database).await;
+    let release = api.waiting_release().await;
+    let id = release.rsplit('/').next().unwrap();
+    let build = build("search", "v3");
+    let known = json!({
+        "id": id, "release": id, "service": "search", "stage": "dev", "cluster": "playground",
+        "name": "v1", "wait": "1s", "fromPhase": 1, "roles": [{"role": "view"}],
+        "bedrock": build["bedrock"], "images": build["images"],
+    });
+    let generator = Generator { document: &api.document, known };
+    let mut runner = TestRunner::deterministic();
+    for (method, path, operation) in operations(&api.document) {
+        let schema = operation.pointer("/requestBody/content/application~1json/schema");
+        let mut statuses = BTreeMap::<u16, usize>::new();
+        for _ in 0..CASES {
+            let line = format!("{method} {}", generator.url(&mut runner, path, operation));
+            let body = schema.map(|schema| sample(&mut runner, generator.value("", schema)));
+            let text = body.as_ref().map(Value::to_string).unwrap_or_default();
+            let reply = api.send(&secret("admin"), &line, &[], &text).await;
+            assert!(reply.status < 500, "{line} {text}: {reply:?}");
+            if let Some((schema, body)) = schema.zip(body).filter(|_| reply.status < 300) {
+                assert_eq!(validate(&api.document, schema, &body), Ok(()), "{line} accepted it");
             }
-            assert!(method != "GET" || statuses.contains_key(&200), "{path}: {statuses:?}");
+            *statuses.entry(reply.status).or_default() += 1;
         }
+        assert!(method != "GET" || statuses.contains_key(&200), "{path}: {statuses:?}");
     }
 }
 

@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use super::provider::{Provider, encode};
-use super::{Reply, TestApi, databases};
+use super::{Reply, TestApi};
+use crate::harness::{TestDatabase, on_both_databases};
 
 pub(super) fn cookie(reply: &Reply) -> [(&str, &str); 1] {
     [("cookie", reply.header("set-cookie").split(';').next().unwrap())]
@@ -15,25 +16,24 @@ async fn sign_in(api: &TestApi, claims: Value, added_to_state: &str) -> Reply {
     api.send("", &format!("GET {back}{added_to_state}"), &cookie(&start), "").await
 }
 
-#[tokio::test]
-async fn a_person_signs_in_returns_to_their_page_and_signs_out() {
-    for database in databases().await {
-        let api = TestApi::on(database).await;
-        let claims = json!({"email": "oncall@example.com", "groups": ["staff", "oncall"]});
-        let session = sign_in(&api, claims, "").await;
-        assert_eq!(session.header("location"), "/audit");
-        let set = session.header("set-cookie");
-        assert!(set.starts_with("__Host-") && set.ends_with("HttpOnly; SameSite=Lax; Secure"));
-        let me = api.send("", "GET /v1/me", &cookie(&session), "").await;
-        assert_eq!(
-            (me.text("name"), &me.body["roles"]),
-            ("oncall@example.com", &json!([{"role": "release"}]))
-        );
+on_both_databases!(a_person_signs_in_returns_to_their_page_and_signs_out);
 
-        let left = api.send("", "POST /auth/sign-out", &cookie(&session), "").await;
-        assert_eq!(api.audited(&left).await[0]["by"], "oncall@example.com");
-        assert_eq!(api.send("", "GET /v1/me", &cookie(&session), "").await.status, 401);
-    }
+async fn a_person_signs_in_returns_to_their_page_and_signs_out(database: TestDatabase) {
+    let api = TestApi::on(database).await;
+    let claims = json!({"email": "oncall@example.com", "groups": ["staff", "oncall"]});
+    let session = sign_in(&api, claims, "").await;
+    assert_eq!(session.header("location"), "/audit");
+    let set = session.header("set-cookie");
+    assert!(set.starts_with("__Host-") && set.ends_with("HttpOnly; SameSite=Lax; Secure"));
+    let me = api.send("", "GET /v1/me", &cookie(&session), "").await;
+    assert_eq!(
+        (me.text("name"), &me.body["roles"]),
+        ("oncall@example.com", &json!([{"role": "release"}]))
+    );
+
+    let left = api.send("", "POST /auth/sign-out", &cookie(&session), "").await;
+    assert_eq!(api.audited(&left).await[0]["by"], "oncall@example.com");
+    assert_eq!(api.send("", "GET /v1/me", &cookie(&session), "").await.status, 401);
 }
 
 #[tokio::test]
