@@ -21,15 +21,38 @@ pub struct Finding {
     pub path: String,
     /// What is wrong and what to write instead; without the path.
     pub message: String,
+    #[serde(skip)]
+    pub kind: FindingKind,
+}
+
+/// The findings that a caller words or weighs in its own way.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum FindingKind {
+    /// The schema has no such field. `nearest` is the one that was probably meant.
+    UnknownField { nearest: Option<String> },
+    /// A step or batch is no positive number or percentage.
+    InvalidSize,
+    #[default]
+    Other,
 }
 
 impl Finding {
     pub fn error(path: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { severity: Severity::Error, path: path.into(), message: message.into() }
+        Self {
+            severity: Severity::Error,
+            path: path.into(),
+            message: message.into(),
+            kind: FindingKind::Other,
+        }
     }
 
     pub fn warning(path: impl Into<String>, message: impl Into<String>) -> Self {
-        Self { severity: Severity::Warning, path: path.into(), message: message.into() }
+        Self {
+            severity: Severity::Warning,
+            path: path.into(),
+            message: message.into(),
+            kind: FindingKind::Other,
+        }
     }
 }
 

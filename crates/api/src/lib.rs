@@ -20,7 +20,7 @@ pub mod slack;
 pub mod structural;
 
 pub use crds::{crd_manifests, crds, generated_files, to_yaml};
-pub use finding::{Finding, Severity};
+pub use finding::{Finding, FindingKind, Severity};
 pub use notice::StoredNotice;
 pub use on_failure::FailurePolicy;
 pub use parse::{ParseError, parse};

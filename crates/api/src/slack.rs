@@ -18,7 +18,8 @@ pub const RELEASE_URL: &str = "sluice.dev/release-url";
 /// Annotation of either resource: who started the rollout.
 pub const LAUNCHED_BY: &str = "sluice.dev/launched-by";
 
-const CONDITION: &str = "SlackFailing";
+/// The type of the condition that says why messages cannot be sent.
+pub const SLACK_FAILING: &str = "SlackFailing";
 const CHANNEL_LENGTH: usize = 128;
 
 /// Identifies the rollout's Slack message.
@@ -130,10 +131,10 @@ impl StatefulsetRolloutStatus {
     /// Sets `slackMessage` if there is a newer one, and the condition that follows from it.
     pub fn record_slack(&mut self, newer: Option<SlackMessage>) {
         self.slack_message = newer.or(self.slack_message.take());
-        self.conditions.retain(|it| it.type_ != CONDITION);
+        self.conditions.retain(|it| it.type_ != SLACK_FAILING);
         let problem = self.slack_message.as_ref().and_then(|it| it.problem.clone());
         self.conditions.extend(problem.map(|problem| bedrock::StatusCondition {
-            type_: CONDITION.to_owned(),
+            type_: SLACK_FAILING.to_owned(),
             status: "True".to_owned(),
             reason: problem.reason,
             message: problem.message,
@@ -147,10 +148,10 @@ impl RolloutStatus {
     /// Sets `slackMessage` if there is a newer one, and the condition that follows from it.
     pub fn record_slack(&mut self, newer: Option<SlackMessage>) {
         self.slack_message = newer.or(self.slack_message.take());
-        self.conditions.retain(|it| it.type_ != CONDITION);
+        self.conditions.retain(|it| it.type_ != SLACK_FAILING);
         let problem = self.slack_message.as_ref().and_then(|it| it.problem.clone());
         self.conditions.extend(problem.map(|problem| batches::RolloutCondition {
-            type_: CONDITION.to_owned(),
+            type_: SLACK_FAILING.to_owned(),
             status: "True".to_owned(),
             reason: problem.reason,
             message: problem.message,

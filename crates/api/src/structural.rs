@@ -5,7 +5,7 @@
 
 use serde_json::{Map, Value};
 
-use crate::finding::Finding;
+use crate::finding::{Finding, FindingKind};
 
 /// How the message about an unknown field begins.
 pub const UNKNOWN_FIELD: &str = "is not a field of this resource and would be dropped";
@@ -98,13 +98,17 @@ fn object(map: &Map<String, Value>, schema: &Value, path: &str, out: &mut Vec<Fi
         } else if schema["additionalProperties"].is_object() {
             walk(value, &schema["additionalProperties"], &path, out);
         } else if schema["x-kubernetes-preserve-unknown-fields"] != true {
-            let mut message = UNKNOWN_FIELD.to_owned();
-            if let Some(near) = nearest(key, properties.keys()) {
-                message.push_str(&format!("; did you mean {near:?}?"));
-            }
-            out.push(Finding::error(path, message));
+            let nearest = nearest(key, properties.keys()).map(str::to_owned);
+            let message = format!("{UNKNOWN_FIELD}{}", suggestion(nearest.as_deref()));
+            let kind = FindingKind::UnknownField { nearest };
+            out.push(Finding { kind, ..Finding::error(path, message) });
         }
     }
+}
+
+/// How the message about an unknown field ends.
+pub fn suggestion(nearest: Option<&str>) -> String {
+    nearest.map(|name| format!("; did you mean {name:?}?")).unwrap_or_default()
 }
 
 fn string(text: &str, schema: &Value, path: &str, out: &mut Vec<Finding>) {

@@ -1,27 +1,20 @@
 //! Classifies rollouts of all resources by whether they need a person.
 
+use api::batches::names::PAUSED;
+use api::batches::{BatchRelease, Rollout};
+use api::bedrock::StatefulsetRollout;
+use api::progress::{BatchReleaseProgress, RolloutProgress, StatefulsetRolloutProgress};
+use engine::explain::PodProblem;
+use engine::front::{batch_release, statefulset_rollout};
 use jiff::Timestamp;
+use kube::ResourceExt;
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::state::RolloutState;
-use crate::view::RolloutSummary;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
 use crate::view::steps::StepsSummary;
-
-/// Reasons of a Pod that will not start by waiting. Before the deadline, a status only has them in its
-/// message, and reading the Pods of every rollout would make a list slow.
-const CANNOT_START: [&str; 8] = [
-    "ErrImage",
-    "ImagePullBackOff",
-    "InvalidImageName",
-    "CreateContainer",
-    "CrashLoopBackOff",
-    "ended with exit code",
-    "Unschedulable",
-    "cannot be created",
-];
+use crate::warning::Warning;
 
 /// What a rollout is doing, most urgent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -39,61 +32,81 @@ pub enum RolloutActivity {
     Idle,
 }
 
+/// An activity and, if the status records that, when it began.
+pub(crate) type TimedActivity = (RolloutActivity, Option<Timestamp>);
+
+/// What the statuses of all resources have in common.
+struct Signs<'a> {
+    /// The last change of state, or the last progress.
+    changed: Option<Timestamp>,
+    blocked_since: Option<Timestamp>,
+    message: &'a str,
+    warnings: &'a [Warning],
+}
+
 impl RolloutActivity {
-    /// The activity of a rollout and, if its status records that, when it began.
-    pub(crate) fn of(summary: &RolloutSummary, raw: &Value) -> (Self, Option<Timestamp>) {
-        let status = &raw["status"];
-        let conditions = status["conditions"].as_array().map_or(&[][..], Vec::as_slice);
-        let condition = |kind: &str, value: &str| {
-            conditions.iter().find(|it| it["type"] == kind && it["status"] == value)
-        };
-        let time = |value: &Value| value.as_str()?.parse::<Timestamp>().ok();
-        let changed = |condition: &Value| time(&condition["lastTransitionTime"]);
-        let blocked = condition("Blocked", "True").or_else(|| condition("Stuck", "True"));
-        let progress = time(&status["lastProgressTime"]);
-        let canary = &status["canaryStatus"];
-        let (activity, since) = match summary {
-            RolloutSummary::Percent(it) => (
-                Self::by_percent(it, raw),
-                condition("Progressing", "False").and_then(changed).max(progress),
-            ),
-            RolloutSummary::Steps(it) => (Self::by_steps(it), time(&canary["lastUpdateTime"])),
-            RolloutSummary::Batch(_) if blocked.is_some() => (Self::Stuck, progress),
-            RolloutSummary::Batch(it) => {
-                (Self::by_batches(it, raw), time(&canary["batchReadyTime"]).or(progress))
-            }
-        };
-        let silent_since = summary.warnings().iter().find_map(|it| it.silent_since);
-        let message = match summary {
-            RolloutSummary::Percent(it) => &it.reason,
-            RolloutSummary::Steps(it) => &it.waits_for,
-            RolloutSummary::Batch(it) => &it.message,
-        };
-        match activity {
+    pub(crate) fn of_percent(all: &PercentSummary, rollout: &StatefulsetRollout) -> TimedActivity {
+        let status = StatefulsetRolloutProgress::of(rollout);
+        let stopped = status.conditions.if_false(statefulset_rollout::ConditionKind::Progressing);
+        Self::by_percent(all, rollout).timed(&Signs {
+            changed: stopped.and_then(|it| it.since).max(status.last_progress),
+            blocked_since: status.blocked().and_then(|it| it.since),
+            message: &all.reason,
+            warnings: &all.warnings,
+        })
+    }
+
+    pub(crate) fn of_steps(all: &StepsSummary, rollout: &Rollout) -> TimedActivity {
+        let status = RolloutProgress::of(rollout);
+        Self::by_steps(all).timed(&Signs {
+            changed: status.canary.as_ref().and_then(|it| it.since),
+            blocked_since: status.blocked().or(status.stuck()).and_then(|it| it.since),
+            message: &all.waits_for,
+            warnings: &all.warnings,
+        })
+    }
+
+    pub(crate) fn of_batch(all: &BatchSummary, release: &BatchRelease) -> TimedActivity {
+        let status = BatchReleaseProgress::of(release);
+        if let Some(stuck) = status.conditions.if_true(batch_release::ConditionKind::Stuck) {
+            return (Self::Stuck, stuck.since.or(status.last_progress));
+        }
+        Self::by_batches(all, release).timed(&Signs {
+            changed: status.ready_since.or(status.last_progress),
+            blocked_since: None,
+            message: &all.message,
+            warnings: &all.warnings,
+        })
+    }
+
+    fn timed(self, signs: &Signs<'_>) -> TimedActivity {
+        let silent_since = signs.warnings.iter().find_map(|it| it.silent_since);
+        match self {
             Self::Moving if silent_since.is_some() => (Self::Stuck, silent_since),
-            Self::Moving if CANNOT_START.iter().any(|it| message.contains(it)) => {
-                (Self::Stuck, since)
+            Self::Moving if PodProblem::reports_failed_start(signs.message) => {
+                (Self::Stuck, signs.changed)
             }
-            Self::Stuck => (activity, blocked.and_then(changed).or(since)),
-            Self::Approval => (activity, since),
-            _ => (activity, None),
+            Self::Stuck => (self, signs.blocked_since.or(signs.changed)),
+            Self::Approval => (self, signs.changed),
+            Self::Unready | Self::Paused | Self::Moving | Self::Idle => (self, None),
         }
     }
 
-    fn by_percent(all: &PercentSummary, raw: &Value) -> Self {
-        match all.phase.as_str() {
+    fn by_percent(all: &PercentSummary, rollout: &StatefulsetRollout) -> Self {
+        use statefulset_rollout::Phase;
+        match all.phase.known() {
             _ if !all.current => Self::Moving,
             _ if all.blocked.is_some() => Self::Stuck,
-            "RolloutFailed" => Self::Stuck,
-            "RolloutDone" if all.ready_replicas < all.replicas || all.has_broken_pods => {
+            Some(Phase::Failed) => Self::Stuck,
+            Some(Phase::Done) if all.ready_replicas < all.replicas || all.has_broken_pods => {
                 Self::Unready
             }
-            _ if raw["spec"]["pauseRequested"] == true => Self::Paused,
+            _ if rollout.spec.pause_requested() => Self::Paused,
             // Nobody asked for this pause: the operator found a leak.
-            "RolloutPaused" => Self::Stuck,
-            "RolloutDone" if all.updated_replicas < all.replicas => Self::Approval,
-            "RolloutDone" => Self::Idle,
-            _ => Self::Moving,
+            Some(Phase::Paused) => Self::Stuck,
+            Some(Phase::Done) if all.updated_replicas < all.replicas => Self::Approval,
+            Some(Phase::Done) => Self::Idle,
+            Some(Phase::Pending | Phase::InProgress) | None => Self::Moving,
         }
     }
 
@@ -110,10 +123,10 @@ impl RolloutActivity {
         }
     }
 
-    fn by_batches(all: &BatchSummary, raw: &Value) -> Self {
-        if all.phase == "Completed" {
+    fn by_batches(all: &BatchSummary, release: &BatchRelease) -> Self {
+        if all.is_completed() {
             Self::Idle
-        } else if raw["metadata"]["annotations"][api::batches::names::PAUSED] == "true" {
+        } else if release.annotations().get(PAUSED).is_some_and(|it| it == "true") {
             Self::Paused
         } else if all.waits() {
             Self::Approval

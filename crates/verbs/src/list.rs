@@ -68,31 +68,34 @@ pub async fn list_matching(
     let workloads = workloads(session, &managers, namespace).await?;
     let leases = OperatorLeases::read(session).await;
     let mut rows = BTreeMap::new();
-    let mut add = |front, raw: &Value, summary: RolloutSummary| {
-        let key = key_of(raw);
-        let summary = summary.with_warnings(leases.silence(&key.namespace));
-        let (activity, since) = RolloutActivity::of(&summary, raw);
-        rows.insert((key, resource::word(front)), ListedRollout { summary, activity, since });
+    let silence = |raw| leases.silence(&key_of(raw).namespace);
+    let mut add = |front, raw: &Value, summary, (activity, since)| {
+        let row = ListedRollout { summary, activity, since };
+        rows.insert((key_of(raw), resource::word(front)), row);
     };
     for raw in &percent {
-        add(
-            Front::StatefulsetRollout,
-            raw,
-            RolloutSummary::Percent(PercentSummary::of(&decoded(raw, "statefulsetrollout")?)),
-        );
+        let rollout = decoded(raw, "statefulsetrollout")?;
+        let mut summary = PercentSummary::of(&rollout);
+        summary.warnings.extend(silence(raw));
+        let activity = RolloutActivity::of_percent(&summary, &rollout);
+        add(Front::StatefulsetRollout, raw, RolloutSummary::Percent(summary), activity);
     }
     let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
     for raw in &steps {
         let rollout: Rollout = decoded(raw, "rollout")?;
         let workload = workloads.get(&key(raw, &rollout.spec.workload_ref));
-        let summary = StepsSummary::of(&rollout, workload, owned.get(&key_of(raw)).copied());
-        add(Front::Rollout, raw, RolloutSummary::Steps(summary));
+        let mut summary = StepsSummary::of(&rollout, workload, owned.get(&key_of(raw)).copied());
+        summary.warnings.extend(silence(raw));
+        let activity = RolloutActivity::of_steps(&summary, &rollout);
+        add(Front::Rollout, raw, RolloutSummary::Steps(summary), activity);
     }
     for raw in &releases {
         let release: BatchRelease = decoded(raw, "batchrelease")?;
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
-        let summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
-        add(Front::BatchRelease, raw, RolloutSummary::Batch(summary));
+        let mut summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
+        summary.warnings.extend(silence(raw));
+        let activity = RolloutActivity::of_batch(&summary, &release);
+        add(Front::BatchRelease, raw, RolloutSummary::Batch(summary), activity);
     }
     Ok(rows.into_values().collect())
 }

@@ -1,8 +1,11 @@
 //! One poll of a rollout, for callers that wait.
 
 use api::batches::{BatchRelease, Rollout, WorkloadRef};
+use api::progress::RolloutProgress;
 use cluster::observe::batch_release::progress_deadline;
 use cluster::{Front, Kind};
+use engine::front::rollout::ConditionKind;
+use engine::front::statefulset_rollout::Phase;
 use engine::health;
 use engine::world::Pod;
 
@@ -52,7 +55,7 @@ impl Observation {
                 let rollout = decoded(&found.raw, "statefulsetrollout")?;
                 let all = PercentSummary::of(&rollout);
                 let mut verdict = wait::check_goals(&rollout, goals);
-                if all.phase == "RolloutDone" && all.has_broken_pods && verdict.is_reached() {
+                if all.phase == Phase::Done && all.has_broken_pods && verdict.is_reached() {
                     let kind = Some(Kind::StatefulSet);
                     let set = read_pods(session, found, kind, &all.workload_name).await?;
                     verdict = set.as_ref().and_then(crash_loop).unwrap_or(verdict);
@@ -151,8 +154,8 @@ fn crash_loop(workload: &WorkloadFacts) -> Option<WaitState> {
 }
 
 fn direction(rollout: &Rollout, summary: &StepsSummary) -> Direction {
-    let ended_back = crate::facts::steps::condition(rollout, "Succeeded")
-        .is_some_and(|condition| condition.status == "False");
+    let ended_back =
+        RolloutProgress::of(rollout).conditions.if_false(ConditionKind::Succeeded).is_some();
     match summary.state {
         _ if summary.aborted => Direction::Back,
         RolloutState::Healthy if ended_back => Direction::Back,

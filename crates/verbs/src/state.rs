@@ -1,21 +1,23 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
-use api::batches::{Rollout, RolloutCondition, StepPause};
+use api::batches::{Rollout, StepPause};
+use api::progress::{Condition, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
-use engine::front::rollout::{Phase, Reason, StepState};
+use engine::front::rollout::{ConditionKind, Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
-use crate::facts::steps::{canary, condition, plan, status};
+use crate::facts::steps::plan;
 use crate::facts::workload::is_marked;
+use crate::view::Blocked;
 
 /// The state of a Rollout. Numbers are steps, from 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RolloutState {
     /// The operator has not reconciled it yet.
     Unseen,
-    /// Something has to be fixed first: reason and message.
-    Blocked(String, String),
+    /// Something has to be fixed first.
+    Blocked(Blocked),
     /// The workload does not exist.
     NoWorkload,
     /// Nothing is released.
@@ -47,11 +49,11 @@ pub enum RolloutState {
 impl RolloutState {
     /// The state of a Rollout with this workload.
     pub fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
-        let Some(status) = status(rollout) else { return Self::Unseen };
-        if let Some(blocked) = blocked(rollout).filter(|it| !is_of_release(it)) {
-            return Self::Blocked(blocked.reason.clone(), blocked.message.clone());
+        let status = RolloutProgress::of(rollout);
+        if let Some(blocked) = status.blocked().filter(|it| !is_of_release(it)) {
+            return Self::Blocked(blocked.into());
         }
-        match Phase::of(&status.phase) {
+        match status.known_phase() {
             None => Self::Unseen,
             Some(Phase::Initial) => Self::NoWorkload,
             // The status is stale after an abort without the operator.
@@ -62,10 +64,12 @@ impl RolloutState {
             Some(Phase::Healthy) => Self::Healthy,
             Some(Phase::Terminating | Phase::Disabling) => Self::Leaving,
             Some(Phase::Disabled) => Self::Disabled,
-            Some(Phase::Progressing) if condition(rollout, "WorkloadFound").is_some() => {
+            Some(Phase::Progressing)
+                if status.conditions.get(ConditionKind::WorkloadFound).is_some() =>
+            {
                 Self::NoWorkload
             }
-            Some(Phase::Progressing) => progressing(rollout),
+            Some(Phase::Progressing) => progressing(rollout, &status),
         }
     }
 
@@ -87,7 +91,7 @@ impl RolloutState {
     pub fn waits_for(&self) -> String {
         match self {
             Self::Unseen => "the operator: no status has been written yet".to_owned(),
-            Self::Blocked(reason, message) => format!("a fix: {reason}: {message}"),
+            Self::Blocked(blocked) => format!("a fix: {blocked}"),
             Self::NoWorkload => "the workload, which does not exist".to_owned(),
             Self::Healthy => "the next change of its workload".to_owned(),
             Self::Held => "the operator: a change of the workload is held".to_owned(),
@@ -131,32 +135,26 @@ impl RolloutState {
     }
 }
 
-/// The condition Blocked.
-fn blocked(rollout: &Rollout) -> Option<&RolloutCondition> {
-    condition(rollout, "Blocked").filter(|it| it.status == "True")
-}
-
 /// The condition Blocked, if it is about the Pods of the current step.
-pub fn held(rollout: &Rollout) -> Option<&RolloutCondition> {
-    blocked(rollout).filter(|it| is_of_release(it))
+pub(crate) fn held(status: &RolloutProgress) -> Option<&Condition<ConditionKind>> {
+    status.blocked().filter(|it| is_of_release(it))
 }
 
-fn is_of_release(blocked: &RolloutCondition) -> bool {
-    Reason::of(&blocked.reason).is_some_and(Reason::blocks)
+fn is_of_release(blocked: &Condition<ConditionKind>) -> bool {
+    blocked.known_reason().is_some_and(Reason::blocks)
 }
 
-fn progressing(rollout: &Rollout) -> RolloutState {
-    let reason = condition(rollout, "Progressing").map_or("", |it| it.reason.as_str());
-    let Some(canary) = canary(rollout) else { return RolloutState::Beginning };
-    let step = canary.current_step_index;
-    match reason {
-        "Initializing" => return RolloutState::Beginning,
-        "Finalising" | "Completed" => return RolloutState::Ending,
-        "Cancelling" => return RolloutState::RollingBack,
+fn progressing(rollout: &Rollout, status: &RolloutProgress) -> RolloutState {
+    let Some(canary) = &status.canary else { return RolloutState::Beginning };
+    let step = canary.step.unwrap_or(0);
+    match status.stage() {
+        Some(Reason::Initializing) => return RolloutState::Beginning,
+        Some(Reason::Finalising | Reason::Completed) => return RolloutState::Ending,
+        Some(Reason::Cancelling) => return RolloutState::RollingBack,
         _ if rollout.spec.strategy.paused == Some(true) => return RolloutState::Paused(step),
         _ => {}
     }
-    match StepState::of(&canary.current_step_state) {
+    match status.step_state() {
         Some(StepState::StepPaused) => {
             let index = usize::try_from(step - 1).ok();
             let plan = plan(rollout).ok();
@@ -164,7 +162,7 @@ fn progressing(rollout: &Rollout) -> RolloutState {
             match pause {
                 Some(StepPause::Seconds(seconds)) => {
                     let pause = SignedDuration::from_secs(i64::from(seconds));
-                    let since = canary.last_update_time;
+                    let since = canary.since;
                     RolloutState::TimedPause(
                         step,
                         since.and_then(|since| since.checked_add(pause).ok()),

@@ -1,10 +1,10 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use api::batches::RolloutCondition;
-use api::bedrock::StatusCondition;
+use api::progress::{BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress};
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
+use engine::front::{batch_release, rollout, statefulset_rollout};
 use engine::reason::Reason;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use crate::commands::Commands;
 use crate::view::age::age;
+use crate::view::name_of;
 use crate::{Session, VerbError};
 
 /// Where `sluice install` puts the operator.
@@ -53,39 +54,41 @@ impl Warning {
     }
 }
 
-/// The warnings among the conditions of a Rollout or BatchRelease.
-pub(crate) fn from_conditions(conditions: &[RolloutCondition]) -> Vec<Warning> {
-    let warns = |it: &&RolloutCondition| {
+impl<K> From<&Condition<K>> for Warning {
+    fn from(condition: &Condition<K>) -> Self {
+        Self {
+            reason: name_of(condition.reason.as_ref()).to_owned(),
+            message: condition.message.clone(),
+            silent_since: None,
+            command: None,
+        }
+    }
+}
+
+/// The warnings among the conditions of a Rollout.
+pub(crate) fn of_rollout(status: &RolloutProgress) -> Vec<Warning> {
+    use rollout::ConditionKind::{ChangesHeld, RolledBack};
+    let warnings = status.conditions.iter().filter(|it| {
         matches!(
-            (it.type_.as_str(), it.status.as_str()),
-            ("ChangesHeld", "False") | ("Surplus" | "RolledBack", "True")
+            (it.kind.known(), it.status),
+            (Some(ChangesHeld), Some(false)) | (Some(RolledBack), Some(true))
         )
-    };
-    let warning = |it: &RolloutCondition| Warning {
-        reason: it.reason.clone(),
-        message: it.message.clone(),
-        silent_since: None,
-        command: None,
-    };
-    conditions.iter().filter(warns).map(warning).collect()
+    });
+    warnings.map(Warning::from).collect()
+}
+
+/// The warnings among the conditions of a BatchRelease.
+pub(crate) fn of_release(status: &BatchReleaseProgress) -> Vec<Warning> {
+    Vec::from_iter(
+        status.conditions.if_true(batch_release::ConditionKind::Surplus).map(Warning::from),
+    )
 }
 
 /// The warning for a StatefulsetRollout's condition `NotGated`, if a service gates nothing. Admission warns of
 /// an integration that the operator lacks.
-pub(crate) fn ungated(condition: &StatusCondition) -> Option<Warning> {
-    (condition.reason != Reason::NotConfigured.name()).then(|| Warning {
-        reason: condition.reason.clone(),
-        message: condition.message.clone(),
-        silent_since: None,
-        command: None,
-    })
-}
-
-/// The warnings of a Rollout's BatchRelease.
-pub(crate) fn from_release(release: &Value) -> Vec<Warning> {
-    let conditions =
-        serde_json::from_value::<Vec<RolloutCondition>>(release["status"]["conditions"].clone());
-    from_conditions(&conditions.unwrap_or_default())
+pub(crate) fn ungated(status: &StatefulsetRolloutProgress) -> Option<Warning> {
+    let condition = status.conditions.get(statefulset_rollout::ConditionKind::NotGated)?;
+    (condition.known_reason() != Some(Reason::NotConfigured)).then(|| condition.into())
 }
 
 /// Reads the Leases, and warns if the operator of this namespace is silent.

@@ -15,7 +15,7 @@ use crate::canonical::fingerprint;
 const CAPACITY: usize = 16;
 
 /// The condition that reports a failed delivery.
-const CONDITION: &str = "NotCalledBack";
+pub const NOT_CALLED_BACK: &str = "NotCalledBack";
 
 /// One result and its delivery.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
@@ -157,9 +157,9 @@ fn condition(
         CallbackState::Abandoned => ("CallbackAbandoned", "will not be retried"),
         _ => ("CallbackRetrying", "will be retried"),
     };
-    let known = before.and_then(|it| it.conditions.iter().find(|it| it.type_ == CONDITION));
+    let known = before.and_then(|it| it.conditions.iter().find(|it| it.type_ == NOT_CALLED_BACK));
     Some(StatusCondition {
-        type_: CONDITION.to_owned(),
+        type_: NOT_CALLED_BACK.to_owned(),
         status: "True".to_owned(),
         reason: reason.to_owned(),
         message: format!("the callback for stage {} {next}: {}", failed.stage_id, failed.error),

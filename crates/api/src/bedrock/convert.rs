@@ -240,7 +240,7 @@ fn row_out(row: &PodRow, status: &inner::Status) -> PodEntry {
     pod
 }
 
-fn row_in(pod: &PodEntry, status: &StatefulsetRolloutStatus) -> PodRow {
+pub(crate) fn row_in(pod: &PodEntry, status: &StatefulsetRolloutStatus) -> PodRow {
     let state = PodState::of(&pod.state).unwrap_or(PodState::Missing);
     let (mut revision, mut version) = (pod.revision.clone(), pod.version.clone());
     if status.pods.len() >= SHORT_ROWS_FROM && revision.is_empty() {

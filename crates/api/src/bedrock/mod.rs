@@ -19,7 +19,7 @@ pub mod status;
 pub mod validate;
 pub mod version;
 
-pub use callback::{Callback, CallbackReport, CallbackState, queue_callback};
+pub use callback::{Callback, CallbackReport, CallbackState, NOT_CALLED_BACK, queue_callback};
 pub use convert::{engine_rollout, engine_status, status};
 pub use desired::{Desired, DesiredError, OWNER_ANNOTATION, desired, update_strategy};
 pub use matches::{drift, matches};

@@ -1,6 +1,6 @@
 //! The progress of a `Rollout`.
 
-use engine::front::rollout::{ConditionKind, Phase, StepState};
+use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
 use engine::reason::Reason;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -40,7 +40,8 @@ pub struct CanaryProgress {
     pub updated: u32,
     /// Those of them that are ready.
     pub updated_ready: u32,
-    pub message: String,
+    /// What its BatchRelease reported last.
+    pub batch: Option<BatchMessage>,
 }
 
 impl RolloutProgress {
@@ -109,7 +110,7 @@ impl From<&CanaryStatus> for CanaryProgress {
             since: canary.last_update_time,
             updated: narrow(canary.canary_replicas),
             updated_ready: narrow(canary.canary_ready_replicas),
-            message: canary.message.clone(),
+            batch: BatchMessage::parse(&canary.message),
         }
     }
 }

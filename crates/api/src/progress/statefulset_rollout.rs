@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::{Condition, Conditions, Reported, non_empty, positive, status_of};
+use crate::bedrock::convert::row_in;
 use crate::bedrock::{PodEntry, RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
 use crate::narrow;
 
@@ -25,7 +26,11 @@ pub struct StatefulsetRolloutProgress {
     pub conditions: Conditions<ConditionKind>,
     pub paused: bool,
     pub update_revision: Option<String>,
+    /// The version that is rolled out.
+    pub version: Option<String>,
     pub last_progress: Option<Timestamp>,
+    /// When the status was written.
+    pub last_updated: Option<Timestamp>,
     /// `None` until the operator has written a status.
     pub counts: Option<PodCounts>,
     /// By ordinal.
@@ -52,6 +57,8 @@ pub struct PodCounts {
 pub struct PodProgress {
     pub name: String,
     pub uid: Option<String>,
+    pub node: Option<String>,
+    pub version: Option<String>,
     pub state: Option<Reported<PodState>>,
     /// It came back at the update revision although no step released it.
     pub leaked: bool,
@@ -95,6 +102,19 @@ impl PodProgress {
     pub fn known_state(&self) -> Option<PodState> {
         self.state.as_ref()?.known()
     }
+
+    fn read(pod: &PodEntry, status: &StatefulsetRolloutStatus) -> Self {
+        Self {
+            name: pod.name.clone(),
+            uid: non_empty(&pod.uid),
+            node: non_empty(&pod.node),
+            // The rows of a large set leave out what the rest of the status implies.
+            version: non_empty(&row_in(pod, status).version),
+            state: Reported::read(&pod.state),
+            leaked: pod.leaked,
+            discovery_ready: pod.service_discovery_ready,
+        }
+    }
 }
 
 impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
@@ -108,7 +128,9 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
             conditions: status.conditions.as_slice().into(),
             paused: status.paused,
             update_revision: non_empty(&status.update_revision),
+            version: non_empty(&status.build_metadata.version),
             last_progress: status.last_progress_time,
+            last_updated: status.last_updated,
             // The operator writes every count with every phase.
             counts: status.phase.is_some().then(|| PodCounts {
                 replicas: narrow(status.replicas),
@@ -118,7 +140,7 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
                 available: narrow(status.available_replicas),
                 leaked: narrow(status.leaked_replicas),
             }),
-            pods: status.pods.iter().map(PodProgress::from).collect(),
+            pods: status.pods.iter().map(|pod| PodProgress::read(pod, status)).collect(),
         }
     }
 }
@@ -133,17 +155,5 @@ impl From<&RolloutPhase> for Reported<Phase> {
             RolloutPhase::RolloutFailed => Phase::Failed,
             RolloutPhase::Unknown(name) => return Self::Unknown(name.clone()),
         })
-    }
-}
-
-impl From<&PodEntry> for PodProgress {
-    fn from(pod: &PodEntry) -> Self {
-        Self {
-            name: pod.name.clone(),
-            uid: non_empty(&pod.uid),
-            state: Reported::read(&pod.state),
-            leaked: pod.leaked,
-            discovery_ready: pod.service_discovery_ready,
-        }
     }
 }

@@ -3,7 +3,10 @@
 mod events;
 
 use api::batches::BatchRelease;
+use api::bedrock::NOT_CALLED_BACK;
+use api::slack::SLACK_FAILING;
 use cluster::{Clock, Front};
+use engine::front::{rollout, statefulset_rollout};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -252,26 +255,23 @@ fn listed(paint: Paint, heading: &[&str], rows: &[Vec<Cell>]) -> String {
     if rows.is_empty() { String::new() } else { columns(paint, heading, rows) }
 }
 
+/// Whether a condition of any of the resources tells of a problem.
+fn reports_problem(kind: &str, status: &str) -> bool {
+    use statefulset_rollout::ConditionKind::*;
+    let good = [Progressing, Available].map(|it| it.name());
+    let bad = [Blocked, Stalled, RolledBack, Leaked, NotGated].map(|it| it.name());
+    let also_bad = [rollout::ConditionKind::Stuck.name(), NOT_CALLED_BACK, SLACK_FAILING];
+    match status {
+        "False" => good.contains(&kind),
+        "True" => bad.contains(&kind) || also_bad.contains(&kind),
+        _ => false,
+    }
+}
+
 fn conditions(conditions: &Value, paint: Paint, now: Timestamp) -> String {
     let row = |one: &Value| -> Vec<Cell> {
         let text = |field: &str| one[field].as_str().unwrap_or_default().to_owned();
-        let bad = matches!(
-            (one["type"].as_str(), one["status"].as_str()),
-            (Some("Progressing" | "Available"), Some("False"))
-                | (
-                    Some(
-                        "Blocked"
-                            | "Stuck"
-                            | "Stalled"
-                            | "RolledBack"
-                            | "Leaked"
-                            | "NotGated"
-                            | "NotCalledBack"
-                            | "SlackFailing"
-                    ),
-                    Some("True")
-                )
-        );
+        let bad = reports_problem(&text("type"), &text("status"));
         let since = one["lastTransitionTime"].as_str().and_then(|at| at.parse().ok());
         vec![
             toned(if bad { Tone::Bad } else { Tone::Good }, text("type")),

@@ -288,8 +288,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_pod_that_cannot_start_is_stuck_before_the_deadline() {
         for (why, expect) in [(": ImagePullBackOff", "rollout/web\n"), ("", "")] {
-            let message =
-                format!("BatchRelease is at state Verifying, step 2, Pod a is not ready{why}");
+            let message = format!(
+                "BatchRelease is at state Verifying, rollout-id a, step 2, Pod a is not ready{why}"
+            );
             let canary = json!({"currentStepState": "StepUpgrade", "message": message});
             let api = FakeApi::in_steps_with(&rollout_at(&json!({}), &canary), &deployment_done());
             assert_eq!(listed(&api.session(), &["--stuck", "-oname"]).await, expect);

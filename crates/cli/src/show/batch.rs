@@ -4,10 +4,11 @@ use cluster::Front;
 use jiff::Timestamp;
 use verbs::resource;
 use verbs::view::batch::BatchSummary;
-use verbs::view::generations;
+use verbs::view::{generations, name_of};
 
 use super::diagnosis;
-use super::paint::{Paint, health};
+use super::mark::{health, of_batch};
+use super::paint::Paint;
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use crate::show::row::RolloutRow;
@@ -20,8 +21,13 @@ pub(crate) fn row(all: &BatchSummary) -> RolloutRow {
         name: all.name.clone(),
         workload: all.workload.clone(),
         phase: all.phase_word().to_owned(),
-        mark: health(&all.phase, all.ready_replicas, all.replicas.into()),
-        progress: format!("batch {}/{} {}", all.batch, all.plan.len(), all.batch_state),
+        mark: health(of_batch(all.phase.as_ref()), all.ready_replicas, all.replicas.into()),
+        progress: format!(
+            "batch {}/{} {}",
+            all.batch,
+            all.plan.len(),
+            name_of(all.batch_state.as_ref())
+        ),
         updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),
         ready: all.updated_ready_replicas.to_string(),
         counts: all.counts(),
@@ -39,8 +45,10 @@ pub(crate) fn row(all: &BatchSummary) -> RolloutRow {
 
 /// Human-readable text.
 pub(crate) fn text(all: &BatchSummary, paint: Paint, room: usize, now: Timestamp) -> String {
-    let (mark, tone) = health(&all.phase, all.ready_replicas, all.replicas.into());
-    let batch = format!("{} of {}: {}", all.batch, all.plan.len(), all.batch_state);
+    let (mark, tone) =
+        health(of_batch(all.phase.as_ref()), all.ready_replicas, all.replicas.into());
+    let batch =
+        format!("{} of {}: {}", all.batch, all.plan.len(), name_of(all.batch_state.as_ref()));
     let up_to = all.up_to.map_or("its end".to_owned(), |batch| format!("batch {batch}"));
     let mut lines: Vec<(&str, Cell)> = vec![
         ("Name", all.name.as_str().into()),

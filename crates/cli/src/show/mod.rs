@@ -6,6 +6,7 @@ pub(crate) mod fold;
 pub(crate) mod grid;
 pub(crate) mod line;
 pub(crate) mod list;
+pub(crate) mod mark;
 pub(crate) mod paint;
 pub(crate) mod releases;
 pub(crate) mod rollout;

@@ -1,4 +1,4 @@
-//! Colours and the marks of states; with colours off, the text alone.
+//! Colours; with colours off, the text alone.
 
 /// Whether colours are on.
 #[derive(Clone, Copy, Debug, Default)]
@@ -40,26 +40,5 @@ impl Paint {
         } else {
             text.to_owned()
         }
-    }
-}
-
-/// Mark and tone of a phase by its name in `status.phase`.
-pub(crate) fn phase(name: &str) -> (&'static str, Tone) {
-    match name {
-        "RolloutDone" | "Healthy" | "Completed" => ("✔", Tone::Good),
-        "RolloutFailed" => ("✖", Tone::Bad),
-        "RolloutPaused" => ("‖", Tone::Busy),
-        "RolloutInProgress" | "Progressing" | "Terminating" | "Disabling" | "Preparing"
-        | "Finalizing" => ("◌", Tone::Busy),
-        _ => ("·", Tone::Faint),
-    }
-}
-
-/// Like [`phase`], but a tick needs every Pod to be ready.
-pub(crate) fn health(name: &str, ready: i64, replicas: i64) -> (&'static str, Tone) {
-    match phase(name) {
-        (_, Tone::Good) if ready == 0 && replicas > 0 => ("✖", Tone::Bad),
-        (_, Tone::Good) if ready < replicas => ("!", Tone::Busy),
-        mark => mark,
     }
 }

@@ -7,7 +7,8 @@ use verbs::state::RolloutState;
 use verbs::view::steps::{StepsSummary, StepsView};
 
 use super::diagnosis;
-use super::paint::{Paint, Tone, health};
+use super::mark::{health, of_steps};
+use super::paint::{Paint, Tone};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use super::tree::{Root, branches, describe_budget, last_lines, unless_restarted, versions};
@@ -75,16 +76,17 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     let all = &view.summary;
     let (mark, tone) = unless_restarted(mark(all), &view.revisions);
     let mut state = format!("{mark} {}", all.phase_word());
-    if all.observed_generation < all.generation && !all.phase.is_empty() {
+    if all.observed_generation < all.generation && all.phase.is_some() {
         state.push_str(&format!(
             " (status of generation {}; the spec is at {})",
             all.observed_generation, all.generation
         ));
     }
-    let step = match all.step_state {
-        "" => String::new(),
-        _ if !all.state.is_in_progress() => String::new(),
-        word => format!("{} of {}: {word}", all.step, all.steps),
+    let step = match &all.step_state {
+        Some(state) if all.state.is_in_progress() => {
+            format!("{} of {}: {state}", all.step, all.steps)
+        }
+        _ => String::new(),
     };
     let blocked = all.blocked.as_ref();
     let message = if blocked.is_some() { "" } else { all.message.as_str() };
@@ -120,6 +122,6 @@ pub(crate) fn mark(all: &StepsSummary) -> (&'static str, Tone) {
         _ if all.blocked.is_some() => ("✖", Tone::Bad),
         RolloutState::Approval(_) | RolloutState::Paused(_) => ("‖", Tone::Busy),
 
-        _ => health(&all.phase, all.ready_replicas, all.replicas.into()),
+        _ => health(of_steps(all.phase.as_ref()), all.ready_replicas, all.replicas.into()),
     }
 }

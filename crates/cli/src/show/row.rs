@@ -66,7 +66,7 @@ impl RolloutRow {
             name: all.name.clone(),
             workload: format!("statefulset/{}", all.workload_name),
             mark: phase_mark(all),
-            phase: all.phase.clone(),
+            phase: all.phase.to_string(),
             progress: format!("{}%", all.percent),
             updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),
             ready: all.ready_replicas.to_string(),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use verbs::view::Blocked;
 use verbs::view::age::age;
@@ -10,7 +11,8 @@ use verbs::view::workload::{BudgetView, PodView, RevisionView};
 use verbs::warning::Warning;
 
 use super::diagnosis;
-use super::paint::{Paint, Tone, health};
+use super::mark::{health, of_percent};
+use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, pairs, toned};
 
 /// The tree of a larger workload is folded, so that the header stays on the screen.
@@ -43,8 +45,8 @@ pub(crate) fn tree(
 
 /// Mark and tone of a StatefulsetRollout.
 pub(super) fn phase_mark(all: &PercentSummary) -> (&'static str, Tone) {
-    match health(&all.phase, all.ready_replicas, all.replicas) {
-        _ if all.phase == "RolloutDone" && all.blocked.is_some() => ("✖", Tone::Bad),
+    match health(of_percent(&all.phase), all.ready_replicas, all.replicas) {
+        _ if all.phase == Phase::Done && all.blocked.is_some() => ("✖", Tone::Bad),
         (_, Tone::Good) if all.has_broken_pods => ("!", Tone::Busy),
         mark => mark,
     }
@@ -149,7 +151,7 @@ pub(super) fn last_lines(
     created: Option<Timestamp>,
     now: Timestamp,
 ) -> impl Iterator<Item = (&'static str, Cell)> {
-    let words = |it: &Blocked| toned(Tone::Bad, format!("{}: {}", it.reason, it.message));
+    let words = |it: &Blocked| toned(Tone::Bad, it.to_string());
     let blocked = blocked.map(|it| ("Blocked", words(it)));
     let warnings = warnings.iter().map(move |it| ("Warning", toned(Tone::Bad, it.sentence(now))));
     blocked

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use api::bedrock::{StatefulsetRollout, engine_status};
+use api::bedrock::StatefulsetRollout;
+use api::progress::StatefulsetRolloutProgress;
 use api::slack::{SlackMessage, Subscription};
-use engine::front::statefulset_rollout::Status;
 use engine::world::{Pod, Uid};
 
 use crate::caches::{Caches, Stores};
@@ -51,10 +51,13 @@ impl Caches {
     }
 
     /// A rollout and its latest status, even if the watch has not shown that yet.
-    pub fn with_latest_status(&self, key: &Key) -> Option<(Arc<StatefulsetRollout>, Status)> {
+    pub fn with_latest_status(
+        &self,
+        key: &Key,
+    ) -> Option<(Arc<StatefulsetRollout>, StatefulsetRolloutProgress)> {
         let stores = self.lock();
         let seen = stores.statefulset_rollouts.get(key)?;
-        Some((seen.object.clone().ok()?, engine_status(stores.latest_status(seen)?)))
+        Some((seen.object.clone().ok()?, stores.latest_status(seen)?.into()))
     }
 
     /// The Pods of a workload, which a Rollout's status does not list.

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use api::bedrock::pod_version;
 use api::canonical::fingerprint;
+use api::progress::RolloutProgress;
 use api::slack::Subscription;
 use cluster::Key;
 use engine::account::PodState;
-use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, Status, StepState, World};
+use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, StepState, World};
 use engine::quantity::IntOrPercent;
 use engine::world::Pod;
 use serde_json::json;
@@ -18,26 +19,30 @@ use super::{Task, count, replaced_version};
 pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Option<Observation> {
     let caches = &task.context.triggers.caches;
     let observed = cluster::observe::rollout::observe(caches, key, &task.context.settings.rollout)?;
-    let World { rollout, status, workload, .. } = &observed.world;
-    if matches!(status.phase?, Phase::Disabling | Phase::Disabled) {
+    let World { rollout, workload, .. } = &observed.world;
+    let status = RolloutProgress::of(&observed.rollout);
+    if matches!(status.known_phase()?, Phase::Disabling | Phase::Disabled) {
         return Some(Observation::Closed("The Rollout was disabled."));
     }
     let Some((workload, live)) = workload.as_ref().zip(observed.live.as_ref()) else {
         return Some(Observation::Closed("The workload was deleted."));
     };
-    let (canary, progressing) =
-        (status.canary.as_ref()?, status.condition(ConditionKind::Progressing)?);
+    let (canary, stage) = (status.canary.as_ref()?, status.stage()?);
+    let since = status.conditions.get(ConditionKind::Progressing)?.since?;
+    let revision = canary.canary_revision.as_deref()?;
+    let number = canary.step.and_then(|step| u32::try_from(step).ok()).unwrap_or_default();
     let steps = rollout.steps.as_deref().ok()?;
-    let step = steps.iter().zip(1..).find(|(_, number)| *number == canary.current_step);
+    let step = steps.iter().zip(1..).find(|(_, it)| *it == number);
     let step = step.map(|(step, _)| step).or(steps.last())?;
-    let awaits_approval = canary.state == StepState::StepPaused && step.pause == Pause::Approval;
-    let (state, reason) = state(status, progressing.reason, awaits_approval, key)?;
+    let awaits_approval =
+        status.step_state() == Some(StepState::StepPaused) && step.pause == Pause::Approval;
+    let (state, reason) = state(&status, stage, awaits_approval, key)?;
     // A new template ends a rollback even if Pods have yet to go back.
-    if state == ReportState::RolledBack && !workload.is_at(&canary.canary_revision) {
+    if state == ReportState::RolledBack && !workload.is_at(revision) {
         return Some(Observation::Closed("The template changed during the rollback."));
     }
     // The caches can show the next template before the status does.
-    let current = workload.is_observed() && workload.is_at(&canary.canary_revision);
+    let current = workload.is_observed() && workload.is_at(revision);
     if !current && !state.is_final() {
         return None;
     }
@@ -49,9 +54,9 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let is_updated = |pod: &Pod| state.is_final() || updated.contains(&pod.uid);
     let to = pod_version(&live.object["spec"]["template"]).version;
     // A rollback and the end change the revision or the time, but belong to the same message.
-    let continues = matches!(progressing.reason, Reason::Cancelling | Reason::Completed);
-    let identity = json!([observed.uid.0, canary.canary_revision, progressing.since.as_second()]);
-    let stepping = matches!(progressing.reason, Reason::InRolling | Reason::Paused);
+    let continues = matches!(stage, Reason::Cancelling | Reason::Completed);
+    let identity = json!([observed.uid.0, revision, since.as_second()]);
+    let stepping = matches!(stage, Reason::InRolling | Reason::Paused);
     let old = pods.iter().filter(|pod| !is_updated(pod));
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
@@ -59,11 +64,11 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         reason,
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
-        step: stepping.then(|| (canary.current_step, count(steps.iter()))),
+        step: stepping.then(|| (number, count(steps.iter()))),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,
         updated: match state {
-            ReportState::Done if !current => canary.canary_ready_replicas,
+            ReportState::Done if !current => canary.updated_ready,
             _ => count(pods.iter().filter(|pod| is_updated(pod) && is_ready(pod))),
         },
         pods: pods
@@ -71,24 +76,25 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
             .filter(|pod| !is_ready(pod))
             .map(|pod| moving(pod, is_updated(pod)))
             .collect(),
-        at: if state.is_final() { progressing.since } else { task.context.clock.now() },
+        at: if state.is_final() { since } else { task.context.clock.now() },
         ..task.report(&observed.rollout.metadata, subscription)
     })))
 }
 
 /// The state and its explanation. The status's own message is worded for scripts.
 fn state(
-    status: &Status,
+    status: &RolloutProgress,
     stage: Reason,
     awaits_approval: bool,
     key: &Key,
 ) -> Option<(ReportState, String)> {
-    let holding = |kind| status.condition(kind).filter(|it| it.holds);
+    let holding = |kind| status.conditions.if_true(kind);
     let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
-    let blocked = holding(ConditionKind::Blocked).filter(|it| !it.reason.is_transient());
+    let blocked =
+        status.blocked().filter(|it| !it.known_reason().is_some_and(Reason::is_transient));
     let command =
         |verb| format!("To continue: `sluice {verb} rollout/{} -n {}`", key.name, key.namespace);
-    Some(match (stage, blocked.or(holding(ConditionKind::Stuck))) {
+    Some(match (stage, blocked.or(status.stuck())) {
         // The status still describes the previous release.
         (Reason::Initializing | Reason::Disabled, _) => return None,
         (Reason::Completed, _) if holding(ConditionKind::Succeeded).is_some() => {
@@ -99,7 +105,7 @@ fn state(
         (Reason::Cancelling, _) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
         (Reason::Paused, _) => (ReportState::Paused, command("resume")),
         _ if awaits_approval => (ReportState::AwaitingApproval, command("approve")),
-        _ if status.canary.as_ref()?.state == StepState::StepPaused => {
+        _ if status.step_state() == Some(StepState::StepPaused) => {
             (ReportState::Running, status.message.clone())
         }
         _ => (ReportState::Running, message(ConditionKind::Blocked)),

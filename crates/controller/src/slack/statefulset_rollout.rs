@@ -1,10 +1,11 @@
 //! Describes a `StatefulsetRollout` for Slack.
 
 use api::canonical::fingerprint;
+use api::progress::{PodProgress, StatefulsetRolloutProgress};
 use api::slack::Subscription;
 use cluster::Key;
-use engine::account::{PodRow, PodState};
-use engine::front::statefulset_rollout::{ConditionKind, Phase, Status};
+use engine::account::PodState;
+use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
@@ -25,7 +26,7 @@ pub(super) fn observe(
     let (resource, status) = task.context.triggers.caches.with_latest_status(key)?;
     let meta = &resource.metadata;
     // The spec can change right after a result. That result still belongs to the open message.
-    let generation = Some(status.observed_generation);
+    let generation = status.observed_generation;
     let current = generation == meta.generation;
     if !current && generation != *reported {
         return None;
@@ -33,36 +34,39 @@ pub(super) fn observe(
     *reported = generation;
     // Only the template counts, so that scaling starts no message.
     let template = resource.spec.statefulset.template();
-    let identity = json!([meta.uid, template, status.percent_requested, status.identity]);
+    let identity = status.identity.as_deref().unwrap_or_default();
+    let identity = json!([meta.uid, template, status.percent, identity]);
     let state = state(&status, task.context.clock.now())?;
     let old = status.pods.iter().filter(|pod| {
-        matches!(pod.state, PodState::Old | PodState::OldUnready | PodState::Evicting)
+        matches!(pod.known_state(), Some(PodState::Old | PodState::OldUnready | PodState::Evicting))
     });
     let at = match state {
         ReportState::Done | ReportState::RolledBack => status.last_progress,
         ReportState::Failed => {
-            since(&status, ConditionKind::Progressing, false).max(status.last_progress)
+            let stopped = status.conditions.if_false(ConditionKind::Progressing);
+            stopped.and_then(|it| it.since).max(status.last_progress)
         }
         _ => None,
     };
+    let to = status.version.clone().unwrap_or_default();
     Some(Observation::Report(Box::new(Report {
         rollout: current.then(|| fingerprint(&identity)),
         state,
-        from: replaced_version(old.map(|pod| &*pod.version), &status.build.version),
-        percent: status.percent_requested?.into(),
-        replicas: status.replicas,
-        updated: count(status.pods.iter().filter(|pod| pod.state == PodState::Updated)),
+        from: replaced_version(old.filter_map(|pod| pod.version.as_deref()), &to),
+        percent: status.percent?.into(),
+        replicas: status.counts?.replicas,
+        updated: count(status.pods_in(PodState::Updated)),
         pods: status.pods.iter().filter_map(moving).collect(),
         at: at.or(status.last_updated)?,
-        to: status.build.version,
-        reason: if state == ReportState::Done { String::new() } else { status.reason },
+        to,
+        reason: if state == ReportState::Done { String::new() } else { status.message },
         ..task.report(meta, subscription)
     })))
 }
 
-fn state(status: &Status, now: Timestamp) -> Option<ReportState> {
-    let blocked = since(status, ConditionKind::Blocked, true);
-    Some(match (status.phase?, status.reason_code) {
+fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportState> {
+    let blocked = status.blocked().and_then(|it| it.since);
+    Some(match (status.known_phase()?, status.reason()) {
         (Phase::Done, _) => ReportState::Done,
         (Phase::Failed, Some(Reason::RolledBack)) => ReportState::RolledBack,
         (Phase::Failed, _) => ReportState::Failed,
@@ -71,20 +75,20 @@ fn state(status: &Status, now: Timestamp) -> Option<ReportState> {
         _ if blocked.is_some_and(|since| now.duration_since(since) >= LASTING) => {
             ReportState::Blocked
         }
-        _ if since(status, ConditionKind::RolledBack, true).is_some() => ReportState::RollingBack,
+        _ if status.conditions.if_true(ConditionKind::RolledBack).is_some() => {
+            ReportState::RollingBack
+        }
         _ => ReportState::Running,
     })
 }
 
-fn since(status: &Status, kind: ConditionKind, holds: bool) -> Option<Timestamp> {
-    status.conditions.iter().find(|it| it.kind == kind && it.holds == holds).map(|it| it.since)
-}
-
-fn moving(pod: &PodRow) -> Option<MovingPod> {
-    (!matches!(pod.state, PodState::Old | PodState::Updated)).then(|| MovingPod {
+fn moving(pod: &PodProgress) -> Option<MovingPod> {
+    let state =
+        pod.state.as_ref().filter(|it| **it != PodState::Old && **it != PodState::Updated)?;
+    Some(MovingPod {
         name: pod.name.clone(),
-        state: pod.state.name().to_owned(),
-        version: pod.version.clone(),
-        node: pod.node.clone(),
+        state: state.to_string(),
+        version: pod.version.clone().unwrap_or_default(),
+        node: pod.node.clone().unwrap_or_default(),
     })
 }

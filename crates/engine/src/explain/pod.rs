@@ -9,6 +9,18 @@ use crate::discovery::NotPassing;
 use crate::health::Probation;
 use crate::world::{CreateFailure, Pod, PodPhase, Trouble};
 
+/// The reasons, or their beginnings, that the kubelet and the scheduler give for a Pod that cannot start.
+const FAILED_STARTS: [&str; 6] = [
+    "ErrImage",
+    "ImagePullBackOff",
+    "InvalidImageName",
+    "CreateContainer",
+    "CrashLoopBackOff",
+    "Unschedulable",
+];
+const EXITED: &str = "ended with exit code";
+const NOT_CREATED: &str = "cannot be created";
+
 /// A Pod that a rollout waits for. Reads as `Pod web-3 is not ready: ImagePullBackOff (node n1)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PodProblem {
@@ -80,6 +92,14 @@ impl PodProblem {
     /// Whether the cluster reports an error, so that the Pod is not just starting or terminating.
     pub fn is_error(&self) -> bool {
         matches!(self.symptom, Symptom::Failing { .. } | Symptom::NotCreated(_))
+    }
+
+    /// Whether a status message tells of a Pod that will not start by waiting.
+    ///
+    /// Before the deadline no field of a status says so, and reading the Pods of every rollout would make
+    /// `sluice list` slow. This only sorts that list; nothing is decided by it.
+    pub fn reports_failed_start(message: &str) -> bool {
+        FAILED_STARTS.iter().chain(&[EXITED, NOT_CREATED]).any(|words| message.contains(words))
     }
 
     /// Whether it waits for an init container.
@@ -163,7 +183,7 @@ impl fmt::Display for PodProblem {
         }
         match &self.symptom {
             Symptom::NotCreated(failure) => {
-                write!(f, "Pods cannot be created: {}", failure.message)
+                write!(f, "Pods {NOT_CREATED}: {}", failure.message)
             }
             Symptom::Missing => write!(f, "does not exist yet"),
             Symptom::Terminating => write!(f, "is terminating{node}"),
@@ -188,10 +208,9 @@ impl fmt::Display for PodProblem {
             Symptom::Initializing { container } => {
                 write!(f, "is not ready: it waits for init container {container}{node}")
             }
-            Symptom::Exited { container, exit_code } => write!(
-                f,
-                "is not ready after container {container} ended with exit code {exit_code}{node}"
-            ),
+            Symptom::Exited { container, exit_code } => {
+                write!(f, "is not ready after container {container} {EXITED} {exit_code}{node}")
+            }
             Symptom::NotReady => write!(f, "is not ready{node}"),
             Symptom::Restarted { exit_code: Some(code) } => {
                 write!(f, "is ready again after a restart with exit code {code}{node}")

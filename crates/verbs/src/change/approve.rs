@@ -1,13 +1,15 @@
 //! `approve`: approves the waiting step, or jumps to another one.
 
 use api::batches::{BatchRelease, Rollout};
+use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::Front;
+use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
 use serde_json::json;
 
 use super::Edit;
 use crate::facts::decoded;
-use crate::facts::steps::{canary, plan};
+use crate::facts::steps::plan;
 use crate::find::FoundRollout;
 use crate::observe::Observation;
 use crate::state::{RolloutState, held};
@@ -33,17 +35,18 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
     let state = RolloutState::of(&rollout, None);
 
     let count = plan(&rollout).map_or(0, |plan| plan.steps.len());
-    let waits = canary(&rollout).is_some_and(|it| it.current_step_state == "StepPaused")
-        && rollout.status.as_ref().is_some_and(|status| status.phase == "Progressing");
-    let (current, next) =
-        canary(&rollout).map_or((0, 0), |it| (it.current_step_index, it.next_step_index));
+    let status = RolloutProgress::of(&rollout);
+    let waits = status.step_state() == Some(StepState::StepPaused)
+        && status.known_phase() == Some(Phase::Progressing);
+    let current = status.step().unwrap_or(0);
+    let next = status.canary.as_ref().and_then(|it| it.next_step);
     let later = match state {
         RolloutState::Paused(_) => {
             format!("; it is paused, and continues after:\n  {}", found.command("resume"))
         }
         _ => String::new(),
     };
-    if let Some(step) = step.filter(|step| !(waits && *step == next)) {
+    if let Some(step) = step.filter(|step| !(waits && Some(*step) == next)) {
         let known = usize::try_from(step).is_ok_and(|step| step <= count);
         if !known {
             return found.refuse(
@@ -51,7 +54,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
                 &format!("has {count} steps, and {step} is not one of them; use 1 to {count}"),
             );
         }
-        let runs = state.is_in_progress() && canary(&rollout).is_some();
+        let runs = state.is_in_progress() && status.canary.is_some();
         if !runs {
             return found.refuse(
                 RefusalReason::WrongState,
@@ -61,14 +64,15 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
                 ),
             );
         }
-        let too_small = held(&rollout).is_some_and(|it| it.reason == Reason::TooFewReplicas.name());
-        if step == next && too_small {
+        let too_small =
+            held(&status).is_some_and(|it| it.known_reason() == Some(Reason::TooFewReplicas));
+        if Some(step) == next && too_small {
             let message =
                 format!("skips step {current} of {count}, which has no Pods to try{later}");
             let last = usize::try_from(step).is_ok_and(|step| step == count);
             return Ok(Edit::by(patch::enter(found, step, last), message));
         }
-        if step == next {
+        if Some(step) == next {
             return found.refuse(RefusalReason::WrongState, &format!(
                 "continues to step {step} by itself after step {current}, which has not finished: it waits for \
                  {}",
@@ -118,20 +122,15 @@ fn batches(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         return found
             .refuse(RefusalReason::WrongState, "has no batchPartition, so it needs no approval");
     };
-    let status = release.status.unwrap_or_default();
-    let ready = status.canary_status.batch_state == "Ready"
-        && status.canary_status.current_batch >= partition;
+    let status = BatchReleaseProgress::of(&release);
+    let ready = status.is_batch_ready() && status.batch > partition;
     if step.is_none() && !ready {
         return found.refuse(
             RefusalReason::WrongState,
             &format!(
                 "has no batch that waits: batch {} of {count} is {}",
-                status.canary_status.current_batch + 1,
-                if status.canary_status.batch_state.is_empty() {
-                    "not begun"
-                } else {
-                    &status.canary_status.batch_state
-                }
+                status.batch,
+                status.batch_state.as_ref().map_or("not begun", Reported::name)
             ),
         );
     }

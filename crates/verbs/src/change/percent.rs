@@ -1,7 +1,9 @@
 //! `approve --percent`: sets how far a StatefulsetRollout goes.
 
-use api::bedrock::{RolloutPhase, StatefulsetRollout};
+use api::bedrock::StatefulsetRollout;
+use api::progress::StatefulsetRolloutProgress;
 use cluster::Front;
+use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use serde_json::json;
 
@@ -20,10 +22,9 @@ pub(super) fn decide(found: &FoundRollout, to: Percent) -> Result<Edit, VerbErro
     if from == to {
         return Ok(Edit::none(format!("is at {to}% already")));
     }
-    let failed = rollout.status.as_ref().is_some_and(|status| {
-        status.phase == Some(RolloutPhase::RolloutFailed)
-            && Some(status.observed_generation) >= rollout.metadata.generation
-    });
+    let status = StatefulsetRolloutProgress::of(&rollout);
+    let failed = status.known_phase() == Some(Phase::Failed)
+        && status.observed_generation >= rollout.metadata.generation;
     // A new percentage restarts a failed rollout, which would spread the version that failed.
     if failed && to > from {
         let message = format!(

@@ -2,6 +2,7 @@
 
 use api::batches::Rollout;
 use api::bedrock::StatefulsetRollout;
+use api::progress::StatefulsetRolloutProgress;
 use cluster::Front;
 use serde_json::json;
 
@@ -30,8 +31,7 @@ fn by_percent(found: &FoundRollout) -> Result<Edit, VerbError> {
     if rollout.spec.pause_requested() {
         return Ok(spec(found, &json!({"pauseRequested": false}), "is resumed"));
     }
-    let paused = rollout.status.as_ref().is_some_and(|status| status.paused);
-    if !paused {
+    if !StatefulsetRolloutProgress::of(&rollout).paused {
         return Ok(Edit::none("is not paused"));
     }
     // It paused itself: a leak, or a hold that was lost. Nothing in the spec asks for it.

@@ -1,6 +1,8 @@
 //! Shared by `undo` and `abort`: refusals, and how a revision is described.
 
 use api::batches::names::ROLLBACK_IN_BATCH;
+use api::progress::RolloutProgress;
+use engine::front::rollout::Phase;
 
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
@@ -60,7 +62,8 @@ pub(super) fn moves(workload: &WorkloadFacts, to: &Revision) -> (usize, usize) {
 /// Adds the way out to a write that failed because the webhook is down during a release.
 pub(super) fn suggest_abort(found: &FoundRollout, mut error: VerbError) -> VerbError {
     if let VerbError::WebhookDown { cause, .. } = &mut error
-        && found.raw["status"]["phase"] == "Progressing"
+        && RolloutProgress::read(&found.raw)
+            .is_ok_and(|it| it.known_phase() == Some(Phase::Progressing))
     {
         cause.push_str(&format!(
             "\nTo roll back without the operator:\n  {}",

@@ -1,5 +1,6 @@
 //! What Pods, Events and managed fields show. Unlike a status, they are current without the operator.
 
+use api::progress::BatchReleaseProgress;
 use cluster::cached::event::{self, CachedEvent};
 use cluster::cached::replica_set::replica_failure;
 use cluster::{FIELD_MANAGER, Front};
@@ -93,14 +94,14 @@ impl Evidence {
 
 /// A note if the workload was scaled during its release.
 pub(super) fn scaling(workload: &WorkloadFacts, release: Option<&Value>) -> Option<String> {
-    let (from, to) = (release?["status"]["initialReplicas"].as_u64()?, workload.replicas());
+    let (from, to) =
+        (BatchReleaseProgress::read(release?).ok()?.initial_replicas?, workload.replicas());
     let effect = if to == 1 {
         "a partial step keeps the last Pod at the stable revision"
     } else {
         "the steps follow the new size"
     };
-    (from != u64::from(to))
-        .then(|| format!("scaled from {from} to {to} during this release; {effect}"))
+    (from != to).then(|| format!("scaled from {from} to {to} during this release; {effect}"))
 }
 
 /// A note on the tool that wrote the template, which tells a manual edit from a pipeline's.

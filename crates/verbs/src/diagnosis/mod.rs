@@ -4,6 +4,9 @@
 mod evidence;
 mod next;
 
+use api::progress::StatefulsetRolloutProgress;
+use engine::explain::Remedy;
+use engine::front::statefulset_rollout::ConditionKind;
 use engine::reason::Reason;
 use serde::Serialize;
 use serde_json::json;
@@ -15,8 +18,9 @@ use crate::facts::PercentFacts;
 use crate::facts::steps::StepsFacts;
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
+use crate::view::Blocked;
 use crate::view::batch::BatchSummary;
-use crate::view::percent::{PercentView, condition};
+use crate::view::percent::PercentView;
 use crate::view::steps::StepsView;
 use crate::warning::operator_silence;
 use crate::{Session, patch};
@@ -53,7 +57,9 @@ pub async fn percent(
     let mut view = PercentView::of(facts);
     let all = &mut view.summary;
     all.warnings.extend(operator_silence(session, &found.namespace).await);
-    let reason = condition(&facts.rollout, "Progressing").and_then(|it| Reason::of(&it.reason));
+    let status = StatefulsetRolloutProgress::of(&facts.rollout);
+    let reason = status.reason();
+    let remedy = reason.and_then(Reason::remedy);
     let reverted = evidence.reverted_edit(found);
 
     let mut next = NextSteps::new(found, &all.warnings);
@@ -66,39 +72,39 @@ pub async fn percent(
     if facts.rollout.is_paused() {
         next.advance("resume", "resume");
     }
-    match reason {
-        Some(Reason::LeakFound | Reason::HoldLost) => {
+    match remedy {
+        Some(Remedy::AcceptLeak) => {
             next.advance("accept the new version on those Pods and continue", "retry");
         }
-        Some(Reason::Completed)
-            if all.updated_replicas < all.replicas
-                && all.percent < 100
-                && evidence.problem.is_none() =>
+        None if reason == Some(Reason::Completed)
+            && all.updated_replicas < all.replicas
+            && all.percent < 100
+            && evidence.problem.is_none() =>
         {
             let command = format!("{} --percent 100", found.command("approve"));
             next.push("update all remaining Pods (a lower percentage works too)", command);
         }
-        Some(Reason::StatefulSetDeleted) => next.advance("create the StatefulSet again", "retry"),
-        Some(Reason::RolledBack) => {
+        Some(Remedy::Recreate) => next.advance("create the StatefulSet again", "retry"),
+        None if reason == Some(Reason::RolledBack) => {
             next.advance("clear the failure and stay at the stable revision", "retry");
         }
-        Some(Reason::InvalidStatefulSet) => {
+        Some(Remedy::CorrectStatefulSet) => {
             next.kubectl("correct spec.statefulset", &["edit", &found.argument()]);
         }
-        Some(Reason::DiscoveryUnreachable) => next.patch(
+        Some(Remedy::RestoreDiscovery) => next.patch(
             "continue or roll back without Consul's checks, if you cannot wait for it",
             &found.argument(),
             &json!({"serviceDiscovery": null}),
         ),
-        Some(Reason::ServiceVanished) => next.kubectl(
+        Some(Remedy::RestoreService) => next.kubectl(
             "remove the service from spec.serviceDiscovery, if it is gone on purpose",
             &["edit", &found.argument()],
         ),
-        Some(Reason::ServiceUnmatched) => next.kubectl(
+        Some(Remedy::RegisterPods) => next.kubectl(
             "remove the service from spec.serviceDiscovery, if it cannot list single Pods",
             &["edit", &found.argument()],
         ),
-        Some(Reason::CannotHold) => next.patch(
+        Some(Remedy::StopPreventingLeaks) => next.patch(
             "continue without protecting the old version",
             &found.argument(),
             &json!({"versionLeak": "Report"}),
@@ -115,11 +121,13 @@ pub async fn percent(
         }
         next.inspect(workload, &evidence);
     }
-    if reason == Some(Reason::ProgressDeadlineExceeded) {
+    if remedy == Some(Remedy::RollBackOrRetry) {
         next.advance("try again once the cause is fixed", "retry");
     }
-    let rolling_back =
-        condition(&facts.rollout, "RolledBack").filter(|_| reason != Some(Reason::RolledBack));
+    let rolling_back = status
+        .conditions
+        .get(ConditionKind::RolledBack)
+        .filter(|_| reason != Some(Reason::RolledBack));
     view.diagnosis = Diagnosis {
         cause: evidence.cause(&all.reason, reason == Some(Reason::Completed)),
         notes: reverted
@@ -146,8 +154,8 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         RolloutState::Disabled => {
             next.patch("enable the Rollout", &rollout, &json!({"disabled": false}));
         }
-        RolloutState::Blocked(ref reason, _)
-            if Reason::of(reason) == Some(Reason::ReleaseTaken) =>
+        RolloutState::Blocked(ref blocked)
+            if blocked.known_reason() == Some(Reason::ReleaseTaken) =>
         {
             let release = format!("batchrelease/{}", found.name);
             next.kubectl("see whose BatchRelease is in the way", &["describe", &release]);
@@ -164,7 +172,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     }
     let mut notes: Vec<String> = evidence::launch(found).into_iter().collect();
     if let Some(workload) = &facts.workload {
-        let reason = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
+        let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
         next.unblock(reason, workload);
         let (history, current) = (facts.history(), workload.revision_of(workload.template()));
         if all.state.is_in_progress() {
@@ -219,10 +227,10 @@ pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummar
     all
 }
 
-/// Whether the reason blames the new version.
+/// Whether the reason blames the new version, so that its remedy includes a rollback.
 fn is_failure(reason: Option<Reason>) -> bool {
     matches!(
-        reason,
-        Some(Reason::ProgressDeadlineExceeded | Reason::PodsRestarting | Reason::PodsNotReady)
+        reason.and_then(Reason::remedy),
+        Some(Remedy::RollBackOrRetry | Remedy::ReadCrashLog | Remedy::DescribePod)
     )
 }

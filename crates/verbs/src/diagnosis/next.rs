@@ -1,6 +1,7 @@
-//! Turns causes into commands.
+//! Turns remedies into commands.
 
 use cluster::{Front, Kind};
+use engine::explain::Remedy;
 use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
@@ -67,8 +68,8 @@ impl<'a> NextSteps<'a> {
     pub(super) fn unblock(&mut self, reason: Option<Reason>, workload: &WorkloadFacts) {
         let budget =
             workload.budgets.first().map(|it| (format!("pdb/{}", it.budget.name), &it.budget));
-        match (reason, budget) {
-            (Some(Reason::BudgetNeverAllows), Some((name, budget))) => {
+        match (reason.and_then(Reason::remedy), budget) {
+            (Some(Remedy::RaiseMaxUnavailable), Some((name, budget))) => {
                 // A DaemonSet's budget only works with minAvailable as a number.
                 let absolute = kind::is_on_nodes(workload.kind)
                     || matches!(budget.limit, BudgetLimit::MinAvailable(IntOrPercent::Int(_)));
@@ -83,22 +84,24 @@ impl<'a> NextSteps<'a> {
                 };
                 self.patch("let the budget allow one disruption", &name, &spec);
             }
-            (Some(Reason::UnhealthyPodsHoldBudget), Some((name, _))) => {
+            (Some(Remedy::AllowUnhealthyOrDelete), Some((name, _))) => {
                 self.patch(
                     "let unready Pods be replaced",
                     &name,
                     &json!({"unhealthyPodEvictionPolicy": "AlwaysAllow"}),
                 );
             }
-            (Some(Reason::BudgetExhausted | Reason::BudgetNotReady), Some((name, _))) => {
+            (_, Some((name, _)))
+                if matches!(reason, Some(Reason::BudgetExhausted | Reason::BudgetNotReady)) =>
+            {
                 self.kubectl("see the budget", &["describe", &name]);
             }
-            (Some(Reason::AmbiguousBudget), _) => {
+            (Some(Remedy::KeepOneBudget), _) => {
                 let names = workload.budgets.iter().map(|it| it.budget.name.as_str());
                 let arguments: Vec<&str> = ["describe", "pdb"].into_iter().chain(names).collect();
                 self.kubectl("choose the budget to keep", &arguments);
             }
-            (Some(Reason::StableRevisionUnknown), _) => {
+            (Some(Remedy::NameTarget), _) => {
                 let pods = |it: &Revision| {
                     workload.pods.iter().filter(|pod| it.is_called(&pod.revision)).count()
                 };
@@ -115,17 +118,17 @@ impl<'a> NextSteps<'a> {
                     self.push(&why, format!("{undo} --to-revision {}", revision.number));
                 }
             }
-            (Some(Reason::TooFewReplicas), _)
+            (Some(Remedy::ScaleUpOrRollBack), _)
                 if self.found.front == Front::Rollout && !kind::is_on_nodes(workload.kind) =>
             {
                 let name = format!("{}/{}", kind::word(workload.kind), workload.name);
                 self.kubectl("make room for a canary", &["scale", &name, "--replicas", "2"]);
             }
-            (Some(Reason::WorkloadPaused), _) if workload.kind == Kind::Deployment => {
+            (Some(Remedy::UnpauseWorkload), _) if workload.kind == Kind::Deployment => {
                 let name = format!("deployment/{}", workload.name);
                 self.kubectl("resume the Deployment", &["rollout", "resume", &name]);
             }
-            (Some(Reason::WorkloadPaused), _) => {
+            (Some(Remedy::UnpauseWorkload), _) => {
                 let flat = workload.kind == Kind::CloneSet
                     && workload.raw["spec"]["updateStrategy"]["paused"] == true;
                 let strategy = if flat {

@@ -88,27 +88,6 @@ pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
     }
 }
 
-/// A label selector in the form of a query.
-fn selector(selector: &Value) -> String {
-    let mut terms = Vec::new();
-    for (key, value) in selector["matchLabels"].as_object().into_iter().flatten() {
-        terms.push(format!("{key}={}", value.as_str().unwrap_or_default()));
-    }
-    for term in selector["matchExpressions"].as_array().into_iter().flatten() {
-        let key = term["key"].as_str().unwrap_or_default();
-        let values: Vec<&str> =
-            term["values"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        let values = values.join(",");
-        terms.push(match term["operator"].as_str() {
-            Some("In") => format!("{key} in ({values})"),
-            Some("NotIn") => format!("{key} notin ({values})"),
-            Some("DoesNotExist") => format!("!{key}"),
-            _ => key.to_owned(),
-        });
-    }
-    terms.join(",")
-}
-
 /// An object as the type that is meant, or which object cannot be read and why.
 pub fn decoded<T: DeserializeOwned>(object: &Value, kind: &str) -> Result<T, VerbError> {
     T::deserialize(object).map_err(|error| {

@@ -1,8 +1,10 @@
 //! Reads the objects around a Rollout.
 
 use api::batches::names::STABLE_REVISION;
-use api::batches::{CanaryStatus, PlanError, Rollout, RolloutCondition, RolloutStatus, StepPlan};
+use api::batches::{PlanError, Rollout, StepPlan};
+use api::progress::RolloutProgress;
 use cluster::Front;
+use engine::front::rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use serde_json::Value;
@@ -40,7 +42,8 @@ impl StepsFacts {
 
     /// The revisions that finished.
     pub(crate) fn history(&self) -> ReleaseHistory {
-        let recorded = status(&self.rollout).map(|status| ReleaseHistory::from(&status.history));
+        let recorded =
+            self.rollout.status.as_ref().map(|status| ReleaseHistory::from(&status.history));
         let mut history = recorded.unwrap_or_default();
         // Another operator keeps no record.
         if history.is_empty()
@@ -58,33 +61,19 @@ impl StepsFacts {
 
     /// Whether the Rollout waits to be told which revision is stable.
     pub(crate) fn awaits_target(&self) -> bool {
-        condition(&self.rollout, "StableRevisionKnown")
-            .is_some_and(|it| Reason::of(&it.reason) == Some(Reason::StableRevisionUnknown))
+        RolloutProgress::of(&self.rollout)
+            .conditions
+            .get(ConditionKind::StableRevisionKnown)
+            .is_some_and(|it| it.known_reason() == Some(Reason::StableRevisionUnknown))
     }
 
     /// The revision that the Pods ran when the last release began.
     pub(crate) fn before_release(&self) -> Option<&Revision> {
         let workload = self.workload.as_ref()?;
-        let recorded = canary(&self.rollout).map_or("", |canary| &canary.stable_revision);
+        let recorded = RolloutProgress::of(&self.rollout).canary.and_then(|it| it.stable_revision);
         let labelled = workload.raw["metadata"]["labels"][STABLE_REVISION].as_str();
-        let words = [labelled.unwrap_or_default(), recorded];
-        words.into_iter().find_map(|word| workload.revision(word))
+        labelled.into_iter().chain(recorded.as_deref()).find_map(|word| workload.revision(word))
     }
-}
-
-/// The status, if somebody has written one.
-pub fn status(rollout: &Rollout) -> Option<&RolloutStatus> {
-    rollout.status.as_ref()
-}
-
-/// `status.canaryStatus`.
-pub fn canary(rollout: &Rollout) -> Option<&CanaryStatus> {
-    status(rollout)?.canary_status.as_ref()
-}
-
-/// A condition by its type.
-pub fn condition<'a>(rollout: &'a Rollout, kind: &str) -> Option<&'a RolloutCondition> {
-    status(rollout)?.conditions.iter().find(|condition| condition.type_ == kind)
 }
 
 /// The steps, or why they cannot be followed.
@@ -100,7 +89,7 @@ pub fn workload_title(rollout: &Rollout) -> String {
 
 /// Reads the BatchRelease of a release in progress. It only adds detail, so errors are ignored.
 pub(crate) async fn release(session: &Session, rollout: &Rollout) -> Option<Value> {
-    status(rollout).filter(|status| status.phase == "Progressing")?;
+    RolloutProgress::of(rollout).phase.filter(|phase| *phase == Phase::Progressing)?;
     let releases = resource::collection(Front::BatchRelease, rollout.metadata.namespace.as_deref());
     session
         .get(&format!("{releases}/{}", rollout.metadata.name.as_ref()?), "batchrelease")

@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::revision::Revision;
-use super::{decoded, kind, selector, stored};
+use super::{decoded, kind, stored};
 use crate::session::escaped;
 use crate::{Session, VerbError};
 
@@ -52,7 +52,7 @@ impl WorkloadFacts {
     ) -> Result<Option<Self>, VerbError> {
         let found = stored::find(session, kind, namespace, name).await?;
         let Some(raw) = found else { return Ok(None) };
-        let selector = escaped(&selector(&raw["spec"]["selector"]));
+        let selector = escaped(&api::bedrock::convert::selector(raw.pointer("/spec/selector")));
         let keeps = match kind.facts().owns {
             RevisionSource::ReplicaSets => "replicasets",
             RevisionSource::Pods | RevisionSource::Revisions => "controllerrevisions",

@@ -1,12 +1,15 @@
 //! The view of a standalone BatchRelease.
 
 use api::batches::{BatchRelease, StepPlan};
+use api::progress::{BatchReleaseProgress, Reported};
 use cluster::Front;
+use engine::front::batch_release::{BatchState, Phase};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::plan::{StepView, WorkloadSize, steps};
+use super::{name_of, serialize_name};
 use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
 use crate::facts::workload::replicas;
@@ -22,10 +25,12 @@ pub struct BatchSummary {
     pub name: String,
     /// `deployment/web`.
     pub workload: String,
-    pub phase: String,
+    #[serde(serialize_with = "serialize_name")]
+    pub phase: Option<Reported<Phase>>,
     /// The batch in progress, from 1.
     pub batch: i64,
-    pub batch_state: String,
+    #[serde(serialize_with = "serialize_name")]
+    pub batch_state: Option<Reported<BatchState>>,
     /// The last approved batch, from 1; `None` if all are.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub up_to: Option<i64>,
@@ -57,7 +62,7 @@ impl BatchSummary {
     /// Summarises a BatchRelease.
     pub fn of(release: &BatchRelease, workload: Option<&Value>) -> Self {
         let meta = &release.metadata;
-        let status = release.status.clone().unwrap_or_default();
+        let status = BatchReleaseProgress::of(release);
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
         let kind = kind::of(&reference);
         let known = kind.zip(workload).map(|(kind, raw)| replicas(kind, raw));
@@ -65,49 +70,59 @@ impl BatchSummary {
         let size =
             known.map(|replicas| WorkloadSize { replicas, initial: status.initial_replicas });
         let mut plan = plan.map_or(Vec::new(), |plan| steps(&plan, kind, size, None));
-        let batch = status.canary_status.current_batch + 1;
-        let state = status.canary_status.batch_state.clone();
+        let batch = status.batch;
+        let ended = matches!(status.known_phase(), Some(Phase::Completed | Phase::Finalizing));
         for step in &mut plan {
             step.pause = String::new();
             step.state = match i64::from(step.step).cmp(&batch) {
-                _ if status.phase == "Completed" || status.phase == "Finalizing" => {
-                    "done".to_owned()
-                }
+                _ if ended => "done".to_owned(),
                 std::cmp::Ordering::Less => "done".to_owned(),
-                std::cmp::Ordering::Equal => state.to_ascii_lowercase(),
+                std::cmp::Ordering::Equal => {
+                    name_of(status.batch_state.as_ref()).to_ascii_lowercase()
+                }
                 std::cmp::Ordering::Greater => String::new(),
             };
         }
         let index = usize::try_from(batch - 1).unwrap_or(0);
         let generation = meta.generation.unwrap_or(0);
+        let observed_generation = status.observed_generation.unwrap_or(0);
+        let warnings = warning::of_release(&status);
         Self {
             kind: Front::BatchRelease.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             name: meta.name.clone().unwrap_or_default(),
             workload: kind::argument(&reference),
             batch,
-            batch_state: state,
+            batch_state: status.batch_state,
             up_to: release.spec.release_plan.batch_partition.map(|partition| partition + 1),
             target_replicas: plan.get(index).and_then(|step| step.pods).unwrap_or(0),
             plan,
             message: status.message,
-            current: status.observed_generation >= generation && !status.phase.is_empty(),
+            current: observed_generation >= generation && status.phase.is_some(),
             replicas: known.unwrap_or(0),
-            updated_replicas: status.canary_status.updated_replicas,
-            updated_ready_replicas: status.canary_status.updated_ready_replicas,
+            updated_replicas: status.updated.into(),
+            updated_ready_replicas: status.updated_ready.into(),
             phase: status.phase,
             diagnosis: Diagnosis::default(),
             ready_replicas: super::steps::ReplicaCounts::of(kind, workload).ready,
             generation,
-            observed_generation: status.observed_generation,
-            warnings: warning::from_conditions(&status.conditions),
+            observed_generation,
+            warnings,
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
         }
     }
 
+    pub fn is_batch_ready(&self) -> bool {
+        self.batch_state == Some(Reported::Known(BatchState::Ready))
+    }
+
+    pub fn is_completed(&self) -> bool {
+        self.phase == Some(Reported::Known(Phase::Completed))
+    }
+
     /// Whether the last approved batch is ready.
     pub fn waits(&self) -> bool {
-        self.batch_state == "Ready" && self.up_to.is_some_and(|up_to| self.batch >= up_to)
+        self.is_batch_ready() && self.up_to.is_some_and(|up_to| self.batch >= up_to)
     }
 
     /// `3 updated (target 5) of 10; 2 of them ready`.
@@ -120,6 +135,6 @@ impl BatchSummary {
 
     /// The phase, or `Unseen` before the first reconcile.
     pub fn phase_word(&self) -> &str {
-        if self.phase.is_empty() { "Unseen" } else { &self.phase }
+        self.phase.as_ref().map_or("Unseen", Reported::name)
     }
 }

@@ -9,9 +9,14 @@ pub mod plan;
 pub mod steps;
 pub mod workload;
 
+use std::fmt;
+
 use api::batches::BatchRelease;
+use api::progress::{Condition, Reported};
 use cluster::Front;
-use serde::Serialize;
+use engine::Named;
+use engine::reason::Reason;
+use serde::{Serialize, Serializer};
 
 use self::batch::BatchSummary;
 use self::percent::{PercentSummary, PercentView};
@@ -99,8 +104,40 @@ impl RolloutView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Blocked {
     /// A reason code; see `docs/reference/reasons.md`.
-    pub reason: String,
+    #[serde(serialize_with = "serialize_name")]
+    pub reason: Option<Reported<Reason>>,
     pub message: String,
+}
+
+impl Blocked {
+    /// The reason, if there is one that this version knows.
+    pub fn known_reason(&self) -> Option<Reason> {
+        self.reason.as_ref()?.known()
+    }
+}
+
+impl<K> From<&Condition<K>> for Blocked {
+    fn from(condition: &Condition<K>) -> Self {
+        Self { reason: condition.reason.clone(), message: condition.message.clone() }
+    }
+}
+
+impl fmt::Display for Blocked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", name_of(self.reason.as_ref()), self.message)
+    }
+}
+
+/// A name as views show it: empty if the status has none.
+pub fn name_of<T: Named>(value: Option<&Reported<T>>) -> &str {
+    value.map_or("", Reported::name)
+}
+
+fn serialize_name<T: Named, S: Serializer>(
+    value: &Option<Reported<T>>,
+    to: S,
+) -> Result<S::Ok, S::Error> {
+    to.serialize_str(name_of(value.as_ref()))
 }
 
 /// A generation that a status does not speak of.

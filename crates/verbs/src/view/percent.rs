@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus, StatusCondition};
+use api::bedrock::StatefulsetRollout;
+use api::progress::{Reported, StatefulsetRolloutProgress};
 use cluster::Front;
 use engine::account::PodState;
+use engine::front::statefulset_rollout::Phase;
 use engine::front::statefulset_rollout::plan::guard;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -23,7 +25,7 @@ pub struct PercentSummary {
     pub namespace: String,
     pub name: String,
     /// `status.phase`; `RolloutPending` before the first reconcile.
-    pub phase: String,
+    pub phase: Reported<Phase>,
     /// A sentence.
     pub reason: String,
     /// Whether the status reflects the latest change.
@@ -79,8 +81,9 @@ impl PercentSummary {
     /// Summarises a StatefulsetRollout.
     pub fn of(rollout: &StatefulsetRollout) -> Self {
         let meta = &rollout.metadata;
-        let fallback = StatefulsetRolloutStatus::default();
-        let status = rollout.status.as_ref().unwrap_or(&fallback);
+        let status = StatefulsetRolloutProgress::of(rollout);
+        let counts = status.counts.unwrap_or_default();
+        let observed_generation = status.observed_generation.unwrap_or(0);
         let generation = meta.generation.unwrap_or(0);
         let spec = &rollout.spec;
         let template = spec.statefulset.template();
@@ -88,32 +91,25 @@ impl PercentSummary {
             kind: Front::StatefulsetRollout.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             name: meta.name.clone().unwrap_or_default(),
-            phase: status.phase.as_ref().map_or("RolloutPending".to_owned(), |phase| {
-                api::progress::Reported::from(phase).to_string()
-            }),
-            reason: status.reason.clone(),
-            current: status.observed_generation >= generation
-                && status.rollout_identity == spec.rollout_identity(),
+            phase: status.phase.clone().unwrap_or(Reported::Known(Phase::Pending)),
+            reason: status.message.clone(),
+            current: observed_generation >= generation
+                && status.identity.as_deref().unwrap_or_default() == spec.rollout_identity(),
             percent: spec.percent(),
             paused: status.paused,
-            replicas: status.replicas,
-            target_replicas: status.target_replicas,
-            updated_replicas: status.updated_replicas,
-            ready_replicas: status.ready_replicas,
-            available_replicas: status.available_replicas,
-            leaked_replicas: status.leaked_replicas,
+            replicas: counts.replicas.into(),
+            target_replicas: counts.target.into(),
+            updated_replicas: counts.updated.into(),
+            ready_replicas: counts.ready.into(),
+            available_replicas: counts.available.into(),
+            leaked_replicas: counts.leaked.into(),
             version: template.map(|one| api::bedrock::pod_version(one).version).unwrap_or_default(),
             rollout_identity: spec.rollout_identity().to_owned(),
             generation,
-            observed_generation: status.observed_generation,
-            blocked: condition(rollout, "Blocked")
-                .filter(|one| one.status == "True")
-                .map(|one| Blocked { reason: one.reason.clone(), message: one.message.clone() }),
-            warnings: condition(rollout, "NotGated")
-                .and_then(warning::ungated)
-                .into_iter()
-                .collect(),
-            has_broken_pods: status.pods.iter().any(|pod| pod.state == PodState::Broken.name()),
+            observed_generation,
+            blocked: status.blocked().map(Blocked::from),
+            warnings: Vec::from_iter(warning::ungated(&status)),
+            has_broken_pods: status.pods_in(PodState::Broken).next().is_some(),
             workload_name: spec
                 .statefulset
                 .name()
@@ -125,20 +121,15 @@ impl PercentSummary {
     }
 }
 
-/// A condition of a rollout by its type.
-pub fn condition<'a>(rollout: &'a StatefulsetRollout, kind: &str) -> Option<&'a StatusCondition> {
-    rollout.status.as_ref()?.conditions.iter().find(|condition| condition.type_ == kind)
-}
-
 impl PercentView {
     /// Builds the view.
     pub fn of(facts: &PercentFacts) -> Self {
-        let status = facts.rollout.status.as_ref();
+        let status = StatefulsetRolloutProgress::of(&facts.rollout);
         let leaked: Vec<&str> = status
+            .pods
             .iter()
-            .flat_map(|status| &status.pods)
             .filter(|row| row.leaked)
-            .map(|row| row.uid.as_str())
+            .filter_map(|row| row.uid.as_deref())
             .collect();
         let workload = facts.workload.as_ref();
         let mut view = Self {
@@ -153,16 +144,16 @@ impl PercentView {
                 .unwrap_or_default(),
         };
         // Consul is not watched after the end, so those rows may be weeks old.
-        if let Some(status) = status.filter(|_| view.summary.phase != "RolloutDone") {
-            view.mark_not_passing(status);
+        if view.summary.phase != Phase::Done {
+            view.mark_not_passing(&status);
         }
         view
     }
 
     /// Marks the Pods that are ready in Kubernetes, but not in Consul.
-    fn mark_not_passing(&mut self, status: &StatefulsetRolloutStatus) {
-        let rows = status.pods.iter().filter(|row| row.service_discovery_ready == Some(false));
-        let uids: BTreeSet<&str> = rows.map(|row| row.uid.as_str()).collect();
+    fn mark_not_passing(&mut self, status: &StatefulsetRolloutProgress) {
+        let rows = status.pods.iter().filter(|row| row.discovery_ready == Some(false));
+        let uids: BTreeSet<&str> = rows.filter_map(|row| row.uid.as_deref()).collect();
         for pod in self.revisions.iter_mut().flat_map(|revision| &mut revision.pods) {
             if pod.state == "Ready" && uids.contains(pod.uid.as_str()) {
                 "NotPassing".clone_into(&mut pod.state);

@@ -1,8 +1,8 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
 use api::batches::{StepPause, StepPlan};
+use api::progress::BatchReleaseProgress;
 use cluster::Kind;
-use engine::front::rollout::StepState;
 use engine::quantity::step_size;
 use serde::Serialize;
 
@@ -35,13 +35,14 @@ pub struct WorkloadSize {
     /// Its replicas.
     pub replicas: u32,
     /// Its replicas when the release began: the BatchRelease's `initialReplicas`.
-    pub initial: Option<i64>,
+    pub initial: Option<u32>,
 }
 
 impl WorkloadSize {
     /// The size during the release of this BatchRelease.
     pub fn during(replicas: u32, release: Option<&serde_json::Value>) -> Self {
-        Self { replicas, initial: release.and_then(|it| it["status"]["initialReplicas"].as_i64()) }
+        let status = release.and_then(|it| BatchReleaseProgress::read(it).ok());
+        Self { replicas, initial: status.and_then(|it| it.initial_replicas) }
     }
 }
 
@@ -57,7 +58,7 @@ pub(crate) fn sizes(
     kind: Option<Kind>,
     size: WorkloadSize,
 ) -> impl Iterator<Item = u32> {
-    let initial = size.initial.and_then(|pods| u32::try_from(pods).ok());
+    let initial = size.initial;
     plan.steps.iter().map(move |step| {
         let share = |pods| match kind {
             Some(Kind::Deployment) => step.replicas.of_deployment(pods),
@@ -131,9 +132,4 @@ fn step_state(state: &RolloutState, index: usize) -> String {
         std::cmp::Ordering::Equal => word.to_owned(),
         std::cmp::Ordering::Greater => String::new(),
     }
-}
-
-/// The name of a step state; empty if it is unknown.
-pub fn known(state: &str) -> &'static str {
-    StepState::of(state).map_or("", StepState::name)
 }

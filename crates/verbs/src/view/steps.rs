@@ -2,18 +2,20 @@
 
 use api::batches::Rollout;
 use api::bedrock::pod_version;
+use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
+use engine::front::rollout::{BatchMessage, Phase, StepState};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::plan::{StepView, WorkloadSize, known, steps, targets};
+use super::plan::{StepView, WorkloadSize, steps, targets};
 use super::workload::{BudgetView, RevisionView, budgets, revisions};
-use super::{Blocked, generations};
+use super::{Blocked, generations, serialize_name};
 use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
-use crate::facts::steps::{StepsFacts, canary, condition, plan};
+use crate::facts::steps::{StepsFacts, plan};
 use crate::facts::workload::replicas;
 use crate::state::{RolloutState, held};
 use crate::warning;
@@ -28,10 +30,12 @@ pub struct StepsSummary {
     pub name: String,
     /// `deployment/web`.
     pub workload: String,
-    /// `status.phase`; empty before the first reconcile.
-    pub phase: String,
-    /// Name in `currentStepState`.
-    pub step_state: &'static str,
+    /// `status.phase`; `None` before the first reconcile.
+    #[serde(serialize_with = "serialize_name")]
+    pub phase: Option<Reported<Phase>>,
+    /// `currentStepState`.
+    #[serde(serialize_with = "serialize_name")]
+    pub step_state: Option<Reported<StepState>>,
     /// The step in progress, from 1; 0 before the first release.
     pub step: i64,
     pub steps: usize,
@@ -86,48 +90,50 @@ impl StepsSummary {
     pub fn of(rollout: &Rollout, workload: Option<&Value>, release: Option<&Value>) -> Self {
         let meta = &rollout.metadata;
         let state = RolloutState::of(rollout, workload);
-        let status = rollout.status.clone().unwrap_or_default();
-        let canary = canary(rollout).cloned().unwrap_or_default();
+        let status = RolloutProgress::of(rollout);
+        let canary = status.canary.clone().unwrap_or_default();
+        let step = canary.step.unwrap_or(0);
+        let observed_generation = status.observed_generation.unwrap_or(0);
         let plan = plan(rollout).ok();
         let reference = &rollout.spec.workload_ref;
         let kind = kind::of(reference);
         let counted = ReplicaCounts::of(kind, workload);
         let in_progress = state.is_in_progress() && state != RolloutState::Held;
-        let index = usize::try_from(canary.current_step_index - 1).ok();
+        let index = usize::try_from(step - 1).ok();
         let targets = plan
             .as_ref()
             .map(|plan| targets(plan, kind, WorkloadSize::during(counted.replicas, release)));
         let target = index.and_then(|index| targets?.get(index).copied());
         let generation = meta.generation.unwrap_or(0);
         let name = meta.name.clone().unwrap_or_default();
-        let mut warnings = warning::from_conditions(&status.conditions);
-        warnings.extend(release.into_iter().flat_map(warning::from_release));
-        let stuck = condition(rollout, "Stuck").filter(|it| it.status == "True");
+        let mut warnings = warning::of_rollout(&status);
+        warnings.extend(
+            release
+                .and_then(|it| BatchReleaseProgress::read(it).ok())
+                .iter()
+                .flat_map(warning::of_release),
+        );
         let blocked = match &state {
-            RolloutState::Blocked(reason, message) => {
-                Some(Blocked { reason: reason.clone(), message: message.clone() })
-            }
-            _ => held(rollout)
-                .or(stuck)
-                .map(|it| Blocked { reason: it.reason.clone(), message: it.message.clone() }),
+            RolloutState::Blocked(blocked) => Some(blocked.clone()),
+            _ => held(&status).or(status.stuck()).map(Blocked::from),
         };
         let summary = Self {
             aborted: state == RolloutState::RollingBack && workload.is_some_and(is_aborted),
             kind: Front::Rollout.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             workload: kind::argument(reference),
-            step_state: known(&canary.current_step_state),
-            step: canary.current_step_index,
+            step_state: canary.state,
+            step,
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
-            waits_for: waits_for(&state, &canary.message),
+            waits_for: waits_for(&state, canary.batch.as_ref()),
             remedy: state.remedy(&format!(
                 "rollout/{name} -n {}",
                 meta.namespace.as_deref().unwrap_or("default")
             )),
-            current: status.observed_generation >= generation
+            current: observed_generation >= generation
                 && !matches!(state, RolloutState::Unseen | RolloutState::Held)
                 && counted.seen
-                && canary.observed_workload_generation >= counted.generation,
+                && canary.observed_workload_generation.unwrap_or(0) >= counted.generation,
             paused: rollout.spec.strategy.paused == Some(true),
             disabled: rollout.spec.disabled == Some(true),
             replicas: counted.replicas,
@@ -136,17 +142,17 @@ impl StepsSummary {
                 .zip(target)
                 .filter(|_| in_progress)
                 .and_then(|(raw, target)| cluster::workload::min_ready_surge(raw, target)),
-            updated_replicas: if in_progress { canary.canary_replicas } else { counted.updated },
-            updated_ready_replicas: canary.canary_ready_replicas,
+            updated_replicas: if in_progress { canary.updated.into() } else { counted.updated },
+            updated_ready_replicas: canary.updated_ready.into(),
             ready_replicas: counted.ready,
             version: workload
                 .map(|raw| pod_version(&raw["spec"]["template"]).version)
                 .unwrap_or_default(),
-            stable_revision: canary.stable_revision,
-            canary_revision: canary.canary_revision,
-            rollout_id: canary.observed_rollout_id,
+            stable_revision: canary.stable_revision.unwrap_or_default(),
+            canary_revision: canary.canary_revision.unwrap_or_default(),
+            rollout_id: canary.rollout_id.unwrap_or_default(),
             generation,
-            observed_generation: status.observed_generation,
+            observed_generation,
             phase: status.phase,
             message: status.message,
             blocked,
@@ -213,22 +219,15 @@ impl StepsSummary {
 
     /// The phase, or `Unseen` before the first reconcile.
     pub fn phase_word(&self) -> &str {
-        if self.aborted {
-            "Aborted"
-        } else if self.phase.is_empty() {
-            "Unseen"
-        } else {
-            &self.phase
-        }
+        if self.aborted { "Aborted" } else { self.phase.as_ref().map_or("Unseen", Reported::name) }
     }
 }
 
-/// What it waits for; for Pods with what its BatchRelease says of them, which stands at the end of
-/// `BatchRelease is at state Upgrading, rollout-id web-v2, step 2, …`.
-fn waits_for(state: &RolloutState, said: &str) -> String {
+/// What it waits for; for Pods, with what its BatchRelease says of them.
+fn waits_for(state: &RolloutState, batch: Option<&BatchMessage>) -> String {
     let why = match state {
         RolloutState::Updating(step) | RolloutState::Approved(step) => {
-            said.split_once(&format!(", step {step}, ")).map(|(_, why)| why)
+            batch.filter(|it| i64::from(it.step) == *step).and_then(|it| it.detail.as_ref())
         }
         _ => None,
     };
@@ -312,9 +311,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn why_pods_do_not_come_is_told_in_the_words_of_the_batch_release() {
+    fn adds_the_batch_releases_detail_for_the_current_step() {
         let check = |state: &RolloutState, said: &str, expect: &str| {
-            assert_eq!(waits_for(state, said), expect);
+            assert_eq!(waits_for(state, BatchMessage::parse(said).as_ref()), expect);
         };
         let said =
             "BatchRelease is at state Upgrading, rollout-id web-v2, step 2, web-x is not ready";

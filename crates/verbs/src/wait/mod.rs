@@ -4,11 +4,15 @@ pub mod steps;
 
 use std::str::FromStr;
 
-use api::bedrock::{RolloutPhase, StatefulsetRollout};
+use api::bedrock::StatefulsetRollout;
+use api::progress::StatefulsetRolloutProgress;
+use engine::account::PodState;
+use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::quantity::Percent;
 use engine::reason::Reason;
 
-use crate::view::percent::{PercentSummary, condition, counts};
+use crate::view::Blocked;
+use crate::view::percent::{PercentSummary, counts};
 
 /// A state to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,38 +74,43 @@ impl WaitState {
     }
 }
 
-fn needs_person(reason: &str) -> bool {
-    Reason::of(reason).is_some_and(Reason::needs_person)
+impl From<&Blocked> for WaitState {
+    fn from(blocked: &Blocked) -> Self {
+        let lasting = blocked.known_reason().is_some_and(Reason::needs_person);
+        Self::Blocked { message: blocked.to_string(), lasting }
+    }
 }
 
 /// Checks the goals. A status of an older generation or of another rolloutIdentity says nothing.
 pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
     let all = PercentSummary::of(rollout);
-    let Some(status) = rollout.status.as_ref().filter(|_| all.current) else {
+    let status = StatefulsetRolloutProgress::of(rollout);
+    if !all.current {
         return WaitState::Waiting(format!(
             "the operator has not seen generation {} yet (last seen: {})",
             all.generation, all.observed_generation
         ));
-    };
+    }
     // The Pods that an automatic rollback updates are no progress towards the goal. A template that is still
     // being applied may be a fix, though.
-    if let Some(rollback) = condition(rollout, "RolledBack").filter(|_| !is_before(rollout)) {
+    if let Some(rollback) =
+        status.conditions.get(ConditionKind::RolledBack).filter(|_| !is_before(&status))
+    {
         return WaitState::Failed(format!("RolledBack: {}", rollback.message));
     }
     let where_it_is = format!("{}: {}", all.phase, counts(&all));
-    let crashing = all.blocked.as_ref().filter(|it| it.reason == Reason::PodsRestarting.name());
-    if let Some(blocked) = crashing.filter(|_| status.phase == Some(RolloutPhase::RolloutDone)) {
-        let message = format!("{}: {}", blocked.reason, blocked.message);
-        return WaitState::Blocked { message, lasting: false };
+    let crashing =
+        all.blocked.as_ref().filter(|it| it.known_reason() == Some(Reason::PodsRestarting));
+    if let Some(blocked) = crashing.filter(|_| all.phase == Phase::Done) {
+        return WaitState::Blocked { message: blocked.to_string(), lasting: false };
     }
-    if goals.iter().any(|goal| reached(rollout, *goal)) {
+    if goals.iter().any(|goal| reached(rollout, &status, *goal)) {
         return WaitState::Reached(where_it_is);
     }
-    let reason = if status.reason.is_empty() { where_it_is } else { status.reason.clone() };
-    let code = condition(rollout, "Progressing").map_or("", |one| one.reason.as_str());
-    match status.phase {
-        Some(RolloutPhase::RolloutFailed) => WaitState::Failed(format!("RolloutFailed: {reason}")),
-        Some(RolloutPhase::RolloutDone) => WaitState::Blocked {
+    let reason = if status.message.is_empty() { where_it_is } else { status.message.clone() };
+    match status.known_phase() {
+        Some(Phase::Failed) => WaitState::Failed(format!("RolloutFailed: {reason}")),
+        Some(Phase::Done) => WaitState::Blocked {
             message: format!(
                 "the rollout is done at {}% and goes no further until its spec is changed",
                 all.percent
@@ -109,37 +118,30 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             lasting: true,
         },
         // A pause that nobody asked for: only a person ends it.
-        Some(RolloutPhase::RolloutPaused) if needs_person(code) => {
+        Some(Phase::Paused) if status.reason().is_some_and(Reason::needs_person) => {
             WaitState::Blocked { message: reason, lasting: true }
         }
-        Some(RolloutPhase::RolloutPaused) => WaitState::Waiting("it is paused".to_owned()),
+        Some(Phase::Paused) => WaitState::Waiting("it is paused".to_owned()),
         // Pods may crash until their peers are up, so the deadline decides.
         _ if crashing.is_some() => WaitState::Waiting(reason),
-        _ => match all.blocked {
-            Some(blocked) => WaitState::Blocked {
-                lasting: needs_person(&blocked.reason),
-                message: format!("{}: {}", blocked.reason, blocked.message),
-            },
-            None => WaitState::Waiting(reason),
-        },
+        _ => all.blocked.as_ref().map_or(WaitState::Waiting(reason), WaitState::from),
     }
 }
 
-fn reached(rollout: &StatefulsetRollout, goal: Goal) -> bool {
-    let Some(status) = &rollout.status else { return false };
+fn reached(rollout: &StatefulsetRollout, status: &StatefulsetRolloutProgress, goal: Goal) -> bool {
     match goal {
-        Goal::Done => status.phase == Some(RolloutPhase::RolloutDone),
+        Goal::Done => status.known_phase() == Some(Phase::Done),
         Goal::Paused => {
-            matches!(status.phase, Some(RolloutPhase::RolloutPaused | RolloutPhase::RolloutDone))
+            matches!(status.known_phase(), Some(Phase::Paused | Phase::Done))
         }
         // It has none; that is told before.
         Goal::Step(_) => false,
         Goal::Percent(percent) => {
-            let replicas = u32::try_from(status.replicas).unwrap_or(0);
-            let good = status.pods.iter().filter(|pod| pod.state == "Updated").count();
-            let done = status.phase == Some(RolloutPhase::RolloutDone);
+            let replicas = status.counts.map_or(0, |it| it.replicas);
+            let good = status.pods_in(PodState::Updated).count();
+            let done = status.known_phase() == Some(Phase::Done);
             replicas > 0
-                && !is_before(rollout)
+                && !is_before(status)
                 && (good >= usize::try_from(percent.of(replicas)).unwrap_or(usize::MAX)
                     || (done && rollout.spec.percent() >= i64::from(percent.get())))
         }
@@ -148,9 +150,10 @@ fn reached(rollout: &StatefulsetRollout, goal: Goal) -> bool {
 
 /// Whether the rows of Pods still speak of the revision before: the new template is not applied, or
 /// the StatefulSet controller has not made a revision of it.
-fn is_before(rollout: &StatefulsetRollout) -> bool {
-    let code = condition(rollout, "Progressing").map_or("Pending", |one| one.reason.as_str());
-    matches!(code, "Pending" | "Creating" | "Applying" | "Settling" | "WaitingForController")
+fn is_before(status: &StatefulsetRolloutProgress) -> bool {
+    use Reason::{Applying, Creating, Settling, WaitingForController};
+    status.conditions.get(ConditionKind::Progressing).is_none()
+        || matches!(status.reason(), Some(Creating | Applying | Settling | WaitingForController))
 }
 
 #[cfg(test)]
@@ -189,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_status_is_never_judged_by() {
+    fn ignores_a_stale_status() {
         check(&["done"], &status("RolloutDone", &json!({})), "Reached");
         check(&["done"], &status("RolloutDone", &json!({"observedGeneration": 2})), "Waiting");
         check(&["done"], &status("RolloutDone", &json!({"rolloutIdentity": "one"})), "Waiting");
@@ -199,7 +202,12 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_ends_every_wait_but_one_that_is_over() {
+    fn keeps_waiting_in_a_phase_of_a_newer_operator() {
+        check(&["done"], &status("RolloutAnalysing", &json!({})), "Waiting(\"because");
+    }
+
+    #[test]
+    fn a_failed_rollout_fails_every_goal() {
         check(&["done"], &status("RolloutFailed", &json!({})), "Failed(\"RolloutFailed: because");
         check(&["paused"], &status("RolloutFailed", &json!({})), "Failed");
     }
@@ -235,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_is_told_with_its_reason_and_whether_it_may_pass() {
+    fn a_block_has_its_reason_and_whether_it_lasts() {
         let blocked = |reason: &str| {
             let conditions = json!({"conditions": [
                 {"type": "Blocked", "status": "True", "reason": reason, "message": "words"}]});

@@ -1,16 +1,19 @@
 //! Checks the goals of a Rollout or a standalone BatchRelease.
 
 use api::batches::Rollout;
+use api::progress::RolloutProgress;
+use engine::front::rollout::{BatchState, StepState};
 use engine::reason::Reason;
 use serde_json::Value;
 
-use super::{Goal, WaitState, needs_person};
+use super::{Goal, WaitState};
 use crate::facts::kind;
-use crate::facts::steps::{canary, plan};
+use crate::facts::steps::plan;
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
 use crate::view::plan::sizes;
 use crate::view::steps::StepsSummary;
+use crate::view::{Blocked, name_of};
 
 /// How a wait treats the unready Pods that a step tolerates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,11 +33,12 @@ pub fn check_goals(
     goals: &[Goal],
     unready: Unready,
 ) -> WaitState {
-    let where_it_is = format!("{}: {}; {}", all.phase, all.progress(), all.counts());
+    let where_it_is =
+        format!("{}: {}; {}", name_of(all.phase.as_ref()), all.progress(), all.counts());
     let remedy = all.remedy.as_ref().map(|remedy| format!("; {remedy}")).unwrap_or_default();
     match &all.state {
-        RolloutState::Blocked(reason, message) => {
-            return WaitState::Blocked { message: format!("{reason}: {message}"), lasting: true };
+        RolloutState::Blocked(blocked) => {
+            return WaitState::Blocked { message: blocked.to_string(), lasting: true };
         }
         RolloutState::RollingBack if all.aborted && is_done(workload, all) => {
             let message = format!("{}; {}", all.message, all.counts());
@@ -75,10 +79,7 @@ pub fn check_goals(
             WaitState::Waiting(format!("step {step} does not have its Pods yet: {}", all.counts()))
         }
         _ => match &all.blocked {
-            Some(blocked) => WaitState::Blocked {
-                lasting: needs_person(&blocked.reason),
-                message: format!("{}: {}", blocked.reason, blocked.message),
-            },
+            Some(blocked) => blocked.into(),
             None => WaitState::Waiting(format!("it waits for {}", all.waits_for)),
         },
     }
@@ -92,7 +93,7 @@ fn reached(
     unready: Unready,
 ) -> bool {
     let done = all.state == RolloutState::Healthy && is_done(workload, all);
-    let blocked = all.blocked.as_ref().and_then(|it| Reason::of(&it.reason));
+    let blocked = all.blocked.as_ref().and_then(Blocked::known_reason);
     let unhealthy = matches!(blocked, Some(Reason::PodsRestarting | Reason::PodsNotReady));
     match goal {
         // A pipeline that runs again finds nothing to release, and must pass.
@@ -111,12 +112,12 @@ fn reached(
         }
         Goal::Step(step) => {
             let step = i64::from(step);
-            let ready = ["StepPaused", "StepReady", "Completed"];
-            let is_there = canary(rollout).is_some_and(|it| {
-                it.current_step_index > step
-                    || (it.current_step_index == step
-                        && ready.contains(&it.current_step_state.as_str()))
-            });
+            let state = all.step_state.as_ref().and_then(|it| it.known());
+            let ready = matches!(
+                state,
+                Some(StepState::StepPaused | StepState::StepReady | StepState::Completed)
+            );
+            let is_there = all.step > step || (all.step == step && ready);
             (all.state.is_in_progress() && is_there && has_share(rollout, all, step, unready))
                 || all.state == RolloutState::Ending
         }
@@ -133,9 +134,8 @@ fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64, unready: Unready)
     let wanted = i64::from(sizes.map(|(_, pods)| pods).fold(all.target_replicas, u32::min));
     // The operator decides how many unready Pods a step tolerates. Its verdict is copied to the Rollout with
     // the counts, so a pipeline needs no permission to read the BatchRelease.
-    let tolerated = unready == Unready::Tolerated
-        && canary(rollout)
-            .is_some_and(|it| it.message.starts_with("BatchRelease is at state Ready"));
+    let batch = RolloutProgress::of(rollout).canary.and_then(|it| it.batch?.state);
+    let tolerated = unready == Unready::Tolerated && batch == Some(BatchState::Ready);
     all.updated_replicas >= wanted && (tolerated || all.updated_ready_replicas >= wanted)
 }
 
@@ -160,7 +160,7 @@ pub(crate) fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
 /// Like [`has_share`], for a batch of a standalone BatchRelease.
 fn has_batch_share(all: &BatchSummary, batch: i64, unready: Unready) -> bool {
     let step = |number: i64| all.plan.iter().find(|it| i64::from(it.step) == number);
-    let ready = all.batch_state == "Ready";
+    let ready = all.is_batch_ready();
     // A batch that is no larger than an earlier one adds no Pods to wait for.
     if ready && step(all.batch).is_some_and(|it| it.adds == Some(0)) {
         return true;
@@ -178,7 +178,7 @@ pub fn check_release_goals(all: &BatchSummary, goals: &[Goal], unready: Unready)
             all.generation, all.observed_generation
         ));
     }
-    let done = all.phase == "Completed";
+    let done = all.is_completed();
     let reached = |goal: &Goal| match goal {
         Goal::Done => done,
         Goal::Paused => done || (all.waits() && has_batch_share(all, all.batch, unready)),
@@ -188,12 +188,17 @@ pub fn check_release_goals(all: &BatchSummary, goals: &[Goal], unready: Unready)
         }
         Goal::Step(step) => {
             let step = i64::from(*step);
-            let passed = all.batch > step || (all.batch == step && all.batch_state == "Ready");
+            let passed = all.batch > step || (all.batch == step && all.is_batch_ready());
             done || (passed && has_batch_share(all, step, unready))
         }
     };
     if goals.iter().any(reached) {
-        return WaitState::Reached(format!("{}: batch {}; {}", all.phase, all.batch, all.counts()));
+        return WaitState::Reached(format!(
+            "{}: batch {}; {}",
+            name_of(all.phase.as_ref()),
+            all.batch,
+            all.counts()
+        ));
     }
     WaitState::Waiting(if all.waits() {
         format!("batch {} is ready and waits for an approval", all.batch)

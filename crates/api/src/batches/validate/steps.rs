@@ -7,7 +7,7 @@ use super::ValidationOptions;
 use super::view::{CANARY, STEPS, View};
 use crate::batches::convert::Version;
 use crate::batches::replicas::count;
-use crate::finding::Finding;
+use crate::finding::{Finding, FindingKind};
 
 const REPLICAS: &str = "replicas must be positive number, or a percentage with \
                         \"0%\" < canaryReplicas <= \"100%\"";
@@ -122,7 +122,7 @@ pub(super) fn size(value: &Value, path: &str, out: &mut Vec<Finding>) -> Option<
         IntOrPercent::Percent(percent) => (1..=100).contains(percent),
     });
     if size.is_none() {
-        out.push(Finding::error(path, REPLICAS));
+        out.push(Finding { kind: FindingKind::InvalidSize, ..Finding::error(path, REPLICAS) });
     }
     size
 }

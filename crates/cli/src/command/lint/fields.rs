@@ -4,8 +4,8 @@
 
 use std::sync::LazyLock;
 
-use api::structural::{UNKNOWN_FIELD, check_field};
-use api::{Finding, Severity};
+use api::structural::{check_field, suggestion};
+use api::{Finding, FindingKind, Severity};
 use cluster::Kind;
 use k8s_openapi::api::apps::v1::{DaemonSetSpec, DeploymentSpec, StatefulSetSpec};
 use k8s_openapi::api::policy::v1::PodDisruptionBudgetSpec;
@@ -47,7 +47,7 @@ pub(super) fn workload(kind: Kind, object: &Value) -> Vec<Finding> {
         Kind::CloneSet | Kind::AdvancedStatefulSet | Kind::AdvancedDaemonSet => {
             let mut findings = check(object, "spec", &KRUISE);
             // Kruise has more fields than that schema. Keep only those with a suggestion: the likely typos.
-            findings.retain(|it| it.message != UNKNOWN_FIELD);
+            findings.retain(|it| it.kind != FindingKind::UnknownField { nearest: None });
             findings
         }
     };
@@ -88,7 +88,8 @@ fn check(object: &Value, path: &str, schema: &Value) -> Vec<Finding> {
     let mut findings = check_field(at(object, path), schema, path);
     for finding in findings.iter_mut().filter(|it| it.path.contains("template.spec.")) {
         // Each Kubernetes release adds Pod fields, and the cluster may be newer than we are.
-        if let Some(suggestion) = finding.message.strip_prefix(UNKNOWN_FIELD) {
+        if let FindingKind::UnknownField { nearest } = &finding.kind {
+            let suggestion = suggestion(nearest.as_deref());
             finding.message = format!("is not a Pod field that Sluice knows{suggestion}");
             finding.severity = Severity::Warning;
         }
@@ -167,7 +168,7 @@ mod tests {
                 ("template: {spec: {containers: [{env: [{value: 80}]}]}}", "put quotes around it"),
             ] {
                 let unknown = kind == Kind::DaemonSet && spec.starts_with("replica");
-                let expect = if unknown { UNKNOWN_FIELD } else { expect };
+                let expect = if unknown { api::structural::UNKNOWN_FIELD } else { expect };
                 let found = findings(kind, &spec.replace("STRATEGY", strategy));
                 assert!(
                     found.starts_with("error") && found.contains(expect),

@@ -227,7 +227,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
         findings.extend(cross::misnamed(object, manifests.objects, &manifests.managed));
     }
     // The webhook keeps the wording of OpenKruise, which has no remedy.
-    for finding in findings.iter_mut().filter(|it| it.message.starts_with("replicas must be")) {
+    for finding in findings.iter_mut().filter(|it| it.kind == api::FindingKind::InvalidSize) {
         finding.message.push_str("; write it like 5 or 20%, without quotes or spaces");
     }
     findings

@@ -55,7 +55,7 @@ fn state(view: &StepsView, paint: Paint) -> String {
     } else {
         String::new()
     };
-    paint.text(tone, &format!("{mark} {}{step}", all.phase))
+    paint.text(tone, &format!("{mark} {}{step}", verbs::view::name_of(all.phase.as_ref())))
 }
 
 fn waits(view: &StepsView) -> String {

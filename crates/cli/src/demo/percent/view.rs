@@ -7,7 +7,8 @@ use crate::demo::printer::DemoView;
 use crate::demo::text::{on_two_lines, ready, ready_by_version};
 use crate::show::fold::fold;
 use crate::show::grid::{bar, grid, legend};
-use crate::show::paint::{Paint, Tone, phase};
+use crate::show::mark::of_percent;
+use crate::show::paint::{Paint, Tone};
 use crate::show::tree::describe_budget;
 
 impl DemoView for PercentView {
@@ -65,7 +66,7 @@ fn state(view: &PercentView, paint: Paint) -> String {
     if !view.summary.current {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }
-    let (mark, tone) = phase(&view.summary.phase);
+    let (mark, tone) = of_percent(&view.summary.phase);
     paint.text(tone, &format!("{mark} {}", view.summary.phase))
 }
 

@@ -19,6 +19,7 @@ mod release;
 mod surge;
 mod finalise;
 mod abort;
+mod batch_message;
 mod history;
 mod restore;
 mod stuck;
@@ -29,6 +30,7 @@ mod kstatus;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
 pub use crate::reason::Reason;
+pub use batch_message::BatchMessage;
 pub use decision::{Action, Decision};
 pub use health::probation;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};

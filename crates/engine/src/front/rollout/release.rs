@@ -107,18 +107,16 @@ pub(super) fn read(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     }
 }
 
-/// Uses the wording of OpenKruise Rollouts. An unready batch reports why; a ready one reports only a surplus.
+/// An unready batch reports why; a ready one reports only a surplus.
 fn message(release: &OwnedRelease) -> String {
-    let OwnedRelease { batch_state, observed_rollout_id, current_batch, message, .. } = release;
-    let ready = *batch_state == Some(BatchState::Ready);
-    let (step, state) =
-        (current_batch.saturating_add(1), batch_state.map(BatchState::name).unwrap_or_default());
-    let mut text =
-        format!("BatchRelease is at state {state}, rollout-id {observed_rollout_id}, step {step}");
-    let why = Some(message).filter(|message| !ready && !message.is_empty());
-    for more in why.into_iter().chain(&release.surplus) {
-        text.push_str(", ");
-        text.push_str(more);
-    }
-    text
+    let ready = release.batch_state == Some(BatchState::Ready);
+    let why = Some(&release.message).filter(|message| !ready && !message.is_empty());
+    let detail: Vec<&str> = why.into_iter().chain(&release.surplus).map(String::as_str).collect();
+    let message = super::BatchMessage {
+        state: release.batch_state,
+        rollout_id: release.observed_rollout_id.clone(),
+        step: release.current_batch.saturating_add(1),
+        detail: (!detail.is_empty()).then(|| detail.join(", ")),
+    };
+    message.to_string()
 }
