@@ -1,12 +1,12 @@
-//! Sends single API requests, with a timeout and no retry. Every write of this crate goes through
-//! here.
+//! Sends single API requests, with a timeout and no retry. Every write of this crate, and every
+//! request of a command, goes through here.
 //!
 //! We bypass `kube::Api` because in kube 5.0.0 its eviction drops the preconditions, and its errors
 //! drop the `Retry-After` header that we need to back off.
 
 use std::time::Duration;
 
-use http::{Method, Request, header};
+use http::{Method, Request, Response, header};
 use http_body_util::BodyExt;
 use kube::Client;
 use kube::client::Body;
@@ -22,10 +22,14 @@ pub const FIELD_MANAGER: &str = "sluice";
 
 /// The content type of a request body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Content {
+pub enum Content {
+    /// A whole object.
     Json,
+    /// A JSON merge patch.
     MergePatch,
+    /// A JSON patch.
     JsonPatch,
+    /// A server-side apply.
     Apply,
 }
 
@@ -56,14 +60,15 @@ pub(crate) struct ApiRequest<'a> {
 
 /// The server's response, successful or not.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ApiResponse {
-    pub(crate) code: u16,
+pub struct ApiResponse {
+    /// The HTTP status.
+    pub code: u16,
     /// The header `Retry-After`, else `details.retryAfterSeconds`.
     pub(crate) retry_after: Option<u32>,
     /// `null` if the body is not JSON.
-    pub(crate) body: Value,
+    pub body: Value,
     /// `message` of a Status, else the text of the body.
-    pub(crate) message: String,
+    pub message: String,
 }
 
 impl ApiResponse {
@@ -147,45 +152,75 @@ pub(crate) async fn send_within(
     ask: &ApiRequest<'_>,
     limit: Duration,
 ) -> Result<ApiResponse, Error> {
-    let lost = |message: String| Error::Unknown {
-        verb: ask.verb,
-        object: ask.object.to_owned(),
-        message,
-        retry_after: None,
-    };
-    let body = match ask.body {
-        Some(value) => serde_json::to_vec(value).map_err(|error| lost(error.to_string()))?,
-        None => Vec::new(),
-    };
-    let mut request = Request::builder()
-        .method(ask.method.clone())
-        .uri(&ask.path)
-        .header(header::ACCEPT, "application/json");
-    if ask.body.is_some() {
-        request = request.header(header::CONTENT_TYPE, ask.content.name());
-    }
-    let request = request.body(Body::from(body)).map_err(|error| lost(error.to_string()))?;
-    match tokio::time::timeout(limit, exchange(client, request)).await {
-        Ok(Ok(answer)) => Ok(answer),
-        Ok(Err(error)) => Err(lost(chain(&error))),
-        Err(_) => Err(lost(format!("no answer within {} s", limit.as_secs()))),
+    let body = ask.body.map(|body| (ask.content, body));
+    match exchange(client, ask.method.clone(), &ask.path, body, limit).await {
+        Ok(response) => Ok(ApiResponse::from(&response)),
+        Err(error) => Err(Error::Unknown {
+            verb: ask.verb,
+            object: ask.object.to_owned(),
+            message: chain(&error),
+            retry_after: None,
+        }),
     }
 }
 
-async fn exchange(client: &Client, request: Request<Body>) -> Result<ApiResponse, kube::Error> {
-    let response = client.send(request).await?;
-    let code = response.status().as_u16();
-    let header = response.headers().get(header::RETRY_AFTER).and_then(|value| value.to_str().ok());
-    let from_header = header.and_then(|value| value.trim().parse().ok());
-    let bytes = response.into_body().collect().await?.to_bytes();
-    let body: Value = serde_json::from_slice(&bytes).unwrap_or_default();
-    let from_body = body["details"]["retryAfterSeconds"].as_u64();
-    let message = match body["message"].as_str() {
-        Some(message) => message.to_owned(),
-        None => String::from_utf8_lossy(&bytes).trim().chars().take(1000).collect(),
+/// Why a request got no response.
+#[derive(Debug, thiserror::Error)]
+pub enum SendError {
+    /// It was not sent, because its path is no URI.
+    #[error(transparent)]
+    Invalid(#[from] http::Error),
+    /// The connection failed or broke.
+    #[error(transparent)]
+    Connection(#[from] kube::Error),
+    /// The time limit passed.
+    #[error("no answer within {} s", .0.as_secs())]
+    TimedOut(Duration),
+}
+
+/// Sends a request and reads the whole response, whatever its status.
+pub async fn exchange(
+    client: &Client,
+    method: Method,
+    path: &str,
+    body: Option<(Content, &Value)>,
+    limit: Duration,
+) -> Result<Response<Vec<u8>>, SendError> {
+    let request =
+        Request::builder().method(method).uri(path).header(header::ACCEPT, "application/json");
+    let request = match body {
+        Some((content, body)) => {
+            let bytes = serde_json::to_vec(body).expect("a JSON value serializes");
+            request.header(header::CONTENT_TYPE, content.name()).body(Body::from(bytes))?
+        }
+        None => request.body(Body::from(Vec::new()))?,
     };
-    let from_body = from_body.and_then(|seconds| u32::try_from(seconds).ok());
-    Ok(ApiResponse { code, retry_after: from_header.or(from_body), body, message })
+    let response = async {
+        let (head, body) = client.send(request).await?.into_parts();
+        Ok(Response::from_parts(head, body.collect().await?.to_bytes().into()))
+    };
+    tokio::time::timeout(limit, response).await.map_err(|_| SendError::TimedOut(limit))?
+}
+
+impl From<&Response<Vec<u8>>> for ApiResponse {
+    fn from(response: &Response<Vec<u8>>) -> Self {
+        let header =
+            response.headers().get(header::RETRY_AFTER).and_then(|value| value.to_str().ok());
+        let from_header = header.and_then(|value| value.trim().parse().ok());
+        let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+        let from_body = body["details"]["retryAfterSeconds"].as_u64();
+        let from_body = from_body.and_then(|seconds| u32::try_from(seconds).ok());
+        let message = match body["message"].as_str() {
+            Some(message) => message.to_owned(),
+            None => String::from_utf8_lossy(response.body()).trim().chars().take(1000).collect(),
+        };
+        Self {
+            code: response.status().as_u16(),
+            retry_after: from_header.or(from_body),
+            body,
+            message,
+        }
+    }
 }
 
 /// Formats an error with its sources, since the outer layers of a connection error are
