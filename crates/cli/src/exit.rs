@@ -6,6 +6,8 @@ use std::process::ExitCode;
 use thiserror::Error;
 use verbs::VerbError;
 
+use crate::advice::with_advice;
+
 /// How a command ended, the same for every command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
@@ -60,7 +62,7 @@ pub(crate) enum Failure {
     #[error("{0}")]
     NotFound(String),
     /// A verb failed.
-    #[error(transparent)]
+    #[error("{}", with_advice(.0))]
     Verb(#[from] VerbError),
     /// Nobody takes what we write.
     #[error("cannot write the output: {0}")]
@@ -103,7 +105,10 @@ pub(crate) fn conclude(outcome: &CommandResult) -> ExitCode {
 #[cfg(test)]
 mod tests {
 
+    use verbs::error::{BadName, Denial, Missing, Outage};
+
     use super::*;
+    use crate::testing::rejection;
 
     #[test]
     fn every_code_is_in_the_help_text_under_its_number() {
@@ -122,14 +127,17 @@ mod tests {
         }
         let words = || "words".to_owned();
         check(&Failure::Failed(words()), 1);
-        check(&VerbError::Conflict(words()).into(), 1);
-        check(&VerbError::Unreachable(words()).into(), 1);
-        check(&VerbError::BadName(words()).into(), 2);
-        check(&VerbError::NotFound(words()).into(), 5);
+        check(&VerbError::Conflict(rejection()).into(), 1);
+        check(&VerbError::Unreachable(Outage::Unavailable(rejection())).into(), 1);
+        check(
+            &VerbError::BadName(BadName::Ambiguous { namespace: words(), name: words() }).into(),
+            2,
+        );
+        check(&VerbError::NotFound(Missing::Object(rejection())).into(), 5);
         check(&Failure::Usage(words()), 2);
         check(&Failure::NotFound(words()), 5);
-        check(&VerbError::NotServed(words()).into(), 5);
-        check(&VerbError::Forbidden(words()).into(), 5);
+        check(&VerbError::NotServed(rejection()).into(), 5);
+        check(&VerbError::Forbidden(Denial::Permission(rejection())).into(), 5);
         check(&io::Error::from(io::ErrorKind::StorageFull).into(), 1);
         check(&io::Error::from(io::ErrorKind::BrokenPipe).into(), 0);
     }

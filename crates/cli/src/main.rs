@@ -1,6 +1,7 @@
 //! The `sluice` binary. [`command`] parses the arguments and calls the `verbs` crate, [`show`] renders
 //! the result, [`out`] prints it, and [`exit`] chooses the exit code.
 
+mod advice;
 mod command;
 mod connection;
 mod demo;

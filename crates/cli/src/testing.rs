@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex};
 use clap::{Args, Command};
 use fakeapi::FakeApi;
 use verbs::Session;
+use verbs::commands::Commands;
+use verbs::error::Rejection;
 
 use crate::exit::CommandResult;
 use crate::out::Out;
@@ -14,6 +16,18 @@ use crate::out::Out;
 pub(crate) fn flags<F: Args>(arguments: &[&str]) -> F {
     let command = F::augment_args(Command::new("sluice").no_binary_name(true));
     F::from_arg_matches(&command.try_get_matches_from(arguments).unwrap()).unwrap()
+}
+
+/// An error response to a command that was run with `--context east`.
+pub(crate) fn rejection() -> Box<Rejection> {
+    Box::new(Rejection {
+        verb: "get",
+        object: "rollout shop/web".to_owned(),
+        address: "https://east.invalid".to_owned(),
+        code: 400,
+        message: "no".to_owned(),
+        commands: Commands { context: Some("east".to_owned()), ..Commands::default() },
+    })
 }
 
 /// Captures the output of a command.

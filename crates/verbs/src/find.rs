@@ -6,6 +6,7 @@ use futures::join;
 use serde_json::Value;
 
 use crate::commands::Commands;
+use crate::error::{BadName, Missing};
 use crate::facts::{decoded, kind, require_namespace, stored};
 use crate::name::{NamedKind, RolloutName};
 use crate::{RefusalReason, Session, VerbError, resource};
@@ -97,37 +98,36 @@ async fn get(session: &Session, front: Front, name: &str) -> Result<FoundRollout
 
 async fn one(session: &Session, front: Front, name: &str) -> Result<FoundRollout, VerbError> {
     match get(session, front, name).await {
-        Err(VerbError::NotFound(words)) => absent(session, &words).await,
+        Err(VerbError::NotFound(Missing::Object(source))) => {
+            absent(session, Missing::Rollout { place: session.place(), source }).await
+        }
         other => other,
     }
 }
 
 /// Tells a missing namespace apart.
-async fn absent(session: &Session, words: &str) -> Result<FoundRollout, VerbError> {
+async fn absent(session: &Session, missing: Missing) -> Result<FoundRollout, VerbError> {
     require_namespace(session).await?;
-    let list = session.commands.sluice(&session.namespace, &["list"]);
-    Err(VerbError::NotFound(format!("{words}. To list the rollouts:\n  {list}")))
+    Err(missing.into())
 }
 
 /// Looks a bare name up in both resources.
 async fn either(session: &Session, name: &str) -> Result<FoundRollout, VerbError> {
     let (percent, steps) =
         join!(get(session, Front::StatefulsetRollout, name), get(session, Front::Rollout, name));
-    let namespace = &session.namespace;
     match (percent, steps) {
-        (Ok(_), Ok(_)) => Err(VerbError::BadName(format!(
-            "{name} is ambiguous in namespace {namespace}: use statefulsetrollout/{name} or \
-             rollout/{name}"
-        ))),
+        (Ok(_), Ok(_)) => {
+            Err(BadName::Ambiguous { namespace: session.namespace.clone(), name: name.to_owned() }
+                .into())
+        }
         (Ok(found), _) | (_, Ok(found)) => Ok(found),
         (Err(VerbError::NotFound(_)), Err(VerbError::NotFound(_))) => {
-            let words =
-                format!("neither a statefulsetrollout nor a rollout {namespace}/{name} exists");
-            absent(session, &words).await
+            absent(session, Missing::AnyRollout { place: session.place(), name: name.to_owned() })
+                .await
         }
-        (Err(VerbError::NotFound(words)), Err(VerbError::NotServed(_)))
-        | (Err(VerbError::NotServed(_)), Err(VerbError::NotFound(words))) => {
-            absent(session, &words).await
+        (Err(VerbError::NotFound(Missing::Object(source))), Err(VerbError::NotServed(_)))
+        | (Err(VerbError::NotServed(_)), Err(VerbError::NotFound(Missing::Object(source)))) => {
+            absent(session, Missing::Rollout { place: session.place(), source }).await
         }
         // What cannot be asked weighs more than what is not there.
         (Err(VerbError::NotFound(_) | VerbError::NotServed(_)), Err(failure))
@@ -176,38 +176,23 @@ async fn by_workload(
             }
         }
     }
-    let word = kind::word(kind);
-    let names: Vec<String> = rollouts.iter().map(FoundRollout::argument).collect();
-    match (rollouts.pop(), rollouts.is_empty()) {
-        (Some(found), true) => Ok(found),
-        (Some(_), false) => Err(VerbError::BadName(format!(
-            "{word} {namespace}/{name} has several rollouts: use {}",
-            names.join(" or ")
-        ))),
-        (None, _) => {
-            let title = format!("{word} {namespace}/{name}");
-            if stored::find(session, kind, namespace, name).await?.is_none() {
-                let other = namesake(session, kind, namespace, name).await?;
-                return Err(VerbError::NotFound(format!("{title} does not exist{other}")));
-            }
-            Err(VerbError::NotFound(format!(
-                "{title} has no rollout, so its changes are not held; create a Rollout for it"
-            )))
-        }
+    let workload = format!("{} {namespace}/{name}", kind::word(kind));
+    if rollouts.len() > 1 {
+        let rollouts = rollouts.iter().map(FoundRollout::argument).collect();
+        return Err(BadName::SeveralRollouts { workload, rollouts }.into());
     }
-}
-
-/// A hint if the workload exists in the other API group.
-async fn namesake(
-    session: &Session,
-    kind: cluster::Kind,
-    namespace: &str,
-    name: &str,
-) -> Result<String, VerbError> {
-    let Some(other) = kind::namesake(kind) else { return Ok(String::new()) };
-    let found = stored::find(session, other, namespace, name).await?;
-    let words = || format!(", but {} {name} does: use {}/{name}", other.word(), kind::word(other));
-    Ok(found.map(|_| words()).unwrap_or_default())
+    if let Some(found) = rollouts.pop() {
+        return Ok(found);
+    }
+    if stored::find(session, kind, namespace, name).await?.is_some() {
+        return Err(Missing::RolloutOfWorkload { workload }.into());
+    }
+    let namesake = match kind::namesake(kind) {
+        Some(other) => stored::find(session, other, namespace, name).await?.map(|_| other),
+        None => None,
+    };
+    let (namespace, name) = (namespace.to_owned(), name.to_owned());
+    Err(Missing::Workload { kind, namespace, name, namesake }.into())
 }
 
 /// Reads the referenced workload; `None` if it is missing or of an unsupported kind.

@@ -18,7 +18,7 @@ pub mod activity;
 pub mod change;
 pub mod commands;
 pub mod diagnosis;
-mod error;
+pub mod error;
 pub mod facts;
 pub mod find;
 pub mod history;

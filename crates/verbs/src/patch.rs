@@ -17,6 +17,7 @@ use cluster::rollback;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use crate::error::Failed;
 use crate::facts::kind;
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
@@ -162,9 +163,8 @@ pub fn template(workload: &WorkloadFacts, template: &Value, skip_steps: bool) ->
 
 /// Restores a template and hands the workload back, in one update that needs no operator.
 pub fn abort(workload: &WorkloadFacts, template: &Value) -> Result<PatchRequest, VerbError> {
-    let title = workload.title();
     let body = cluster::workload::hand_back::abort(workload.kind, &workload.raw, template)
-        .map_err(|error| VerbError::Failed(format!("cannot read {title}: {error}")))?;
+        .map_err(|source| Failed::Undecodable { object: workload.title(), source })?;
     Ok(PatchRequest::of_workload(workload, PatchFormat::Merge, body))
 }
 

@@ -1,16 +1,19 @@
-//! Requests to the API server, with errors that name the object and the remedy.
+//! Requests to the API server, and which error each response is.
 
 use std::time::Duration;
 
 use cluster::Clock;
 use cluster::ownership::COMMAND_MANAGER;
-use http::{Method, Request, header};
+use cluster::wire::{self, ApiResponse, Content, SendError};
+use http::Method;
 use jiff::Timestamp;
 use kube::Client;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
 use crate::VerbError;
 use crate::commands::Commands;
+use crate::error::{BadName, Denial, Failed, Missing, Outage, Place, Rejection};
 
 /// How long one request may take.
 const TIME_OUT: Duration = Duration::from_secs(30);
@@ -45,6 +48,11 @@ impl Session {
     /// The current time.
     pub fn now(&self) -> Timestamp {
         self.clock.now()
+    }
+
+    /// Its cluster and namespace, for errors.
+    pub(crate) fn place(&self) -> Box<Place> {
+        Box::new(Place { namespace: self.namespace.clone(), commands: self.commands.clone() })
     }
 
     /// The underlying client.
@@ -86,21 +94,21 @@ impl Session {
 
     /// Creates an object.
     pub async fn create(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
-        let content = ("application/json", body);
+        let content = (Content::Json, body);
         self.request(Method::POST, path, Some(content), "create", object).await
     }
 
     /// Merges into an object.
     pub async fn merge(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let path = format!("{path}?fieldManager={}", self.field_manager);
-        let content = ("application/merge-patch+json", body);
+        let content = (Content::MergePatch, body);
         self.request(Method::PATCH, &path, Some(content), "patch", object).await
     }
 
     /// Changes an object by JSON patch.
     pub async fn patch(&self, path: &str, body: &Value, object: &str) -> Result<Value, VerbError> {
         let path = format!("{path}?fieldManager={}", self.field_manager);
-        let content = ("application/json-patch+json", body);
+        let content = (Content::JsonPatch, body);
         self.request(Method::PATCH, &path, Some(content), "patch", object).await
     }
 
@@ -108,90 +116,62 @@ impl Session {
         &self,
         method: Method,
         path: &str,
-        content: Option<(&str, &Value)>,
-        verb: &str,
+        content: Option<(Content, &Value)>,
+        verb: &'static str,
         object: &str,
     ) -> Result<Value, VerbError> {
-        let mut request =
-            Request::builder().method(method).uri(path).header(header::ACCEPT, "application/json");
-        let mut bytes = Vec::new();
-        if let Some((kind, body)) = content {
-            request = request.header(header::CONTENT_TYPE, kind);
-            bytes = body.to_string().into_bytes();
-        }
-        let request = request
-            .body(bytes)
-            .map_err(|error| VerbError::BadName(format!("{object}: invalid name: {error}")))?;
-        let lost = |why: String| {
-            VerbError::Unreachable(format!(
-                "cannot reach the cluster at {}: {why}; is it running, and do --kubeconfig and \
-                 --context name the right one?",
-                self.address
-            ))
+        let (address, object) = (self.address.clone(), object.to_owned());
+        let response = match wire::exchange(&self.client, method, path, content, TIME_OUT).await {
+            Ok(response) => response,
+            Err(SendError::Invalid(source)) => {
+                return Err(BadName::Invalid { object, source }.into());
+            }
+            Err(source) => {
+                return Err(Outage::NoResponse { address, source: Box::new(source) }.into());
+            }
         };
-        match tokio::time::timeout(TIME_OUT, self.client.request_text(request)).await {
-            Err(_) => Err(lost(format!("no answer within {} s", TIME_OUT.as_secs()))),
-            Ok(Ok(text)) => serde_json::from_str(&text)
-                .map_err(|error| lost(format!("the answer about {object} is not JSON ({error})"))),
-            Ok(Err(kube::Error::Api(status))) => Err(refused(&status, verb, object, self)),
-            Ok(Err(error)) => Err(lost(root(&error))),
+        if response.status().is_client_error() || response.status().is_server_error() {
+            return Err(self.classify(&ApiResponse::from(&response), verb, object));
+        }
+        serde_json::from_slice(response.body())
+            .map_err(|source| Outage::NotJson { address, object, source }.into())
+    }
+
+    fn classify(&self, response: &ApiResponse, verb: &'static str, object: String) -> VerbError {
+        let message = response.message.trim();
+        let rejection = Box::new(Rejection {
+            verb,
+            object,
+            address: self.address.clone(),
+            code: response.code,
+            message: message.to_owned(),
+            commands: self.commands.clone(),
+        });
+        match response.code {
+            // Without details it is the path that is unknown, and not the object.
+            404 if response.body["details"]["name"].as_str().is_none_or(str::is_empty) => {
+                VerbError::NotServed(rejection)
+            }
+            404 => Missing::Object(rejection).into(),
+            401 => VerbError::Forbidden(Denial::Credentials(rejection)),
+            403 => VerbError::Forbidden(Denial::Permission(rejection)),
+            409 => VerbError::Conflict(rejection),
+            // The API server names the webhook only in its message.
+            500..
+                if message.contains("failed calling webhook")
+                    && message.contains(".sluice.dev") =>
+            {
+                VerbError::WebhookDown { source: rejection, abortable: None }
+            }
+            429 | 500.. => Outage::Unavailable(rejection).into(),
+            _ => Failed::Rejected(rejection).into(),
         }
     }
 }
 
-/// Maps an error response to a [`VerbError`].
-fn refused(status: &kube::core::Status, verb: &str, object: &str, session: &Session) -> VerbError {
-    let Session { address, commands, .. } = session;
-    let words = status.message.trim();
-    match status.code {
-        // Without details it is the path that is unknown, and not the object.
-        404 if status.details.as_ref().is_none_or(|details| details.name.is_empty()) => {
-            VerbError::NotServed(format!(
-                "cannot {verb} {object}: the cluster at {address} does not serve this kind; install \
-                 it with `{} crds | {}`",
-                commands.program(),
-                commands.on_cluster("kubectl apply -f -")
-            ))
-        }
-        404 => VerbError::NotFound(format!("{object} does not exist: {words}")),
-        401 => VerbError::Forbidden(format!(
-            "cannot {verb} {object}: the cluster at {address} does not accept the credentials of \
-             the kubeconfig ({words})"
-        )),
-        403 => VerbError::Forbidden(format!(
-            "cannot {verb} {object}: {words}; ask the cluster's administrator for this permission"
-        )),
-        409 => VerbError::Conflict(format!(
-            "cannot {verb} {object}: somebody else has changed it just now; try again ({words})"
-        )),
-        500.. if words.contains("failed calling webhook") && words.contains(".sluice.dev") => {
-            VerbError::WebhookDown { object: object.to_owned(), cause: words.to_owned() }
-        }
-        429 | 500.. => VerbError::Unreachable(format!(
-            "cannot {verb} {object}: the cluster at {address} is unavailable: {words}"
-        )),
-        _ => VerbError::Failed(format!("cannot {verb} {object}: {words}")),
-    }
-}
-
-/// Percent-encodes a query value.
+/// Percent-encodes a query value or a path.
 pub fn escaped(text: &str) -> String {
-    let plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(byte);
-    text.bytes().fold(String::new(), |mut all, byte| {
-        if plain(&byte) {
-            all.push(char::from(byte));
-        } else {
-            all.push_str(&format!("%{byte:02X}"));
-        }
-        all
-    })
-}
-
-/// The innermost cause; the outer errors only say that the connection failed.
-fn root(error: &dyn std::error::Error) -> String {
-    let mut cause = error;
-    while let Some(next) = cause.source() {
-        cause = next;
-    }
-    cause.to_string()
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/');
+    utf8_percent_encode(text, RESERVED).to_string()
 }

@@ -15,6 +15,7 @@ use verbs::wait::{Goal, WaitState};
 use verbs::warning::Warning;
 use verbs::{Session, VerbError};
 
+use crate::advice::with_advice;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out, PlainFormat, print_error};
@@ -128,7 +129,7 @@ async fn wait(session: &Session, flags: &StatusArgs, out: &mut Out) -> CommandRe
                 waiter.lost = None;
                 (found, seen) = now;
             }
-            Err(VerbError::Unreachable(why)) => waiter.lost(&why),
+            Err(error @ VerbError::Unreachable(_)) => waiter.lost(&with_advice(&error)),
             Err(failure) => return Err(failure.into()),
         }
     }

@@ -6,6 +6,7 @@ use cluster::{Front, Kind};
 use engine::quantity::Percent;
 use serde_json::{Value, json};
 
+use crate::error::Missing;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::find;
 use crate::name::{NamedKind, RolloutName};
@@ -50,9 +51,9 @@ pub async fn adopt(
 ) -> Result<Adoption, VerbError> {
     let namespace = &session.namespace;
     let Some(set) = WorkloadFacts::read(session, Kind::StatefulSet, namespace, name).await? else {
-        return Err(VerbError::NotFound(format!(
-            "statefulset {namespace}/{name} does not exist; check the name and -n"
-        )));
+        return Err(
+            Missing::StatefulSet { namespace: namespace.clone(), name: name.to_owned() }.into()
+        );
     };
     let named =
         RolloutName { kind: Some(NamedKind::Workload(Kind::StatefulSet)), name: name.to_owned() };

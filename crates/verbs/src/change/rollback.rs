@@ -61,14 +61,11 @@ pub(super) fn moves(workload: &WorkloadFacts, to: &Revision) -> (usize, usize) {
 
 /// Adds the way out to a write that failed because the webhook is down during a release.
 pub(super) fn suggest_abort(found: &FoundRollout, mut error: VerbError) -> VerbError {
-    if let VerbError::WebhookDown { cause, .. } = &mut error
+    if let VerbError::WebhookDown { abortable, .. } = &mut error
         && RolloutProgress::read(&found.raw)
             .is_ok_and(|it| it.known_phase() == Some(Phase::Progressing))
     {
-        cause.push_str(&format!(
-            "\nTo roll back without the operator:\n  {}",
-            found.command("abort")
-        ));
+        *abortable = Some(Box::new(found.clone()));
     }
     error
 }

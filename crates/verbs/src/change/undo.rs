@@ -8,6 +8,7 @@ use super::retry_conflicts;
 use super::rollback::{
     choices, describe, in_batches, moves, no_stable, no_workload, suggest_abort, unsupported,
 };
+use crate::error::Missing;
 use crate::facts::PercentFacts;
 use crate::facts::revision::Revision;
 use crate::facts::steps::StepsFacts;
@@ -101,9 +102,7 @@ fn target<'a>(
 ) -> Result<&'a Revision, VerbError> {
     let choices = choices(found, workload);
     if let Some(number) = wanted {
-        let missing = || {
-            VerbError::NotFound(format!("{} has no revision {number}. {choices}", found.title()))
-        };
+        let missing = || Missing::Revision { rollout: found.title(), number, choices }.into();
         return workload.revisions.iter().find(|one| one.number == number).ok_or_else(missing);
     }
     match history.undo(|name| current.is_some_and(|current| current.is_called(name))) {

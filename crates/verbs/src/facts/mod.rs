@@ -16,6 +16,7 @@ use serde_json::Value;
 
 use self::revision::Revision;
 use self::workload::WorkloadFacts;
+use crate::error::{Failed, Missing};
 use crate::{Session, VerbError};
 
 /// A StatefulsetRollout with its StatefulSet.
@@ -79,10 +80,7 @@ pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
     let namespace = session.namespace.as_str();
     let path = format!("/api/v1/namespaces/{namespace}");
     match session.get(&path, &format!("namespace {namespace}")).await {
-        Err(VerbError::NotFound(_)) => Err(VerbError::NotFound(format!(
-            "namespace {namespace} does not exist; give another with -n, or see `{}`",
-            session.commands.on_cluster("kubectl get namespaces")
-        ))),
+        Err(VerbError::NotFound(_)) => Err(Missing::Namespace(session.place()).into()),
         // Who may not look at namespaces may well look into this one.
         _ => Ok(()),
     }
@@ -90,8 +88,8 @@ pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
 
 /// An object as the type that is meant, or which object cannot be read and why.
 pub fn decoded<T: DeserializeOwned>(object: &Value, kind: &str) -> Result<T, VerbError> {
-    T::deserialize(object).map_err(|error| {
+    T::deserialize(object).map_err(|source| {
         let name = object["metadata"]["name"].as_str().unwrap_or("without a name");
-        VerbError::Failed(format!("cannot read {kind} {name}: {error}"))
+        Failed::Undecodable { object: format!("{kind} {name}"), source }.into()
     })
 }

@@ -5,10 +5,11 @@ use verbs::find::find;
 const PERCENT: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
 const STEPS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
 
+/// The rollout as an argument, or the error in words and as data.
 async fn found(api: &FakeApi, name: &str) -> Result<String, String> {
     let named = verbs::name::object(name).expect("the fixture works");
     let found = find(&api.session(), &named).await;
-    found.map(|found| found.argument()).map_err(|failure| format!("{failure:?}"))
+    found.map(|found| found.argument()).map_err(|failure| format!("{failure} | {failure:?}"))
 }
 
 #[tokio::test(start_paused = true)]
@@ -27,11 +28,11 @@ async fn a_name_alone_is_looked_up_in_both_resources() {
     let percent = FakeApi::default().with(&format!("{PERCENT}/web"), &named);
     check(&percent, Ok("statefulsetrollout/web")).await;
     let both = FakeApi::in_steps().with(&format!("{PERCENT}/web"), &named);
-    check(&both, Err("BadName(\"web is ambiguous")).await;
-    check(&both, Err("use statefulsetrollout/web or rollout/web")).await;
+    check(&both, Err("web is ambiguous in namespace default | BadName")).await;
     let namespace = json!({"metadata": {"name": "default"}});
     let none = FakeApi::default().with("/api/v1/namespaces/default", &namespace);
-    check(&none, Err("NotFound(\"neither a statefulsetrollout nor a rollout default/web")).await;
+    check(&none, Err("neither a statefulsetrollout nor a rollout default/web exists | NotFound"))
+        .await;
     check(&FakeApi::default(), Err("namespace default does not exist")).await;
     let not_served = json!({"kind": "Status", "apiVersion": "v1", "status": "Failure",
         "code": 404, "reason": "NotFound", "message": "no such path"});
@@ -44,7 +45,7 @@ async fn a_name_alone_is_looked_up_in_both_resources() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_workload_stands_for_the_rollout_that_leads_it() {
+async fn finds_a_rollout_by_its_workload() {
     let api = FakeApi::in_steps();
     assert_eq!(found(&api, "deploy/web").await.expect("the fixture works"), "rollout/web");
     let words = found(&api, "deployment/other").await.unwrap_err();
@@ -53,11 +54,15 @@ async fn a_workload_stands_for_the_rollout_that_leads_it() {
     second["metadata"]["name"] = json!("web-2");
     let two = api.with(STEPS, &json!({"items": [web::rollout(), second]}));
     let words = found(&two, "deploy/web").await.unwrap_err();
-    assert!(words.contains("has several rollouts: use rollout/web or rollout/web-2"), "{words}");
+    assert!(
+        words.contains("has several rollouts")
+            && words.contains(r#"["rollout/web", "rollout/web-2"]"#),
+        "{words}"
+    );
     let path = "/apis/apps.kruise.io/v1beta1/namespaces/default/statefulsets/store";
     let advanced = FakeApi::in_steps().with(path, &json!({"metadata": {"name": "store"}}));
     let words = found(&advanced, "sts/store").await.unwrap_err();
-    let rather = "but Advanced StatefulSet store does: use statefulset.apps.kruise.io/store";
+    let rather = "namesake: Some(AdvancedStatefulSet)";
     assert!(words.contains("default/store does not exist") && words.contains(rather), "{words}");
     let percent = FakeApi::rolling_out();
     assert_eq!(
@@ -70,7 +75,7 @@ async fn a_workload_stands_for_the_rollout_that_leads_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_batch_release_stands_for_the_rollout_that_wrote_it() {
+async fn finds_a_rollout_by_its_batch_release() {
     assert_eq!(
         found(&FakeApi::in_steps(), "br/web").await.expect("the fixture works"),
         "rollout/web"

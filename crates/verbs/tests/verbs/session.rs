@@ -10,11 +10,13 @@ fn status(code: u16, reason: &str, message: &str, details: &Value) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_refusal_is_told_with_object_and_remedy_and_has_its_code() {
+async fn classifies_error_responses_and_keeps_their_source() {
     async fn check(answer: &Value, variant: &str, says: &[&str]) {
         let session = FakeApi::default().with("/x", answer).session();
         let failure = session.get("/x", "pod a/b").await.unwrap_err();
         assert!(format!("{failure:?}").starts_with(variant), "{failure:?}");
+        let source = std::error::Error::source(&failure).unwrap();
+        assert_eq!(source.to_string(), answer["message"]);
         for says in says {
             assert!(failure.to_string().contains(says), "{failure}");
         }
@@ -29,13 +31,13 @@ async fn a_refusal_is_told_with_object_and_remedy_and_has_its_code() {
     check(
         &status(404, "NotFound", "no such path", &none),
         "NotServed",
-        &["does not serve this kind", "sluice crds"],
+        &["does not serve this kind"],
     )
     .await;
     check(
         &status(403, "Forbidden", "user x cannot get", &named),
         "Forbidden",
-        &["cannot get pod a/b", "user x", "permission"],
+        &["cannot get pod a/b", "user x"],
     )
     .await;
     check(&status(401, "Unauthorized", "Unauthorized", &none), "Forbidden", &["credentials"]).await;
@@ -56,7 +58,7 @@ async fn a_refusal_is_told_with_object_and_remedy_and_has_its_code() {
 }
 
 #[tokio::test]
-async fn a_server_that_is_down_is_told_with_its_address() {
+async fn an_unreachable_server_is_named_by_its_address() {
     // A port that was free a moment ago: nobody listens there.
     let port = std::net::TcpListener::bind("127.0.0.1:0")
         .expect("the fixture works")
@@ -90,6 +92,6 @@ async fn a_list_is_read_page_by_page() {
 }
 
 #[test]
-fn what_has_a_meaning_in_a_query_is_escaped() {
+fn escapes_reserved_characters() {
     assert_eq!(escaped("a in (b,c)"), "a%20in%20%28b%2Cc%29");
 }
