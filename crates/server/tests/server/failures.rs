@@ -1,9 +1,10 @@
 //! One release's error is shown, and stops no other release.
 
+use http::{Method, StatusCode};
 use release::ErrorCode;
 use release::model::{ListQuery, ReasonCode, ReleaseState, ReleaseVerb};
 
-use crate::harness::{Rig, call, caller, eventually, request};
+use crate::harness::{Interference, Rig, call, caller, eventually, request};
 
 /// Accepts a launch of `bad`, and runs the statements before any driver sees it.
 async fn launched_then(statements: &str) -> (Rig, String) {
@@ -65,4 +66,16 @@ async fn unreadable_objects_block_the_target_with_the_cause() {
     let release = rig.until_states(&id, &[ReleaseState::Blocked]).await;
     assert!(release.reason.message.contains("unreadable data"), "{:?}", release.reason);
     rig.verb(&id, ReleaseVerb::Cancel).await;
+}
+
+#[tokio::test]
+async fn a_failed_write_is_explained_without_advice_for_the_command_line() {
+    let rig = Rig::start(&["a"]).await;
+    // Without details, a 404 says that the kind is not served. `sluice` would suggest a command.
+    rig.cluster("a").interfere(|request| {
+        (request.method() == Method::POST).then_some(Interference::Refuse(StatusCode::NOT_FOUND))
+    });
+    let id = rig.launch(request("web", "v1", &["a"])).await.id;
+    let message = rig.until_all(&id, ReasonCode::NoOperator).await.reason.message;
+    assert!(message.ends_with("does not serve this kind."), "{message}");
 }
