@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use crate::admission::WebhookCall;
 use crate::error::ApiError;
+use crate::hash::fnv1a_of_parts;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Object};
@@ -188,11 +189,6 @@ fn settle(old: &Value, mut new: Value, version: &str, at: usize) -> Result<Value
 /// A UID that is the same when the same history asks the same question.
 fn question_uid(version: &str, objects: &[Value]) -> String {
     let parts = objects.iter().flat_map(|one| [object::uid(one), object::resource_version(one)]);
-    let hash = std::iter::once(version)
-        .chain(parts)
-        .flat_map(|part| part.bytes().chain([0]))
-        .fold(0xcbf2_9ce4_8422_2325_u64, |hash, b| {
-            (hash ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3)
-        });
+    let hash = fnv1a_of_parts(std::iter::once(version).chain(parts));
     meta::new_uid(&mut fastrand::Rng::with_seed(hash))
 }

@@ -18,6 +18,7 @@ pub mod driver;
 pub mod error;
 pub mod eviction;
 pub mod fault;
+mod hash;
 pub mod http;
 pub mod json;
 pub mod kind;

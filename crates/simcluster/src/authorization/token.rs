@@ -9,6 +9,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jiff::Timestamp;
 
 use super::User;
+use crate::hash::fnv1a;
 use crate::json::{Value, json};
 
 const HEADER: &str = r#"{"alg":"none","kid":"simcluster"}"#;
@@ -47,10 +48,7 @@ pub fn holder(seed: u64, token: &str, now: Timestamp) -> Option<User> {
     Some(User { uid: uid.to_owned(), ..User::named(claims["sub"].as_str()?, Vec::new()) })
 }
 
-/// FNV-1a over the seed and the text.
+/// A checksum of the text that depends on the cluster's seed.
 fn sum(seed: u64, text: &str) -> u64 {
-    seed.to_be_bytes()
-        .into_iter()
-        .chain(text.bytes())
-        .fold(0xcbf2_9ce4_8422_2325, |sum, b| (sum ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3))
+    fnv1a(seed.to_be_bytes().into_iter().chain(text.bytes()))
 }

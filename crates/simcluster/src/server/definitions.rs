@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Inner;
 use crate::behaviour::View as _;
+use crate::hash::fnv1a;
 use crate::json::Value;
 use crate::kind::{Custom, Kind, ScalePaths};
 use crate::object::{self, CRDS, Collection, Key, Object};
@@ -102,9 +103,6 @@ pub fn kinds(crd: &Value) -> Vec<Kind> {
 /// Opaque to clients; the same for the same CRD.
 fn storage_hash(crd: &Value) -> String {
     use base64::Engine as _;
-    let name = object::name(crd);
-    let hash = name.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, b| {
-        (hash ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3)
-    });
+    let hash = fnv1a(object::name(crd).bytes());
     base64::engine::general_purpose::STANDARD.encode(hash.to_be_bytes())
 }

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::{Inner, meta};
 use crate::error::ApiError;
+use crate::hash::fnv1a_of_parts;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Collection, Key, Object};
@@ -114,11 +115,7 @@ pub fn again(old: &Value, now: Timestamp) -> Value {
     again
 }
 
-/// FNV-1a of what makes two Events the same.
+/// A hash of what makes two Events the same.
 fn digest(uid: &str, said: &Said<'_>) -> u64 {
-    let parts = [uid, said.type_, said.reason, said.message, said.component];
-    parts
-        .iter()
-        .flat_map(|part| part.bytes().chain([0]))
-        .fold(0xcbf2_9ce4_8422_2325, |hash, b| (hash ^ u64::from(b)).wrapping_mul(0x0100_0000_01b3))
+    fnv1a_of_parts([uid, said.type_, said.reason, said.message, said.component])
 }

@@ -2,6 +2,7 @@
 
 use jiff::SignedDuration;
 
+use crate::hash::fnv1a;
 use crate::json::Value;
 use crate::object;
 
@@ -35,7 +36,7 @@ impl Script {
     /// Reads a Pod. `start_up` is what a Pod takes by default; what is left to chance depends on
     /// the seed and the Pod's UID alone, so every look at a Pod reads the same script.
     pub fn of(pod: &Value, start_up: SignedDuration, seed: u64) -> Self {
-        let mut rng = fastrand::Rng::with_seed(seed ^ hash(object::uid(pod)));
+        let mut rng = fastrand::Rng::with_seed(seed ^ fnv1a(object::uid(pod).bytes()));
         let span = |name: &str| {
             object::annotation(pod, &format!("simcluster.sluice.dev/{name}")).and_then(parse)
         };
@@ -75,13 +76,6 @@ fn has_word(pod: &Value, word: &str) -> bool {
 
 fn broken_image(pod: &Value) -> Option<String> {
     images(pod).find(|image| says(image, "broken")).map(str::to_owned)
-}
-
-/// FNV-1a over a UID, to seed what is left to chance about its Pod.
-fn hash(text: &str) -> u64 {
-    text.bytes().fold(0xcbf2_9ce4_8422_2325, |sum, byte| {
-        (sum ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
-    })
 }
 
 /// A duration as Go writes it (`1m30s`, `500ms`); a bare number is seconds.
