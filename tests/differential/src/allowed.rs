@@ -5,10 +5,16 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 /// What of a message is compared, up to its end, and why no more of it.
-const CUT: &[(&str, &str)] = &[(
-    r"pod updates may not change fields other than [^\n]*",
-    "a diff follows of structs inside the server, which have other fields and names than the API",
-)];
+const CUT: &[(&str, &str)] = &[
+    (
+        r"pod updates may not change fields other than [^\n]*",
+        "a diff follows of structs inside the server, which have other fields and names than the API",
+    ),
+    (
+        r#"continue key is not valid: |"<secret contents redacted>": "#,
+        "a JSON syntax error follows, in the words of another parser",
+    ),
+];
 
 /// What a step's text and a difference's line look like, and the reason. Beside what two runs of the
 /// same real server would not share either, which [`crate::normal`] takes out.

@@ -129,7 +129,7 @@ fn normal(key: &str, value: &mut Value) {
                 "serverAddress" | "reportingInstance" => json!("…"),
                 "controller.kubernetes.io/hash" => json!("…"),
                 "message" => {
-                    let text = quoted::form(text, |managers| normal("managedFields", managers));
+                    let text = quoted::form(text, |object| normal("", object));
                     json!(names(compared(&text)))
                 }
                 _ => json!(names(text)),

@@ -3,45 +3,22 @@
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
-use serde_json::{Deserializer, Value};
+use serde_json::Value;
 
 /// A quoted text that begins as an object does.
 static QUOTED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#""\{(?:[^"\\]|\\.)*\}""#).expect("a constant"));
-const MANAGERS: &str = "\"managedFields\":";
-/// What two runs don't share of a text, as [`crate::normal`] takes it out of fields.
-static REPLACED: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
-    [
-        (r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z", "<time>"),
-        (r#"("resourceVersion":")\d+"#, "$1<version>"),
-    ]
-    .map(|(pattern, with)| (Regex::new(pattern).expect("a constant"), with))
-    .into()
-});
 
-/// The message with a form of each object in it. The order of its fields counts, but for what is said of
-/// managers: that goes through `normal` as it does elsewhere.
+/// The message with each quoted object parsed and passed through `normal`. The order of its fields is not
+/// compared: the real server's is that of Go's structs.
 pub(crate) fn form(message: &str, normal: impl Fn(&mut Value)) -> String {
-    QUOTED
-        .replace_all(message, |found: &Captures<'_>| {
-            match serde_json::from_str::<String>(&found[0]) {
-                Ok(text) => Value::from(object(&text, &normal)).to_string(),
-                Err(_) => found[0].to_owned(),
-            }
-        })
-        .into_owned()
-}
-
-fn object(text: &str, normal: impl Fn(&mut Value)) -> String {
-    let mut out = text.to_owned();
-    if let Some((before, after)) = text.split_once(MANAGERS) {
-        let mut values = Deserializer::from_str(after).into_iter::<Value>();
-        if let Some(Ok(mut managers)) = values.next() {
-            normal(&mut managers);
-            out = format!("{before}{MANAGERS}{managers}{}", &after[values.byte_offset()..]);
-        }
-    }
-    REPLACED.iter().fold(out, |out, (pattern, with)| pattern.replace_all(&out, *with).into_owned())
+    let replace = |found: &Captures<'_>| {
+        let text = serde_json::from_str::<String>(&found[0]).unwrap_or_default();
+        let Ok(mut object) = serde_json::from_str(&text) else { return found[0].to_owned() };
+        normal(&mut object);
+        object.to_string()
+    };
+    QUOTED.replace_all(message, replace).into_owned()
 }
 
 #[cfg(test)]
@@ -49,19 +26,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_two_runs_do_not_share_is_out_of_it_and_its_order_is_kept() {
-        let message = |time: &str, version: u8| {
-            let object = format!(
-                r#"{{"name":"a","at":"{time}","resourceVersion":"{version}","managedFields":[{version}],"b":1}}"#
-            );
-            format!("x: Invalid value: {}: no", Value::from(object))
+    fn a_quoted_object_is_compared_by_its_normal_content() {
+        let read = |object: &str| {
+            let message = format!("x: Invalid value: {}: no", Value::from(object));
+            form(&message, |object| object["at"] = Value::Null)
         };
-        let read = |text: &str| form(text, |managers| *managers = Value::Null);
-        let one = read(&message("2026-01-01T00:00:00Z", 1));
-        assert_eq!(one, read(&message("2026-02-02T00:00:00.123456Z", 2)));
-        assert!(one.contains(r#"\"managedFields\":null,\"b\":1"#), "{one}");
-        let other = one
-            .replace(r#"\"name\":\"a\",\"at\":\"<time>\""#, r#"\"at\":\"<time>\",\"name\":\"a\""#);
-        assert_ne!(read(&other), one);
+        assert_eq!(read(r#"{"a":1,"at":1}"#), read(r#"{"at":2,"a":1}"#));
+        assert_ne!(read(r#"{"a":1,"at":1}"#), read(r#"{"a":2,"at":1}"#));
     }
 }

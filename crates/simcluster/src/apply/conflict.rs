@@ -1,22 +1,16 @@
 //! An apply of what others own.
 
-use super::elsewhere::Elsewhere;
 use super::entries::Entry;
 use super::set::FieldSet;
 use crate::error::{ApiError, Cause};
 
 /// Refuses an apply that sets fields of these owners.
-pub(super) fn refuse_conflicts(
-    owners: &mut [Entry],
-    set: &FieldSet,
-    elsewhere: &Elsewhere,
-) -> Result<(), ApiError> {
+pub(super) fn refuse_conflicts(owners: &mut [Entry], set: &FieldSet) -> Result<(), ApiError> {
     let mut causes = Vec::new();
     let mut lines = Vec::new();
     let mut losers: Vec<(String, String, Vec<String>)> = owners
         .iter_mut()
         .map(|owner| {
-            let set = elsewhere.of(owner).map_or(set, |changes| &changes.set);
             let paths = owner.fields.set().intersection(set).paths();
             (owner.identifier(), owner.title(), paths)
         })

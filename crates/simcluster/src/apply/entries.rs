@@ -8,7 +8,7 @@ use crate::json::{Map, Value, json};
 /// Who writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Writer<'a> {
-    /// `fieldManager`, or what [`super::manager_name`] makes of the User-Agent.
+    /// `fieldManager`, or the User-Agent up to its first slash.
     pub manager: &'a str,
     /// `apiVersion` that the object was written in.
     pub api_version: &'a str,

@@ -5,7 +5,6 @@ use crate::json::{Value, json};
 mod cap;
 mod compare;
 mod conflict;
-mod elsewhere;
 mod entries;
 mod last_applied;
 mod merge;
@@ -19,22 +18,12 @@ pub use set::FieldSet;
 use cap::cap;
 use compare::{Changes, compare, field_set};
 use conflict::refuse_conflicts;
-use elsewhere::Elsewhere;
 use entries::{Entry, Fields};
 
 use crate::error::ApiError;
 use crate::kind::Kind;
 use crate::object;
 use crate::types::Shape;
-
-/// The manager of a write: `fieldManager`, else the User-Agent up to its first slash, else
-/// `unknown`.
-pub fn manager_name<'a>(field_manager: Option<&'a str>, user_agent: Option<&'a str>) -> &'a str {
-    let given = field_manager.filter(|name| !name.is_empty());
-    let agent =
-        user_agent.and_then(|agent| agent.split('/').next()).filter(|name| !name.is_empty());
-    given.or(agent).unwrap_or("unknown")
-}
 
 /// Brings `managedFields` of `new` up to date after a create (`live` is `None`) or an update.
 ///
@@ -54,9 +43,8 @@ pub fn track(kind: &Kind, live: Option<&Value>, new: &mut Value, writer: &Writer
     if writer.subresource == Some("scale") {
         scale::adjust(kind, &mut owners, new, &mut changes);
     }
-    let elsewhere = Elsewhere::look(kind, &owners, live, new, writer);
     for owner in &mut owners {
-        release(owner, elsewhere.of(owner).unwrap_or(&changes));
+        release(owner, &changes);
     }
     if !changes.set.is_empty() {
         let mut mine = Entry::new(writer, false);
@@ -244,15 +232,14 @@ pub fn apply(
     }
     strip(&mut changes.set, kind, writer.subresource);
     strip(&mut changes.removed, kind, writer.subresource);
-    let elsewhere = Elsewhere::look(kind, &owners, live, &after, writer);
     if !force && writer.manager == last_applied::MANAGER {
         let free = last_applied::fields(shape, before);
-        refuse_conflicts(&mut owners, &changes.set.difference(&free), &elsewhere)?;
+        refuse_conflicts(&mut owners, &changes.set.difference(&free))?;
     } else if !force {
-        refuse_conflicts(&mut owners, &changes.set, &elsewhere)?;
+        refuse_conflicts(&mut owners, &changes.set)?;
     }
     for owner in &mut owners {
-        release(owner, elsewhere.of(owner).unwrap_or(&changes));
+        release(owner, &changes);
     }
     if live.is_some() && changes.set.is_empty() && changes.removed.is_empty() {
         // A quirk of the real server: an apply that changes no field leaves no time either.

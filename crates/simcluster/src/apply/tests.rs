@@ -70,10 +70,3 @@ fn check(object: &Value, expect: &[(&str, Value)]) {
 fn config(data: Value) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "app"}, "data": data})
 }
-
-#[test]
-fn the_manager_is_the_parameter_then_the_user_agent() {
-    assert_eq!(manager_name(Some("me"), Some("kubectl/v1.36")), "me");
-    assert_eq!(manager_name(Some(""), Some("kubectl/v1.36 (linux)")), "kubectl");
-    assert_eq!(manager_name(None, None), "unknown");
-}

@@ -2,7 +2,7 @@
 
 use super::compare::item_segment;
 use super::set::FieldSet;
-use crate::body::go;
+use crate::body::go_format;
 use crate::json::Value;
 use crate::types::{ListKind, Shape, Ty};
 
@@ -14,7 +14,7 @@ pub(super) fn check(shape: Shape<'_>, config: &Value) -> Result<(), String> {
 fn walk(shape: Shape<'_>, value: &Value, path: &str) -> Result<(), String> {
     if let Some(expected) = mismatch(shape, value) {
         let got = match value {
-            Value::Object(_) | Value::Array(_) => format!("&{{{}}}", go::shown(value)),
+            Value::Object(_) | Value::Array(_) => format!("&{{{}}}", go_format(value)),
             _ => format!("&value.valueUnstructured{{Value:{value}}}"),
         };
         return Err(format!("{path}: expected {expected}, got {got}"));

@@ -5,7 +5,7 @@ use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::types::Shape;
 
-pub(crate) mod autoscaler;
+mod autoscaler;
 mod budget;
 mod causes;
 mod daemonset;
@@ -48,7 +48,7 @@ pub fn default(kind: &Kind, object: &mut Value) {
         ("apps", "Deployment") => deployment::default(object),
         ("apps", "ReplicaSet") => replicaset::default(object),
         ("apps", "DaemonSet") => daemonset::default(object),
-        ("autoscaling", "HorizontalPodAutoscaler") => autoscaler::default(kind, object),
+        ("autoscaling", "HorizontalPodAutoscaler") => autoscaler::default(object),
         ("apiextensions.k8s.io", "CustomResourceDefinition") => {
             crate::crd::default_definition(object);
         }
@@ -184,7 +184,7 @@ fn spec(kind: &Kind, object: &Value, out: &mut Causes) {
         ("apps", "Deployment") => deployment::validate(object, out),
         ("apps", "ReplicaSet") => replicaset::validate(object, out),
         ("apps", "DaemonSet") => daemonset::validate(object, out),
-        ("autoscaling", "HorizontalPodAutoscaler") => autoscaler::validate(kind, object, out),
+        ("autoscaling", "HorizontalPodAutoscaler") => autoscaler::validate(object, out),
         ("policy", "PodDisruptionBudget") => budget::validate(object, out),
         ("", "ResourceQuota") => quota::validate(object, out),
         ("batch", "Job") => others::validate_job(&object["spec"], "spec", out),

@@ -26,7 +26,6 @@ pub(super) fn default(kind: &Kind, object: &mut Value) {
             }
         }
         "LimitRange" => each(&mut object["spec"], "limits").for_each(limit),
-        "PodTemplate" => default_template(&mut object["template"]),
         "ReplicationController" => replication(object),
         "PersistentVolume" => {
             let spec = &mut object["spec"];
@@ -62,39 +61,6 @@ pub(super) fn default(kind: &Kind, object: &mut Value) {
         "StorageClass" => {
             set(object, "reclaimPolicy", "Delete");
             set(object, "volumeBindingMode", "Immediate");
-        }
-        "CSIDriver" => {
-            let spec = &mut object["spec"];
-            for field in ["attachRequired", "podInfoOnMount"] {
-                let attaches = field == "attachRequired";
-                set(spec, field, attaches);
-            }
-            for field in ["storageCapacity", "requiresRepublish", "seLinuxMount"] {
-                set(spec, field, false);
-            }
-            set(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
-            set(spec, "volumeLifecycleModes", json!(["Persistent"]));
-        }
-        "ResourceClaim" => {
-            for request in each(&mut object["spec"]["devices"], "requests") {
-                if let Some(exactly) = request.get_mut("exactly") {
-                    set(exactly, "allocationMode", "ExactCount");
-                    if exactly["allocationMode"] == "ExactCount" {
-                        set(exactly, "count", 1);
-                    }
-                }
-            }
-        }
-        "ValidatingAdmissionPolicy" | "MutatingAdmissionPolicy" => {
-            let spec = &mut object["spec"];
-            set(spec, "failurePolicy", "Fail");
-            if spec["matchConstraints"].is_object() {
-                let matches = &mut spec["matchConstraints"];
-                set(matches, "matchPolicy", "Equivalent");
-                set(matches, "namespaceSelector", Map::new());
-                set(matches, "objectSelector", Map::new());
-                each(matches, "resourceRules").for_each(|rule| set(rule, "scope", "*"));
-            }
         }
         "PriorityClass" => set(object, "preemptionPolicy", "PreemptLowerPriority"),
         _ => {}

@@ -141,12 +141,12 @@ pub(super) fn validate_secret(object: &Value, out: &mut Causes) {
 fn docker(object: &Value, key: &str, out: &mut Causes) {
     let path = format!("data[{key}]");
     let Some(encoded) = object["data"][key].as_str() else { return out.required(path, "") };
-    let content = STANDARD.decode(encoded).unwrap_or_default().into();
-    let why = match body::json(&content, false) {
-        Ok(body) if body.value.is_object() || body.value.is_null() => return,
+    let content = STANDARD.decode(encoded).unwrap_or_default();
+    let why = match body::json(&content) {
+        Ok(body) if body.is_object() || body.is_null() => return,
         Ok(body) => format!(
             "json: cannot unmarshal {} into Go value of type map[string]interface {{}}",
-            body::go_kind(&body.value)
+            body::go_kind(&body)
         ),
         Err(broken) => broken.to_string(),
     };

@@ -3,7 +3,7 @@
 use regex::Regex;
 
 use super::path::At;
-use crate::body::go;
+use crate::body::go_format;
 use crate::builtin::FieldErrors;
 use crate::error::Cause;
 use crate::json::{Value, json};
@@ -92,7 +92,7 @@ pub(super) fn scale(paths: &ScalePaths, object: &Value, out: &mut FieldErrors) {
                 out.invalid(path, found, &why);
             }
             None if !found.is_null() => {
-                let (shown, name) = (go::shown(found), go_name(found));
+                let (shown, name) = (go_format(found), go_name(found));
                 let why =
                     format!("{path} accessor error: {shown} is of the type {name}, expected int64");
                 out.invalid(path, &json!(0), &why);

@@ -110,7 +110,6 @@ const SPECIAL: &[Special] = &[
     ("", "pods", "resize", "", "", RW),
     ("", "serviceaccounts", "token", "TokenRequest", "authentication.k8s.io", CREATE),
     ("", "services", "proxy", "ServiceProxyOptions", "", PROXY),
-    ("certificates.k8s.io", "certificatesigningrequests", "approval", "", "", RW),
 ];
 
 fn subresources(kind: &Kind) -> Vec<Sub> {
@@ -197,7 +196,7 @@ pub fn resources(registry: &Registry, group: &str, version: &str) -> Option<Valu
 }
 
 /// A resource of which nothing is kept: what is posted is answered and forgotten, or done to another
-/// object, and what is read was never written.
+/// object.
 pub struct Fleeting {
     /// API group, empty for core; the version is v1.
     pub group: &'static str,
@@ -205,13 +204,11 @@ pub struct Fleeting {
     pub kind: &'static str,
     /// As in a URL.
     pub plural: &'static str,
-    short: &'static [&'static str],
     namespaced: bool,
-    verbs: &'static [&'static str],
 }
 
 const fn review(group: &'static str, kind: &'static str, plural: &'static str) -> Fleeting {
-    Fleeting { group, kind, plural, short: &[], namespaced: false, verbs: CREATE }
+    Fleeting { group, kind, plural, namespaced: false }
 }
 
 impl Fleeting {
@@ -240,45 +237,29 @@ impl Fleeting {
     }
 
     fn resource(&self) -> Value {
-        let mut out = json!({
+        json!({
             "name": self.plural,
             "singularName": self.kind.to_lowercase(),
             "namespaced": self.namespaced,
             "kind": self.kind,
-            "verbs": self.verbs,
-        });
-        if !self.short.is_empty() {
-            out["shortNames"] = json!(self.short);
-        }
-        out
+            "verbs": CREATE,
+        })
     }
 
     fn aggregated(&self) -> Value {
-        let mut out = json!({
+        json!({
             "resource": self.plural,
             "responseKind": {"group": "", "version": "", "kind": self.kind},
             "scope": if self.namespaced { "Namespaced" } else { "Cluster" },
             "singularResource": self.kind.to_lowercase(),
-            "verbs": self.verbs,
-        });
-        if !self.short.is_empty() {
-            out["shortNames"] = json!(self.short);
-        }
-        out
+            "verbs": CREATE,
+        })
     }
 }
 
 /// All of them.
 pub const FLEETING: &[Fleeting] = &[
     review("", "Binding", "bindings").namespaced(),
-    Fleeting {
-        group: "",
-        kind: "ComponentStatus",
-        plural: "componentstatuses",
-        short: &["cs"],
-        namespaced: false,
-        verbs: &["get", "list"],
-    },
     review("authentication.k8s.io", "SelfSubjectReview", "selfsubjectreviews"),
     review("authentication.k8s.io", "TokenReview", "tokenreviews"),
     review("authorization.k8s.io", "LocalSubjectAccessReview", "localsubjectaccessreviews")

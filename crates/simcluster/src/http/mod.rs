@@ -2,13 +2,11 @@
 
 pub mod access;
 pub mod discovery;
-mod people;
 mod resource;
 pub mod respond;
 mod review;
 pub mod route;
 mod system;
-mod timeout;
 mod token;
 mod typed;
 mod watch;
@@ -87,17 +85,14 @@ impl Asked {
         ))
     }
 
-    /// The body in whichever of JSON, YAML and protobuf it is. With `merge`, maps that JSON tells twice
-    /// are both: see [`body::json`].
-    pub(crate) fn read_body(&self, merge: bool) -> Result<body::Body, Broken> {
+    /// The body in whichever of JSON, YAML and protobuf it is.
+    pub(crate) fn read_body(&self) -> Result<Value, Broken> {
         match self.media_type().as_str() {
-            protobuf::MEDIA_TYPE => {
-                protobuf::decode(&self.body).map(body::Body::of).map_err(Broken::Protobuf)
-            }
+            protobuf::MEDIA_TYPE => protobuf::decode(&self.body).map_err(Broken::Protobuf),
             "application/yaml" | "text/yaml" | "application/apply-patch+yaml" => {
                 body::yaml(&self.body)
             }
-            _ => body::json(&self.body, merge),
+            _ => body::json(&self.body),
         }
     }
 
@@ -106,7 +101,7 @@ impl Asked {
         if self.body.is_empty() {
             return Ok(Value::Null);
         }
-        self.read_body(false).map(|body| body.value)
+        self.read_body()
     }
 }
 
@@ -118,30 +113,18 @@ pub fn router(state: HttpState) -> Router {
 async fn handle(State(state): State<HttpState>, request: Request) -> Response {
     let accept = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let form = route::negotiate(accept.unwrap_or_default(), false).unwrap_or(Form::Json);
-    let query = route::query(request.uri().query().unwrap_or_default());
-    let pretty = people::asks(request.headers(), &query);
-    let watch = ListQuery::parse(&query).watch;
-    let answer = state.handle(request, query).await;
-    let endless = answer.is_ok() && watch;
-    let answer = answer.unwrap_or_else(|error| respond::error(&error, form));
-    if pretty && !endless { people::indented(answer).await } else { answer }
+    state.handle(request).await.unwrap_or_else(|error| respond::error(&error, form))
 }
 
 impl HttpState {
-    async fn handle(
-        &self,
-        request: Request,
-        query: Vec<(String, String)>,
-    ) -> Result<Response, ApiError> {
+    async fn handle(&self, request: Request) -> Result<Response, ApiError> {
+        let query = route::query(request.uri().query().unwrap_or_default());
         let (parts, body) = request.into_parts();
         let user = self.access.user(&parts.headers, self.seed, (self.clock)())?;
         let path = parts.uri.path();
         let target = route::parse(path);
         let watch = ListQuery::parse(&query).watch
             || matches!(&target, Target::Resource(resource) if resource.watch);
-        if !watch {
-            timeout::check(&query)?;
-        }
         let user = {
             let store = self.server.view();
             let user = self.access.acting(&store, user, &parts.headers)?;

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::Asked;
-use crate::body::{self, Body, Broken};
+use crate::body::{self, Broken};
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::types;
@@ -11,23 +11,22 @@ use crate::types;
 /// How much of a body a refusal shows.
 const SHOWN: usize = 30;
 
-/// The body as an object. `wanted` is what a refusal says that it must be; `merge` as for
-/// [`Asked::read_body`].
-pub(super) fn read(asked: &Asked, wanted: &str, merge: bool) -> Result<Body, ApiError> {
-    let mut body = asked.read_body(merge).map_err(|broken| {
+/// The body as an object. `wanted` is what a refusal says that it must be.
+pub(super) fn read(asked: &Asked, wanted: &str) -> Result<Value, ApiError> {
+    let mut body = asked.read_body().map_err(|broken| {
         let why = match &broken {
             Broken::Json(why) => no_kind(why),
             Broken::Yaml(_) | Broken::Protobuf(_) => broken.to_string(),
         };
         unrecognized(asked, wanted, &why)
     })?;
-    if body.value.is_null() {
-        body.value = json!({});
+    if body.is_null() {
+        body = json!({});
     }
-    if body.value.is_object() {
+    if body.is_object() {
         return Ok(body);
     }
-    Err(unrecognized(asked, wanted, &no_kind(&no_object(&body.value))))
+    Err(unrecognized(asked, wanted, &no_kind(&no_object(&body))))
 }
 
 /// 400: something in the body keeps it from being taken for an object at all.
@@ -65,14 +64,14 @@ pub(super) fn read_delete_options(asked: &Asked) -> Result<Value, ApiError> {
     if asked.body.is_empty() {
         return Ok(Value::Null);
     }
-    let mut body = asked.read_body(true).map_err(|broken| match &broken {
+    let mut body = asked.read_body().map_err(|broken| match &broken {
         Broken::Json(why) => ApiError::bad_request(no_kind(why)),
         Broken::Yaml(_) | Broken::Protobuf(_) => ApiError::bad_request(broken.to_string()),
     })?;
-    let given = |field: &str| body.value[field].as_str().unwrap_or_default();
+    let given = |field: &str| body[field].as_str().unwrap_or_default();
     let (version, kind) = (given("apiVersion"), given("kind"));
-    if !body.value.is_object() && !body.value.is_null() {
-        return Err(ApiError::bad_request(no_kind(&no_object(&body.value))));
+    if !body.is_object() && !body.is_null() {
+        return Err(ApiError::bad_request(no_kind(&no_object(&body))));
     }
     if !matches!(kind, "" | "DeleteOptions") {
         return Err(ApiError::bad_request(format!(
@@ -80,11 +79,11 @@ pub(super) fn read_delete_options(asked: &Asked) -> Result<Value, ApiError> {
              \"pkg/runtime/scheme.go:111\""
         )));
     }
-    if let Some(options) = types::by_name("DeleteOptions").filter(|_| body.value.is_object()) {
-        types::decode(options, &mut body.value)
+    if let Some(options) = types::by_name("DeleteOptions").filter(|_| body.is_object()) {
+        types::decode(options, &mut body)
             .map_err(|error| ApiError::bad_request(error.to_string()))?;
     }
-    Ok(body.value)
+    Ok(body)
 }
 
 fn no_object(value: &Value) -> String {

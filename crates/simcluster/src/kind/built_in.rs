@@ -21,10 +21,7 @@ impl Row {
     pub(super) fn to_kind(&self) -> Kind {
         let categories = match (self.all, self.group) {
             (true, _) => vec!["all".to_owned()],
-            (
-                _,
-                "apiextensions.k8s.io" | "admissionregistration.k8s.io" | "apiregistration.k8s.io",
-            ) => {
+            (_, "apiextensions.k8s.io" | "admissionregistration.k8s.io") => {
                 vec!["api-extensions".to_owned()]
             }
             _ => Vec::new(),
@@ -71,19 +68,6 @@ const fn row(
         scale: false,
         hash,
     }
-}
-
-/// Served in two versions; stored is the second.
-const fn autoscaler(version: &'static str) -> Row {
-    let hash = "qwQve8ut294=";
-    row(
-        "autoscaling",
-        version,
-        "HorizontalPodAutoscaler",
-        "horizontalpodautoscalers",
-        &["hpa"],
-        hash,
-    )
 }
 
 impl Row {
@@ -173,122 +157,36 @@ pub(super) const BUILT_IN: &[Row] = &[
     .cluster(),
     row("rbac.authorization.k8s.io", "v1", "Role", "roles", &[], "7FuwZcIIItM="),
     row("rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings", &[], "eGsCzGH6b1g="),
-    // Kept and handed out, with nothing behind them: no defaults, no validation, no controller.
+    // Only stored: no controller acts on these.
     row("", "v1", "Endpoints", "endpoints", &["ep"], "fWeeMqaN/OA="),
     row("", "v1", "LimitRange", "limitranges", &["limits"], "EBKMFVe6cwo="),
     row("", "v1", "PersistentVolume", "persistentvolumes", &["pv"], "HN/zwEC+JgM=")
         .cluster()
         .status(),
-    row("", "v1", "PodTemplate", "podtemplates", &[], "LIXB2x4IFpk="),
     row("", "v1", "ReplicationController", "replicationcontrollers", &["rc"], "Jond2If31h0=")
         .all()
         .status()
         .scale(),
     row("", "v1", "ResourceQuota", "resourcequotas", &["quota"], "8uhSgffRX6w=").status(),
-    row("apiregistration.k8s.io", "v1", "APIService", "apiservices", &[], "InPBPD7+PqM=")
-        .cluster()
-        .status(),
-    autoscaler("v1").all().status(),
-    autoscaler("v2").all().status(),
+    row(
+        "autoscaling",
+        "v2",
+        "HorizontalPodAutoscaler",
+        "horizontalpodautoscalers",
+        &["hpa"],
+        "qwQve8ut294=",
+    )
+    .all()
+    .status(),
     row("batch", "v1", "CronJob", "cronjobs", &["cj"], "sd5LIXh4Fjs=").all().status(),
     row("batch", "v1", "Job", "jobs", &[], "mudhfqk/qZY=").all().status(),
-    row(
-        "certificates.k8s.io",
-        "v1",
-        "CertificateSigningRequest",
-        "certificatesigningrequests",
-        &["csr"],
-        "95fRKMXA+00=",
-    )
-    .cluster()
-    .status(),
     row("networking.k8s.io", "v1", "IngressClass", "ingressclasses", &[], "l/iqIbDgFyQ=").cluster(),
     row("networking.k8s.io", "v1", "Ingress", "ingresses", &["ing"], "39NQlfNR+bo=").status(),
-    row("networking.k8s.io", "v1", "IPAddress", "ipaddresses", &["ip"], "3f/plJFChNE=").cluster(),
     row("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies", &["netpol"], "YpfwF18m1G8="),
-    row("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", &[], "gNLvruQhW2g=")
-        .cluster()
-        .status(),
-    row("storage.k8s.io", "v1", "CSIDriver", "csidrivers", &[], "hL6j/rwBV5w=").cluster(),
-    row("storage.k8s.io", "v1", "CSINode", "csinodes", &[], "Pe62DkZtjuo=").cluster(),
-    row("storage.k8s.io", "v1", "CSIStorageCapacity", "csistoragecapacities", &[], "xeVl+2Ly1kE="),
     row("storage.k8s.io", "v1", "StorageClass", "storageclasses", &["sc"], "K+m6uJwbjGY=")
         .cluster(),
-    row("storage.k8s.io", "v1", "VolumeAttachment", "volumeattachments", &[], "tJx/ezt6UDU=")
-        .cluster()
-        .status(),
-    row(
-        "storage.k8s.io",
-        "v1",
-        "VolumeAttributesClass",
-        "volumeattributesclasses",
-        &["vac"],
-        "tIjydgKBC5w=",
-    )
-    .cluster(),
-    row(
-        "admissionregistration.k8s.io",
-        "v1",
-        "MutatingAdmissionPolicy",
-        "mutatingadmissionpolicies",
-        &[],
-        "LYmCf+UMVdg=",
-    )
-    .cluster(),
-    row(
-        "admissionregistration.k8s.io",
-        "v1",
-        "MutatingAdmissionPolicyBinding",
-        "mutatingadmissionpolicybindings",
-        &[],
-        "90V5FRZZ3Zg=",
-    )
-    .cluster(),
-    row(
-        "admissionregistration.k8s.io",
-        "v1",
-        "ValidatingAdmissionPolicy",
-        "validatingadmissionpolicies",
-        &[],
-        "6OxvlMmQ6is=",
-    )
-    .cluster()
-    .status(),
-    row(
-        "admissionregistration.k8s.io",
-        "v1",
-        "ValidatingAdmissionPolicyBinding",
-        "validatingadmissionpolicybindings",
-        &[],
-        "v9715VZqakg=",
-    )
-    .cluster(),
     row("scheduling.k8s.io", "v1", "PriorityClass", "priorityclasses", &["pc"], "1QwjyaZjj3Y=")
         .cluster(),
     row("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses", &[], "WQTu1GL3T2Q=").cluster(),
     row("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", &[], "qgS0xkrxYAI="),
-    row("resource.k8s.io", "v1", "DeviceClass", "deviceclasses", &[], "Yk2PTc1Ybxk=").cluster(),
-    row("resource.k8s.io", "v1", "ResourceClaim", "resourceclaims", &[], "wgAZaHcZxUg=").status(),
-    row(
-        "resource.k8s.io",
-        "v1",
-        "ResourceClaimTemplate",
-        "resourceclaimtemplates",
-        &[],
-        "TuzjC49aUfM=",
-    ),
-    row("resource.k8s.io", "v1", "ResourceSlice", "resourceslices", &[], "KsC072WgaEY=").cluster(),
-    row("flowcontrol.apiserver.k8s.io", "v1", "FlowSchema", "flowschemas", &[], "GJVAJZSZBIw=")
-        .cluster()
-        .status(),
-    row(
-        "flowcontrol.apiserver.k8s.io",
-        "v1",
-        "PriorityLevelConfiguration",
-        "prioritylevelconfigurations",
-        &[],
-        "Kir5PVfvNeI=",
-    )
-    .cluster()
-    .status(),
 ];

@@ -97,7 +97,6 @@ impl Kind {
         match (&self.custom, self.group.as_str()) {
             (Some(custom), _) => custom.storage_version == self.version,
             (None, "events.k8s.io") => false,
-            (None, "autoscaling") => self.version == "v2",
             (None, _) => true,
         }
     }
@@ -141,21 +140,15 @@ impl Kind {
                 ("", "pods")
                     | ("apps", "statefulsets" | "deployments" | "daemonsets" | "replicasets")
                     | ("policy", "poddisruptionbudgets")
-                    | ("", "replicationcontrollers" | "podtemplates")
+                    | ("", "replicationcontrollers")
                     | ("batch", "jobs" | "cronjobs")
                     | ("networking.k8s.io", "ingresses" | "ingressclasses" | "networkpolicies")
                     | ("scheduling.k8s.io", "priorityclasses")
                     | ("discovery.k8s.io", "endpointslices")
-                    | ("resource.k8s.io", "deviceclasses")
                     | ("apiextensions.k8s.io", "customresourcedefinitions")
                     | (
                         "admissionregistration.k8s.io",
-                        "validatingwebhookconfigurations"
-                            | "mutatingwebhookconfigurations"
-                            | "validatingadmissionpolicies"
-                            | "validatingadmissionpolicybindings"
-                            | "mutatingadmissionpolicies"
-                            | "mutatingadmissionpolicybindings"
+                        "validatingwebhookconfigurations" | "mutatingwebhookconfigurations"
                     )
             )
     }

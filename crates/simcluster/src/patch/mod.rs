@@ -2,5 +2,4 @@
 
 pub mod json;
 pub mod merge;
-pub mod shown;
 pub mod strategic;

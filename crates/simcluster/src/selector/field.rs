@@ -80,7 +80,6 @@ pub fn supported_fields(kind: &Kind) -> Vec<String> {
         ],
         ("", "Node") => &["spec.unschedulable"],
         ("batch", "Job") => &["status.successful"],
-        ("certificates.k8s.io", "CertificateSigningRequest") => &["spec.signerName"],
         ("", "Namespace") => &["status.phase"],
         ("", "Secret") => &["type"],
         ("", "Service") => &["spec.clusterIP", "spec.type"],

@@ -2,8 +2,6 @@
 //! ranges of its namespace, and the classes that it names.
 
 use super::Inner;
-use crate::admission::user_info;
-use crate::authorization::User;
 use crate::behaviour::View;
 use crate::builtin::limits;
 use crate::error::ApiError;
@@ -26,14 +24,7 @@ impl Inner {
         kind: &Kind,
         namespace: &str,
         object: &mut Value,
-        user: &User,
     ) -> Result<(), ApiError> {
-        if kind.group == "certificates.k8s.io" && kind.kind == "CertificateSigningRequest" {
-            // Who asks is who is asked for.
-            for (field, value) in user_info(user).as_object().into_iter().flatten() {
-                object["spec"][field] = value.clone();
-            }
-        }
         if !kind.group.is_empty() || kind.kind != "Pod" {
             return Ok(());
         }

@@ -1,6 +1,5 @@
 //! What a new object of each kind starts with beside its defaults: a status that no client chose.
 
-use crate::builtin::autoscaler;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 
@@ -46,14 +45,7 @@ pub(super) fn prepare(kind: &Kind, object: &mut Value) {
             let endpoints = json!({"kubeletEndpoint": {"Port": 0}});
             missing(&mut object["status"], "daemonEndpoints", endpoints);
         }
-        ("", "resourcequotas")
-        | ("certificates.k8s.io", "certificatesigningrequests")
-        | ("resource.k8s.io", "resourceclaims")
-        | ("networking.k8s.io", "servicecidrs")
-        | ("admissionregistration.k8s.io", "validatingadmissionpolicies") => {
-            object["status"] = json!({});
-        }
-        ("storage.k8s.io", "volumeattachments") => object["status"] = json!({"attached": false}),
+        ("", "resourcequotas") => object["status"] = json!({}),
         ("batch", "jobs") => select_own(object),
         ("", "services") => object["status"] = json!({"loadBalancer": {}}),
         ("", "persistentvolumeclaims") => object["status"] = json!({"phase": "Pending"}),
@@ -70,9 +62,6 @@ pub(super) fn prepare(kind: &Kind, object: &mut Value) {
                 "desiredNumberScheduled": 0,
                 "numberReady": 0,
             });
-        }
-        ("autoscaling", "horizontalpodautoscalers") if kind.version == "v1" => {
-            autoscaler::v1::without_status(object);
         }
         ("autoscaling", "horizontalpodautoscalers") => {
             object["status"] = json!({"desiredReplicas": 0, "currentMetrics": null});

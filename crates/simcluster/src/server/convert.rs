@@ -3,16 +3,12 @@
 use std::sync::Arc;
 
 use crate::behaviour::kruise::conversion;
-use crate::builtin::autoscaler;
 use crate::json::{Map, Value, json};
 use crate::kind::Kind;
 use crate::object::Object;
 
 /// A stored object in the version of `kind`.
 pub fn served(kind: &Kind, stored: &Object) -> Object {
-    if scales(kind) {
-        return scaler_in(&kind.api_version(), stored).map_or_else(|| stored.clone(), Arc::new);
-    }
     let in_it = kind.custom.is_some() && stored["apiVersion"] == kind.api_version();
     if in_it || (kind.custom.is_none() && kind.is_stored()) {
         return stored.clone();
@@ -29,11 +25,6 @@ pub fn stored(kind: &Kind, mut object: Value) -> Value {
     if kind.is_stored() {
         return object;
     }
-    if scales(kind) {
-        let mut stored = autoscaler::v1::from_v1(&object);
-        autoscaler::fill(&mut stored);
-        return stored;
-    }
     match &kind.custom {
         Some(custom) => {
             let version = format!("{}/{}", kind.group, custom.storage_version);
@@ -45,25 +36,6 @@ pub fn stored(kind: &Kind, mut object: Value) -> Value {
         }
     }
     object
-}
-
-/// An object of a built-in kind in another of its versions, if its fields are other ones there.
-pub fn in_version(kind: &Kind, version: &str, object: &Value) -> Option<Value> {
-    scales(kind).then(|| scaler_in(version, object)).flatten()
-}
-
-/// Whether the kind's two versions are more than two names.
-fn scales(kind: &Kind) -> bool {
-    kind.custom.is_none() && kind.group == "autoscaling"
-}
-
-/// An autoscaler in the other version, if it isn't in this one.
-fn scaler_in(version: &str, object: &Value) -> Option<Value> {
-    match (object["apiVersion"].as_str().unwrap_or_default(), version) {
-        ("autoscaling/v1", "autoscaling/v2") => Some(autoscaler::v1::from_v1(object)),
-        ("autoscaling/v2", "autoscaling/v1") => Some(autoscaler::v1::to_v1(object)),
-        _ => None,
-    }
 }
 
 /// Fields of an Event: core/v1 name, events.k8s.io/v1 name.

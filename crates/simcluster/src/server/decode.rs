@@ -1,6 +1,5 @@
 //! From a body to an object of its kind: what is unknown goes, what is wrong is refused.
 
-use crate::body::{self, Body, Order};
 use crate::conform;
 use crate::error::ApiError;
 use crate::json::{Value, json};
@@ -96,19 +95,12 @@ pub fn check_other(inner: &Inner, kind: &Kind, object: &Value) -> Result<(), Api
 /// Reads a body that is a map; returns the object and what to warn about.
 pub fn read(
     kind: &Kind,
-    body: &Body,
+    mut object: Value,
     options: &WriteOptions,
 ) -> Result<(Value, Vec<String>), ApiError> {
-    let mut object = body.value.clone();
     let unknown = fields(kind, &mut object).map_err(|error| error.refused(kind))?;
-    // What is pruned from a custom object is found when all of it has been read.
-    let order = if kind.custom.is_some() { Order::TwiceFirst } else { Order::AsTold };
-    let strict = options.field_validation == FieldValidation::Strict;
-    let complaints = body.complaints(&unknown, order, strict);
-    if strict && !complaints.is_empty() {
-        return Err(DecodeError::strict(&complaints).refused(kind));
-    }
-    Ok((object, heeded(complaints, options)))
+    let warnings = unknown_fields(&unknown, options).map_err(|error| error.refused(kind))?;
+    Ok((object, warnings))
 }
 
 /// Reads what a patch made of an object.
@@ -123,7 +115,7 @@ pub fn read_patched(
     let refused = |error: DecodeError| {
         let error = if strategic { converted(&error) } else { error };
         match patched(kind, patch.type_, current, patch.value()) {
-            Ok(object) => error.refused_patch(&patch.shown(kind, &object)),
+            Ok(object) => error.refused_patch(&patch.shown(&object)),
             Err(error) => error,
         }
     };
@@ -131,12 +123,7 @@ pub fn read_patched(
         return Err(refused(DecodeError("json: cannot unmarshal what is no object".to_owned())));
     }
     let unknown = fields(kind, &mut object).map_err(refused)?;
-    let unknown = unknown.iter().map(|path| body::unknown(path));
-    let complaints: Vec<String> = patch.complaints().into_iter().chain(unknown).collect();
-    if options.field_validation == FieldValidation::Strict && !complaints.is_empty() {
-        return Err(refused(DecodeError::strict(&complaints)));
-    }
-    Ok((object, heeded(complaints, options)))
+    Ok((object, unknown_fields(&unknown, options).map_err(refused)?))
 }
 
 /// A wrong type in the words of a strategic merge, which is converted rather than decoded.
@@ -235,10 +222,13 @@ fn fields(kind: &Kind, object: &mut Value) -> Result<Vec<String>, DecodeError> {
     conform::decode(kind, object)
 }
 
-/// The complaints that somebody wants to hear.
-pub(super) fn heeded(complaints: Vec<String>, options: &WriteOptions) -> Vec<String> {
+/// The warnings about unknown fields, or the error under strict validation.
+fn unknown_fields(paths: &[String], options: &WriteOptions) -> Result<Vec<String>, DecodeError> {
+    let complaints: Vec<String> =
+        paths.iter().map(|path| format!("unknown field \"{path}\"")).collect();
     match options.field_validation {
-        FieldValidation::Ignore => Vec::new(),
-        FieldValidation::Warn | FieldValidation::Strict => complaints,
+        FieldValidation::Strict if !complaints.is_empty() => Err(DecodeError::strict(&complaints)),
+        FieldValidation::Strict | FieldValidation::Warn => Ok(complaints),
+        FieldValidation::Ignore => Ok(Vec::new()),
     }
 }

@@ -20,8 +20,6 @@ pub enum Part {
     Ephemeral,
     /// What the containers of a Pod ask for.
     Resize,
-    /// The conditions of a request for a certificate.
-    Approval,
 }
 
 impl Part {
@@ -35,7 +33,6 @@ impl Part {
             "scale" => Self::Scale,
             "ephemeralcontainers" => Self::Ephemeral,
             "resize" => Self::Resize,
-            "approval" => Self::Approval,
             _ => return None,
         })
     }
@@ -50,7 +47,6 @@ impl Part {
             Self::Scale => "scale",
             Self::Ephemeral => "ephemeralcontainers",
             Self::Resize => "resize",
-            Self::Approval => "approval",
         }
     }
 }
@@ -112,13 +108,6 @@ pub(super) fn only_part(kind: &Kind, part: Part, before: &Value, after: &mut Val
         }
         // Refused as it stands, later.
         Part::Resize => from_before(after, "status"),
-        Part::Approval => {
-            let conditions = after["status"]["conditions"].take();
-            *after = before.clone();
-            if !conditions.is_null() {
-                after["status"]["conditions"] = conditions;
-            }
-        }
         Part::Finalize => {
             let finalizers = after["spec"]["finalizers"].take();
             *after = before.clone();

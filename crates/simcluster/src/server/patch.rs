@@ -5,16 +5,15 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use super::{Inner, decode, meta};
-use crate::body::{self, Body};
+use crate::body;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Key};
-use crate::patch::shown::{self, Touch};
-use crate::server::options::{FieldValidation, WriteOptions};
+use crate::patch;
+use crate::server::options::WriteOptions;
 use crate::server::part::Part;
 use crate::server::write::Attempt;
-use crate::{patch, types};
 
 /// The kinds of patch, by media type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,25 +58,25 @@ impl PatchType {
 pub struct Patch {
     /// Its kind.
     pub type_: PatchType,
-    body: Body,
+    body: Value,
 }
 
 impl Patch {
     /// A body as a patch of this kind.
-    pub fn read(type_: PatchType, mut body: Body) -> Result<Self, ApiError> {
-        let null = body.value.is_null();
+    pub fn read(type_: PatchType, mut body: Value) -> Result<Self, ApiError> {
+        let null = body.is_null();
         match type_ {
             PatchType::Merge if null => return Err(ApiError::bad_request("Invalid JSON Patch")),
             PatchType::Merge => {}
-            PatchType::Json if null => body.value = json!([]),
+            PatchType::Json if null => body = json!([]),
             PatchType::Json => {}
-            PatchType::Strategic | PatchType::Apply if null => body.value = json!({}),
+            PatchType::Strategic | PatchType::Apply if null => body = json!({}),
             PatchType::Strategic | PatchType::Apply => {
-                if !body.value.is_object() {
+                if !body.is_object() {
                     let yaml =
                         "error decoding YAML: error unmarshaling JSON: while decoding JSON: ";
                     let about = if type_ == PatchType::Apply { yaml } else { "" };
-                    let why = cannot(&body.value, "map[string]interface {}");
+                    let why = cannot(&body, "map[string]interface {}");
                     return Err(ApiError::bad_request(format!("{about}{why}")));
                 }
             }
@@ -87,48 +86,15 @@ impl Patch {
 
     /// What it says.
     pub fn value(&self) -> &Value {
-        &self.body.value
+        &self.body
     }
 
     /// What a refusal shows of the object that it made: of a strategic merge the patch instead.
-    pub(super) fn shown(&self, kind: &Kind, object: &Value) -> String {
-        let touch = match self.type_ {
-            PatchType::Strategic => return body::go::shown(self.value()),
-            PatchType::Json => Touch::json(&self.body.text()),
-            PatchType::Merge | PatchType::Apply => Touch::merge(self.value()),
-        };
-        let ty =
-            kind.custom.is_none().then(|| types::of_kind(&kind.group, &kind.version, &kind.kind));
-        shown::text(ty.flatten(), object, &touch)
-    }
-
-    /// What it tells twice, and what an operation of a JSON patch has too much.
-    pub(super) fn complaints(&self) -> Vec<String> {
-        if self.type_ != PatchType::Json {
-            return self.body.twice();
+    pub(super) fn shown(&self, object: &Value) -> String {
+        match self.type_ {
+            PatchType::Strategic => body::go_format(self.value()),
+            PatchType::Json | PatchType::Merge | PatchType::Apply => object.to_string(),
         }
-        let operations = || self.value().as_array().into_iter().flatten().enumerate();
-        let mut out: Vec<String> = self
-            .body
-            .twice_at()
-            .map(|path| format!("json patch duplicate field \"{path}\""))
-            .collect();
-        for (index, operation) in operations() {
-            for key in operation.as_object().into_iter().flatten().map(|(key, _)| key) {
-                if !matches!(key.as_str(), "op" | "path" | "from" | "value") {
-                    out.push(format!("json patch unknown field \"[{index}].{key}\""));
-                }
-            }
-        }
-        // What is put in as it stands is told twice there as well.
-        for (index, operation) in operations() {
-            let path = operation["path"].as_str().unwrap_or_default();
-            let (path, within) =
-                (path.trim_start_matches('/').replace('/', "."), format!("[{index}].value."));
-            let twice = self.body.twice_at().filter_map(|twice| twice.strip_prefix(&within));
-            out.extend(twice.map(|rest| format!("duplicate field \"{path}.{rest}\"")));
-        }
-        out
     }
 }
 
@@ -180,15 +146,7 @@ impl Inner {
     ) -> Result<Attempt, ApiError> {
         let (type_, body) = (patch.type_, patch.value());
         if type_ == PatchType::Apply {
-            let mut attempt = self.prepare_apply(kind, key, part, body, options, now)?;
-            let strict = options.field_validation == FieldValidation::Strict;
-            if let Some(twice) = patch.body.twice_refused().first().filter(|_| strict) {
-                return Err(ApiError::bad_request(format!(
-                    "error strict decoding YAML: error converting YAML to JSON: {twice}"
-                )));
-            }
-            attempt.warnings.splice(0..0, decode::heeded(patch.body.twice(), options));
-            return Ok(attempt);
+            return self.prepare_apply(kind, key, part, body, options, now);
         }
         if options.force {
             return Err(ApiError::new(
@@ -256,7 +214,7 @@ impl Inner {
         let sent = body.clone();
         decode::check_applied(kind, &body, key)?;
         crate::apply::fits(kind, &sent)?;
-        let (read, warnings) = decode::read(kind, &Body::of(body), options)?;
+        let (read, warnings) = decode::read(kind, body, options)?;
         // Decoding drops what is empty; who applies an empty map owns it all the same.
         let mut body = if kind.custom.is_none() { sent } else { read };
         meta::place(kind, &mut body, &key.namespace)?;

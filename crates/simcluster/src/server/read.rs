@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 
 use super::Inner;
 use super::past::{Past, changes_since, place};
-use crate::body::go;
+use crate::body;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
@@ -306,11 +306,7 @@ impl Token {
             .decode(text)
             .or_else(|_| STANDARD_NO_PAD.decode(text))
             .map_err(|error| bad(error.to_string()))?;
-        let read: Result<Value, _> = serde_json::from_slice(&bytes);
-        let value = read.map_err(|_| {
-            let first = go::quoted(bytes.first().copied().unwrap_or(b' '));
-            bad(format!("invalid character {first} looking for beginning of value"))
-        })?;
+        let value = body::json(&bytes).map_err(|error| bad(error.to_string()))?;
         let (Some(revision), Some(start)) = (value["rv"].as_u64(), value["start"].as_str()) else {
             return Err(bad("incorrect encoded start resourceVersion".to_owned()));
         };

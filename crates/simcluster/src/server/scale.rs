@@ -6,7 +6,6 @@ use jiff::Timestamp;
 
 use super::write::{check_name, check_uid};
 use super::{Inner, decode, meta};
-use crate::body::Body;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::{Kind, ScalePaths};
@@ -21,7 +20,7 @@ use crate::server::write::Attempt;
 #[derive(Clone, Debug)]
 pub enum How {
     /// PUT.
-    Replace(Body),
+    Replace(Value),
     /// PATCH.
     Patch(Patch),
 }
@@ -92,8 +91,8 @@ fn read(
     let kind = Kind::behind("autoscaling", "v1", "Scale");
     match how {
         How::Replace(body) => {
-            decode::check_other(inner, &kind, &body.value)?;
-            decode::read(&kind, body, options)
+            decode::check_other(inner, &kind, body)?;
+            decode::read(&kind, body.clone(), options)
         }
         How::Patch(patch) => decode::read_patched(&kind, current, patch, options),
     }

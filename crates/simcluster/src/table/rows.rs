@@ -124,7 +124,7 @@ pub(super) fn selector(spec: &Value) -> Value {
     json!(label_selector(&spec["selector"]))
 }
 
-pub(super) fn label_selector(value: &Value) -> String {
+fn label_selector(value: &Value) -> String {
     let text = LabelSelector::text(value);
     if text.is_empty() { "<none>".to_owned() } else { text }
 }
@@ -193,7 +193,7 @@ fn service(object: &Value, name: Value, age: Value) -> Vec<Value> {
     ]
 }
 
-pub(super) fn access_modes(modes: &Value) -> String {
+fn access_modes(modes: &Value) -> String {
     let modes = modes.as_array().into_iter().flatten().filter_map(Value::as_str);
     let short = modes.map(|mode| match mode {
         "ReadWriteOnce" => "RWO",

@@ -59,8 +59,6 @@ pub struct Field {
     pub by_value: bool,
     /// Must be given.
     pub required: bool,
-    /// How many fields Go's struct declares before it, of those that the table has.
-    pub place: usize,
 }
 
 /// One struct of the API.
@@ -78,16 +76,6 @@ impl Type {
     /// The name without the group that tells it from a namesake.
     pub fn short_name(&self) -> &str {
         self.name.rsplit('.').next().unwrap_or(&self.name)
-    }
-
-    /// What a field is sorted by where they come as Go's struct declares them: what says of which kind
-    /// an object is comes before all others.
-    pub fn place(&self, field: &str) -> (bool, usize) {
-        match (self.fields.get(field), field) {
-            (Some(field), _) => (true, field.place),
-            (None, "kind") => (false, 0),
-            (None, _) => (false, 1),
-        }
     }
 
     /// Whether an object of this type carries `apiVersion` and `kind`.
@@ -120,14 +108,10 @@ pub fn all() -> &'static [Type] {
 }
 
 /// The type of a built-in kind, by what objects call it.
-pub fn of_kind(group: &str, version: &str, kind: &str) -> Option<&'static Type> {
+pub fn of_kind(group: &str, kind: &str) -> Option<&'static Type> {
     let name = match (group, kind) {
         ("events.k8s.io", "Event") => "events.Event",
         ("", "Event") => "core.Event",
-        ("resource.k8s.io", "ResourceClaim") => "resource.ResourceClaim",
-        ("autoscaling", "HorizontalPodAutoscaler") if version == "v1" => {
-            "autoscaling-v1.HorizontalPodAutoscaler"
-        }
         _ => kind,
     };
     by_name(name)
@@ -152,7 +136,7 @@ fn parse(text: &'static str) -> Table {
         if line.starts_with(' ') {
             let ty = parse_ty(words.next().expect("a field has a type"), &by_name);
             let fields = &mut types.last_mut().expect("a field follows its type").fields;
-            fields.insert(name, Field { place: fields.len(), ..parse_field(ty, words) });
+            fields.insert(name, parse_field(ty, words));
         } else {
             let atomic = words.next() == Some("atomic");
             types.push(Type { name, atomic, fields: BTreeMap::new() });
@@ -169,7 +153,6 @@ fn parse_field(ty: Ty, words: impl Iterator<Item = &'static str>) -> Field {
         atomic: false,
         by_value: false,
         required: false,
-        place: 0,
     };
     for word in words {
         match word.split_once('=') {
@@ -226,9 +209,7 @@ mod tests {
 
     #[test]
     fn the_two_kinds_of_event_are_two_types() {
-        assert!(of_kind("", "v1", "Event").expect("core").fields.contains_key("involvedObject"));
-        assert!(
-            of_kind("events.k8s.io", "v1", "Event").expect("events").fields.contains_key("note")
-        );
+        assert!(of_kind("", "Event").expect("core").fields.contains_key("involvedObject"));
+        assert!(of_kind("events.k8s.io", "Event").expect("events").fields.contains_key("note"));
     }
 }

@@ -134,25 +134,6 @@ async fn a_pod_is_looked_into_and_added_to() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_asks_for_a_certificate_is_noted_and_it_can_be_approved() {
-    let router = cluster(100).router();
-    let requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
-    let request = json!({"metadata": {"name": "a"}, "spec": {
-        "request": "YQ==", "signerName": "example.com/one", "usages": ["client auth"],
-        "username": "somebody else"}});
-    check(call(&router, "POST", requests, request).await, 201, "\"username\":\"kubernetes-admin\"");
-    let approve = json!({"spec": {"signerName": "other"}, "status": {"certificate": "YQ==",
-        "conditions": [{"type": "Approved", "status": "True"}]}});
-    let path = format!("{requests}/a/approval");
-    let (code, approved) = call(&router, "PATCH", &path, approve).await;
-    assert_eq!(code, 200, "{approved}");
-    assert_eq!(approved["spec"]["signerName"], "example.com/one");
-    assert!(approved["status"].get("certificate").is_none());
-    let (_, rows) = table(&router, requests).await;
-    assert_eq!(rows["rows"][0]["cells"][5], "Approved");
-}
-
-#[tokio::test(start_paused = true)]
 async fn an_account_of_a_binding_is_shown_with_its_namespace_even_without_one() {
     let router = cluster(100).router();
     let bindings = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings";
@@ -169,15 +150,8 @@ async fn an_account_of_a_binding_is_shown_with_its_namespace_even_without_one() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn components_are_read_and_each_check_has_a_path() {
+async fn each_health_check_has_a_path() {
     let router = cluster(100).router();
-    let components = "/api/v1/componentstatuses";
-    check(call(&router, "GET", components, Value::Null).await, 200, "controller-manager");
-    let path = format!("{components}/etcd-0");
-    check(call(&router, "GET", &path, Value::Null).await, 200, "Healthy");
-    let why = "componentstatus \\\"none\\\" not found";
-    check(call(&router, "GET", &format!("{components}/none"), Value::Null).await, 404, why);
-    check(call(&router, "DELETE", components, Value::Null).await, 405, "");
     for (path, expect) in [("/livez/ping", 200), ("/readyz/etcd", 200), ("/readyz/none", 404)] {
         assert_eq!(call(&router, "GET", path, Value::Null).await.0, expect, "{path}");
     }

@@ -12,14 +12,6 @@ spec:
   limits: [{type: Container, max: {cpu: "1"}}]
 ---
 apiVersion: v1
-kind: PodTemplate
-metadata: {name: plain}
-template:
-  metadata: {labels: {app: plain}}
-  spec:
-    containers: [{name: main, image: "shop:v1"}]
----
-apiVersion: v1
 kind: PersistentVolume
 metadata: {name: kubectl-others}
 spec:

@@ -15,3 +15,45 @@ pub fn allowed(session: &str, command: &str) -> Option<&'static str> {
         .find(|(of, begins, _)| *of == session && command.starts_with(begins))
         .map(|(_, _, why)| *why)
 }
+
+/// The resources and group versions of a real cluster that the embedded one does not serve.
+const NOT_SERVED: &[&str] = &[
+    "apiservices",
+    "certificatesigningrequests",
+    "componentstatuses",
+    "csidrivers",
+    "csinodes",
+    "csistoragecapacities",
+    "deviceclasses",
+    "flowschemas",
+    "ipaddresses",
+    "mutatingadmissionpolicies",
+    "mutatingadmissionpolicybindings",
+    "podtemplates",
+    "prioritylevelconfigurations",
+    "resourceclaims",
+    "resourceclaimtemplates",
+    "resourceslices",
+    "servicecidrs",
+    "validatingadmissionpolicies",
+    "validatingadmissionpolicybindings",
+    "volumeattachments",
+    "volumeattributesclasses",
+    "apiregistration.k8s.io/v1",
+    "autoscaling/v1",
+    "certificates.k8s.io/v1",
+    "flowcontrol.apiserver.k8s.io/v1",
+    "resource.k8s.io/v1",
+];
+
+/// The output of a command, without the lines in which discovery lists what is not served.
+pub(super) fn only_served(command: &str, output: String) -> String {
+    if !command.starts_with("kubectl api-") {
+        return output;
+    }
+    let served = |line: &&str| {
+        let resource = line.split([' ', '.']).next().unwrap_or_default();
+        !NOT_SERVED.contains(&resource) && !NOT_SERVED.contains(line)
+    };
+    output.lines().filter(served).flat_map(|line| [line, "\n"]).collect()
+}

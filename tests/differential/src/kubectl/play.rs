@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
+use super::allowed::only_served;
 use super::cluster::Address;
 use super::normal::normal;
 use super::script::{How, Said, Step, words};
@@ -118,7 +119,7 @@ impl Session<'_> {
     async fn once(&self, text: &str) -> Said {
         let output = self.command(text).output().await.expect("kubectl runs");
         Said {
-            out: normal(&String::from_utf8_lossy(&output.stdout)),
+            out: only_served(text, normal(&String::from_utf8_lossy(&output.stdout))),
             err: normal(&String::from_utf8_lossy(&output.stderr)),
             code: output.status.code().unwrap_or(-1),
         }

@@ -98,9 +98,6 @@ fn parameters() -> Vec<Step> {
         "watch=true&timeoutSeconds=-1&resourceVersion=$rv(/api/v1/namespaces/$ns/configmaps)",
         "timeout=1s",
         "timeout=0",
-        "timeout=abc",
-        "timeout=5",
-        "timeout=5x",
         "timeoutSeconds=-5",
         "timeoutSeconds=1.5",
         "watch=true&timeout=abc&timeoutSeconds=1",
@@ -114,10 +111,8 @@ fn parameters() -> Vec<Step> {
         "watch=true&timeoutSeconds=1&resourceVersionMatch=NotOlderThan",
     ];
     out.extend(of_lists.iter().map(|query| get(format!("{CONFIGMAPS}?{query}"))));
-    let of_one =
-        ["pretty=true", "timeout=abc", "resourceVersion=999999999", "watch=true", "limit=abc"];
+    let of_one = ["pretty=true", "resourceVersion=999999999", "watch=true", "limit=abc"];
     out.extend(of_one.iter().map(|query| get(format!("{CONFIGMAPS}/a?{query}"))));
-    out.push(get("/version?timeout=abc"));
     out
 }
 
@@ -135,20 +130,11 @@ fn names() -> Vec<Step> {
         json!({"kind": "Nonsense", "metadata": {"name": "x"}}),
         json!({"apiVersion": "v1", "kind": "List", "items": []}),
         json!({"apiVersion": "v1", "kind": "PodList", "items": []}),
-        json!({"apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler"}),
     ];
-    let scalers = "/apis/autoscaling/v2/namespaces/$ns/horizontalpodautoscalers?dryRun=All";
     let mut out = Vec::new();
     for body in bodies {
         out.push(post(format!("{CONFIGMAPS}?dryRun=All"), body.clone()));
-        out.push(post(
-            "/apis/policy/v1/namespaces/$ns/poddisruptionbudgets?dryRun=All",
-            body.clone(),
-        ));
-        if body["kind"] != "ConfigMap" && body["kind"] != "HorizontalPodAutoscaler" {
-            continue;
-        }
-        out.push(post(scalers, body));
+        out.push(post("/apis/policy/v1/namespaces/$ns/poddisruptionbudgets?dryRun=All", body));
     }
     out
 }

@@ -1,6 +1,5 @@
 //! Resource requests: maps method and path to a verb and builds the response.
 
-mod components;
 mod delete;
 mod kubelet;
 mod special;
@@ -45,7 +44,6 @@ impl HttpState {
         if let Some(fleeting) = fleeting {
             return match fleeting.kind {
                 "Binding" => self.binding(&resource, asked),
-                "ComponentStatus" => components::answer(&resource, asked),
                 _ => self.review(fleeting, asked),
             };
         }
@@ -213,9 +211,6 @@ impl Call<'_> {
             "log" if pods => self.log(name),
             "exec" | "attach" | "portforward" if pods => self.stream(name, sub),
             "proxy" if proxied => self.proxy(name),
-            "approval" if self.kind.plural == "certificatesigningrequests" => {
-                self.object(name, Part::Approval).await
-            }
             // Each definition answers for its own paths.
             _ if self.kind.custom.is_some() => {
                 let mut error = ApiError::not_found(&self.kind, name);

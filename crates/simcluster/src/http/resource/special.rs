@@ -32,7 +32,7 @@ impl Call<'_> {
                 }
                 return Ok(respond::json(200, &scale));
             }
-            Method::PUT => How::Replace(typed::read(self.asked, "Scale", true)?),
+            Method::PUT => How::Replace(typed::read(self.asked, "Scale")?),
             Method::PATCH => How::Patch(self.patch_body(&self.kind)?),
             _ => return Err(ApiError::method_not_allowed()),
         };
@@ -54,11 +54,11 @@ impl Call<'_> {
         if self.asked.method != Method::POST {
             return Err(ApiError::method_not_allowed());
         }
-        let body = typed::read(self.asked, "Eviction", true)?;
+        let body = typed::read(self.asked, "Eviction")?;
         let written = self.write_options()?;
         let kind = Kind::behind("policy", "v1", "Eviction");
-        decode::check_other(&self.state.server.lock(), &kind, &body.value)?;
-        let (mut body, told) = decode::read(&kind, &body, &written)?;
+        decode::check_other(&self.state.server.lock(), &kind, &body)?;
+        let (mut body, told) = decode::read(&kind, body, &written)?;
         let (key, now) = (self.key(name), self.now());
         meta::place(&kind, &mut body, &key.namespace)?;
         let mut options = DeleteOptions::read(&body["deleteOptions"]);
@@ -96,7 +96,7 @@ impl HttpState {
         if asked.method != Method::POST {
             return Err(ApiError::method_not_allowed());
         }
-        let body = typed::read(asked, "Binding", true)?.value;
+        let body = typed::read(asked, "Binding")?;
         if named && object::name(&body) != key.name {
             let why = "name in URL does not match name in Binding object";
             return Err(ApiError::bad_request(why));

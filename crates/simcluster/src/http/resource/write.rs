@@ -19,18 +19,18 @@ impl Call<'_> {
     fn read_body(&self, options: &WriteOptions) -> Result<(Value, Vec<String>), ApiError> {
         let kind = &self.kind;
         self.asked.readable(kind)?;
-        let body = typed::read(self.asked, &kind.kind, kind.custom.is_none())?;
-        if kind.custom.is_some() && body.value["kind"].as_str().unwrap_or_default().is_empty() {
-            let why = format!("Object 'Kind' is missing in '{}'", body.value);
+        let body = typed::read(self.asked, &kind.kind)?;
+        if kind.custom.is_some() && body["kind"].as_str().unwrap_or_default().is_empty() {
+            let why = format!("Object 'Kind' is missing in '{body}'");
             return Err(typed::unrecognized(self.asked, &kind.kind, &why));
         }
         {
             let inner = self.state.server.lock();
-            decode::check_kind(kind, &body.value, |api_version, kind| {
+            decode::check_kind(kind, &body, |api_version, kind| {
                 inner.registry.by_kind(api_version, kind).is_some()
             })?;
         }
-        decode::read(kind, &body, options)
+        decode::read(kind, body, options)
     }
 
     /// Nobody writes rights that he does not have.
@@ -80,7 +80,7 @@ impl Call<'_> {
 
     pub(super) fn patch_body(&self, kind: &Kind) -> Result<Patch, ApiError> {
         let type_ = PatchType::parse(&self.asked.media_type(), kind)?;
-        let body = self.asked.read_body(false).map_err(|error| {
+        let body = self.asked.read_body().map_err(|error| {
             let about = match type_ {
                 PatchType::Strategic => "",
                 PatchType::Apply => "error decoding YAML: error converting YAML to JSON: ",

@@ -125,7 +125,7 @@ impl Inner {
             // What admission gives a new object is nobody's, and looked at like all else.
             note(attempt, None, options, now);
             let namespace = attempt.key.namespace.clone();
-            self.give(&kind, &namespace, &mut attempt.after, &options.user)?;
+            self.give(&kind, &namespace, &mut attempt.after)?;
             born::drop_status(&kind, &mut attempt.after);
         }
         let after = &mut attempt.after;

@@ -46,13 +46,6 @@ pub(super) fn addresses(subsets: &Value) -> String {
     few(&all, "<none>")
 }
 
-pub(super) fn claim(of: &Value) -> String {
-    match of["name"].as_str() {
-        Some(name) => format!("{}/{name}", text(&of["namespace"])),
-        None => String::new(),
-    }
-}
-
 /// What is used of what, of requests and of limits.
 pub(super) fn quota(status: &Value) -> (String, String) {
     let (mut requests, mut limits) = (Vec::new(), Vec::new());
@@ -62,15 +55,6 @@ pub(super) fn quota(status: &Value) -> (String, String) {
         into.push(format!("{resource}: {used}/{}", text(hard)));
     }
     (requests.join(", "), limits.join(", "))
-}
-
-pub(super) fn available(status: &Value) -> String {
-    let found = list(&status["conditions"]).find(|one| one["type"] == "Available");
-    match found {
-        Some(one) if one["status"] == "True" => "True".to_owned(),
-        Some(one) => format!("{} ({})", text(&one["status"]), text(&one["reason"])),
-        None => "Unknown".to_owned(),
-    }
 }
 
 /// What an autoscaler measures, of what it aims at.
@@ -134,48 +118,6 @@ pub(super) fn job_state(job: &Value) -> &'static str {
         }
     }
     "Running"
-}
-
-/// Texts of a list, with commas between them.
-pub(super) fn joined(texts: &Value) -> String {
-    list(texts).filter_map(Value::as_str).collect::<Vec<_>>().join(",")
-}
-
-/// How far a claim of devices has come.
-pub(super) fn claim_state(claim: &Value) -> String {
-    let status = &claim["status"];
-    let mut states = Vec::new();
-    if !claim["metadata"]["deletionTimestamp"].is_null() {
-        states.push("deleted");
-    }
-    if status["allocation"].is_null() {
-        if states.is_empty() {
-            states.push("pending");
-        }
-    } else {
-        states.push("allocated");
-        if list(&status["reservedFor"]).count() > 0 {
-            states.push("reserved");
-        }
-    }
-    states.join(",")
-}
-
-/// How far a request for a certificate has come.
-pub(super) fn request_state(status: &Value) -> String {
-    let holds = |of: &str| list(&status["conditions"]).any(|one| one["type"] == of);
-    let mut states = vec![match (holds("Denied"), holds("Approved")) {
-        (true, _) => "Denied",
-        (false, true) => "Approved",
-        (false, false) => "Pending",
-    }];
-    if holds("Failed") {
-        states.push("Failed");
-    }
-    if status["certificate"].as_str().is_some_and(|text| !text.is_empty()) {
-        states.push("Issued");
-    }
-    states.join(",")
 }
 
 pub(super) fn completions(spec: &Value, status: &Value) -> String {
