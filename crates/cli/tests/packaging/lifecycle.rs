@@ -267,5 +267,6 @@ fn the_program_and_the_image_are_built_as_documented() {
     shell.follow_twice("install/helm", "The program");
     shell.run("cd $WORK; kubectl sluice demo --once");
     shell.follow("install/helm", "The image");
-    shell.run("mkdir $WORK/image; cd $WORK/image; crane export $REGISTRY/sluice:0.1.0 | tar x; ./sluice demo --once");
+    shell.env.insert("VERSION", env!("CARGO_PKG_VERSION").to_owned());
+    shell.run("mkdir $WORK/image; cd $WORK/image; crane export $REGISTRY/sluice:$VERSION | tar x; ./sluice demo --once");
 }
