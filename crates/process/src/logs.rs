@@ -22,7 +22,7 @@ pub fn level(text: &str) -> Result<String, String> {
 
 /// Starts logging for this process. A second call changes nothing.
 pub fn start(format: LogFormat, level: &str) {
-    let filter = EnvFilter::try_new(quiet(level));
+    let filter = EnvFilter::try_new(quiet(&with_aliases(level)));
     let filter = filter.unwrap_or_else(|_| EnvFilter::new("info"));
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter)
@@ -35,6 +35,13 @@ pub fn start(format: LogFormat, level: &str) {
     if started.is_err() {
         tracing::debug!("logging was started before");
     }
+}
+
+/// `release=debug` is a documented filter for the release server, whose lines come from the crate `server`.
+fn with_aliases(level: &str) -> String {
+    let for_release = level.split(',').filter_map(|it| it.trim().strip_prefix("release"));
+    let aliases = for_release.filter(|rest| rest.is_empty() || rest.starts_with(['=', ':']));
+    aliases.fold(level.to_owned(), |filter, rest| format!("server{rest},{filter}"))
 }
 
 /// Silences kube's log line for each failed request, unless the filter mentions kube. Our callers
@@ -55,6 +62,13 @@ mod tests {
         assert_eq!(quiet("info"), "info,kube_client::client::builder=off");
         assert_eq!(quiet("info,kube=debug"), "info,kube=debug");
         assert!(level(&quiet("controller=debug")).is_ok());
+    }
+
+    #[test]
+    fn a_level_for_release_also_applies_to_the_server() {
+        assert_eq!(with_aliases("warn,release=debug"), "server=debug,warn,release=debug");
+        assert_eq!(with_aliases("release::http=trace"), "server::http=trace,release::http=trace");
+        assert_eq!(with_aliases("info,releases=debug"), "info,releases=debug");
     }
 
     #[test]
