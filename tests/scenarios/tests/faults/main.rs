@@ -5,17 +5,17 @@
 //! `SLUICE_BIN` names the operator binary (`target/debug/sluice`). `SLUICE_FAULTS_SEED` runs one
 //! seed. `SLUICE_FAULTS_ONLY` selects faults whose name contains one of its comma-separated words.
 
+mod experiment;
 mod min_ready;
+mod observer;
 mod operator;
 mod plane;
-mod play;
 mod proxy;
-mod witness;
 
 use std::path::{Path, PathBuf};
 
+use experiment::Report;
 use plane::Plane;
-use play::Ending;
 
 #[test]
 #[ignore = "needs a control plane"]
@@ -36,7 +36,7 @@ fn check(run: impl AsyncFnOnce(PathBuf, PathBuf) -> Vec<String>) {
     assert!(sluice.is_file(), "{}: build it first (`cargo build -p sluice`)", sluice.display());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let failed = runtime.expect("a runtime").block_on(run(controlplane.into(), sluice));
-    assert!(failed.is_empty(), "{} plays failed:\n{}", failed.len(), failed.join("\n"));
+    assert!(failed.is_empty(), "{} experiments failed:\n{}", failed.len(), failed.join("\n"));
 }
 
 fn setting(name: &str) -> Option<String> {
@@ -48,24 +48,24 @@ async fn run(controlplane: PathBuf, sluice: PathBuf) -> Vec<String> {
     let only = setting("SLUICE_FAULTS_ONLY").unwrap_or_default().to_lowercase();
     let mut plane = Plane::up(controlplane, &sluice).await;
     let mut failed = Vec::new();
-    for (number, trouble) in (1..).zip(play::ALL) {
-        let name = format!("{trouble:?}");
+    for (number, fault) in (1..).zip(experiment::ALL) {
+        let name = format!("{fault:?}");
         if !only.is_empty() && !only.split(',').any(|part| name.to_lowercase().contains(part)) {
             continue;
         }
         let seed = seed.unwrap_or(number);
         let began = tokio::time::Instant::now();
-        let mut ending = play::play(&plane, &sluice, trouble, seed, 1).await;
-        if ending.broken.is_empty() && !ending.late.is_empty() {
+        let mut report = experiment::run(&plane, &sluice, fault, seed, 1).await;
+        if report.broken.is_empty() && !report.late.is_empty() {
             // It has kept its promises but not come to its end in time, which a busy machine does too.
-            println!("late    {name}, seed {seed}, {:.0?}: {ending:?}", began.elapsed());
+            println!("late    {name}, seed {seed}, {:.0?}: {report:?}", began.elapsed());
             println!("second try: {name}, seed {seed}");
-            ending = play::play(&plane, &sluice, trouble, seed, 2).await;
+            report = experiment::run(&plane, &sluice, fault, seed, 2).await;
         }
-        let Ending { broken, late, deeds } = ending;
+        let Report { broken, late, actions } = report;
         let wrong: Vec<String> = broken.into_iter().chain(late).collect();
         let verdict = if wrong.is_empty() { "ok" } else { "FAILED" };
-        println!("{verdict:7} {name}, seed {seed}, {:.0?}: {deeds}", began.elapsed());
+        println!("{verdict:7} {name}, seed {seed}, {:.0?}: {actions}", began.elapsed());
         if !wrong.is_empty() {
             let again = format!(
                 "SLUICE_FAULTS_SEED={seed} SLUICE_FAULTS_ONLY={name} \

@@ -80,14 +80,14 @@ impl Plane {
     }
 
     /// `kill`, `pause`, `resume` or `restart` of one component.
-    pub(crate) async fn order(&self, deed: &str, component: &str) {
-        succeeded(&format!("{deed} {component}"), &self.ordered(deed, component).await);
+    pub(crate) async fn order(&self, action: &str, component: &str) {
+        succeeded(&format!("{action} {component}"), &self.ordered(action, component).await);
     }
 
     /// The same, whether or not the component is in a state for it.
-    pub(crate) async fn ordered(&self, deed: &str, component: &str) -> Output {
+    pub(crate) async fn ordered(&self, action: &str, component: &str) -> Output {
         let mut order = Command::new(&self.binary);
-        order.args([deed, component, "--dir"]).arg(self.dir());
+        order.args([action, component, "--dir"]).arg(self.dir());
         order.output().await.expect("the control plane's binary")
     }
 

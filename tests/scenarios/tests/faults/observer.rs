@@ -1,8 +1,6 @@
-//! The witness: a watch of its own on the Pods, straight to the API server, whose notes are held
-//! against the promises at the end.
+//! Records every change of the Pods through a watch of its own, and finds violations of the guarantees.
 //!
-//! What comes before what is read from resourceVersions, which count the writes of the whole cluster,
-//! so that a watch that is late accuses nobody.
+//! Changes are ordered by resourceVersion, so a late watch cannot invent a violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,7 +15,7 @@ use tokio::task::JoinHandle;
 
 /// What one Pod was at one write.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Note {
+pub(crate) struct PodRecord {
     pub(crate) version: u64,
     pub(crate) name: String,
     pub(crate) uid: String,
@@ -42,23 +40,23 @@ pub(crate) struct Asked {
 }
 
 /// One that watches until it is dropped.
-pub(crate) struct Witness {
-    notes: Arc<Mutex<Vec<Note>>>,
+pub(crate) struct Observer {
+    records: Arc<Mutex<Vec<PodRecord>>>,
     task: JoinHandle<()>,
 }
 
-impl Drop for Witness {
+impl Drop for Observer {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-impl Witness {
+impl Observer {
     /// Begins with the Pods of the namespace that bear the label `app`.
     pub(crate) fn of(env: &Env, app: &str) -> Self {
         let path = format!("{}?labelSelector=app={app}", env.path(PODS, ""));
-        let notes: Arc<Mutex<Vec<Note>>> = Arc::default();
-        let (env, pages) = (env.clone(), Arc::clone(&notes));
+        let records: Arc<Mutex<Vec<PodRecord>>> = Arc::default();
+        let (env, pages) = (env.clone(), Arc::clone(&records));
         let task = tokio::spawn(async move {
             let mut version = String::new();
             loop {
@@ -75,32 +73,32 @@ impl Witness {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         });
-        Self { notes, task }
+        Self { records, task }
     }
 
     /// What was noted until now.
-    pub(crate) fn notes(&self) -> Vec<Note> {
-        self.notes.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub(crate) fn records(&self) -> Vec<PodRecord> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
-async fn list(env: &Env, path: &str, pages: &Mutex<Vec<Note>>) -> Option<String> {
+async fn list(env: &Env, path: &str, pages: &Mutex<Vec<PodRecord>>) -> Option<String> {
     let list = env.send("GET", path, "application/json", &Value::Null).await.ok()?;
     let version = list["metadata"]["resourceVersion"].as_str()?.to_owned();
-    let there: Vec<Note> =
-        list["items"].as_array().into_iter().flatten().map(|pod| note(pod, false)).collect();
+    let there: Vec<PodRecord> =
+        list["items"].as_array().into_iter().flatten().map(|pod| record(pod, false)).collect();
     let mut pages = pages.lock().unwrap_or_else(PoisonError::into_inner);
-    let uids: BTreeSet<&str> = there.iter().map(|note| note.uid.as_str()).collect();
-    let missed: BTreeMap<String, Note> = pages
+    let uids: BTreeSet<&str> = there.iter().map(|record| record.uid.as_str()).collect();
+    let missed: BTreeMap<String, PodRecord> = pages
         .iter()
-        .filter(|note| !uids.contains(note.uid.as_str()))
-        .map(|note| (note.uid.clone(), note.clone()))
+        .filter(|record| !uids.contains(record.uid.as_str()))
+        .map(|record| (record.uid.clone(), record.clone()))
         .collect();
     let at = version.parse().unwrap_or(0);
-    let missed = missed.into_values().filter(|note| !note.gone);
-    // How those went can't be said; nobody is accused without a witness.
-    let unseen = |note| Note { version: at, gone: true, evicted: true, ..note };
-    let missed: Vec<Note> = missed.map(unseen).collect();
+    let missed = missed.into_values().filter(|record| !record.gone);
+    // It is unknown how those Pods were removed, so they count as no violation.
+    let unseen = |record| PodRecord { version: at, gone: true, evicted: true, ..record };
+    let missed: Vec<PodRecord> = missed.map(unseen).collect();
     pages.extend(missed);
     pages.extend(there);
     Some(version)
@@ -110,7 +108,7 @@ async fn follow(
     env: &Env,
     path: &str,
     version: &mut String,
-    pages: &Mutex<Vec<Note>>,
+    pages: &Mutex<Vec<PodRecord>>,
 ) -> kube::Result<()> {
     let uri = format!("{path}&watch=true&resourceVersion={version}");
     let request = http::Request::get(uri).body(Vec::new()).expect("a path");
@@ -124,7 +122,7 @@ async fn follow(
             WatchEvent::Error(status) => return Err(kube::Error::Api(status)),
         };
         pod["metadata"]["resourceVersion"].as_str().unwrap_or_default().clone_into(version);
-        pages.lock().unwrap_or_else(PoisonError::into_inner).push(note(&pod, gone));
+        pages.lock().unwrap_or_else(PoisonError::into_inner).push(record(&pod, gone));
     }
     Ok(())
 }
@@ -135,13 +133,13 @@ pub(crate) fn version(object: &Value) -> u64 {
     version.and_then(|version| version.parse().ok()).unwrap_or(0)
 }
 
-fn note(pod: &Value, gone: bool) -> Note {
+fn record(pod: &Value, gone: bool) -> PodRecord {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let is = |kind: &str| {
         let conditions = pod["status"]["conditions"].as_array();
         conditions.into_iter().flatten().find(|c| c["type"] == kind && c["status"] == "True")
     };
-    Note {
+    PodRecord {
         version: version(pod),
         name: text(&pod["metadata"]["name"]),
         uid: text(&pod["metadata"]["uid"]),
@@ -153,35 +151,40 @@ fn note(pod: &Value, gone: bool) -> Note {
     }
 }
 
-/// Promises that the notes break, for one rollout from a ready set to `new`: each a sentence.
+/// Promises that the records break, for one rollout from a ready set to `new`: each a sentence.
 ///
 /// `evicts` says that every Pod goes by an eviction, and none by its StatefulSet's controller.
-pub(crate) fn judge(notes: &[Note], asked: &[Asked], new: &str, evicts: bool) -> Vec<String> {
-    let mut notes = notes.to_vec();
-    notes.sort_by_key(|note| note.version);
-    let mut there: BTreeMap<String, Note> = BTreeMap::new();
+pub(crate) fn violations(
+    records: &[PodRecord],
+    asked: &[Asked],
+    new: &str,
+    evicts: bool,
+) -> Vec<String> {
+    let mut records = records.to_vec();
+    records.sort_by_key(|record| record.version);
+    let mut there: BTreeMap<String, PodRecord> = BTreeMap::new();
     let mut went: BTreeSet<String> = BTreeSet::new();
     let mut broken = Vec::new();
-    for note in notes {
-        let at = note.version;
+    for record in records {
+        let at = record.version;
         let before = healthy(&there);
-        let left = note.going || note.gone;
-        if note.gone {
-            there.remove(&note.uid);
+        let left = record.going || record.gone;
+        if record.gone {
+            there.remove(&record.uid);
         } else {
-            there.insert(note.uid.clone(), note.clone());
+            there.insert(record.uid.clone(), record.clone());
         }
         let Some(asked) = asked.iter().rfind(|asked| asked.version < at) else { continue };
-        let Note { name, image, .. } = &note;
+        let PodRecord { name, image, .. } = &record;
         let after = healthy(&there);
         if after < before && after < asked.healthy {
             broken.push(format!("budget: {at}: {after} healthy without {name}: {asked:?}"));
         }
-        if left && went.insert(note.uid.clone()) {
+        if left && went.insert(record.uid.clone()) {
             if image == new {
                 broken.push(format!("needless: {at}: {name} was already at {image}"));
             }
-            if evicts && !note.evicted {
+            if evicts && !record.evicted {
                 broken.push(format!("evictions: {at}: {name} went without one"));
             }
             if asked.paused {
@@ -199,31 +202,31 @@ pub(crate) fn judge(notes: &[Note], asked: &[Asked], new: &str, evicts: bool) ->
     broken
 }
 
-fn healthy(there: &BTreeMap<String, Note>) -> usize {
+fn healthy(there: &BTreeMap<String, PodRecord>) -> usize {
     there.values().filter(|pod| pod.ready && !pod.going).count()
 }
 
-/// What the judge says of two Pods of `v1`, one of which is to move, and of one more note.
+/// The violations for two Pods of `v1`, one of which may be updated, after one more record.
 #[cfg(test)]
-fn check(asked: Asked, note: Note, claim: &str) {
-    let pod = |n: u64| Note {
+fn check(asked: Asked, record: PodRecord, claim: &str) {
+    let pod = |n: u64| PodRecord {
         version: n,
         name: format!("web-{n}"),
         uid: n.to_string(),
         image: "v1".to_owned(),
         ready: true,
-        ..Note::default()
+        ..PodRecord::default()
     };
-    let notes = [pod(1), pod(2), note];
-    let broken = judge(&notes, &[asked], "v2", true);
+    let records = [pod(1), pod(2), record];
+    let broken = violations(&records, &[asked], "v2", true);
     let said = broken.iter().any(|words| words.starts_with(claim));
     assert!(if claim.is_empty() { broken.is_empty() } else { said }, "{claim}: {broken:?}");
 }
 
 #[test]
-fn the_judge_sees_each_promise_that_is_broken() {
+fn each_kind_of_violation_is_found() {
     let asked = || Asked { version: 5, target: 1, healthy: 1, paused: false };
-    let going = || Note {
+    let going = || PodRecord {
         version: 9,
         name: "web-2".to_owned(),
         uid: "2".to_owned(),
@@ -237,8 +240,8 @@ fn the_judge_sees_each_promise_that_is_broken() {
     check(Asked { healthy: 2, ..asked() }, going(), "budget");
     check(Asked { target: 0, ..asked() }, going(), "target");
     check(Asked { paused: true, ..asked() }, going(), "pause");
-    check(asked(), Note { evicted: false, ..going() }, "evictions");
-    check(asked(), Note { image: "v2".to_owned(), ..going() }, "needless");
+    check(asked(), PodRecord { evicted: false, ..going() }, "evictions");
+    check(asked(), PodRecord { image: "v2".to_owned(), ..going() }, "needless");
     // What came before the pause was observed is none of it.
     check(Asked { paused: true, version: 10, ..asked() }, going(), "");
 }

@@ -1,4 +1,4 @@
-//! One play: two rollouts, by eviction and by partition, on which an operator works in trouble.
+//! One experiment: two rollouts, by eviction and by partition, while one kind of fault is injected.
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,10 +9,10 @@ use scenarios::{Env, Failure, Outcome};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
+use crate::observer::{Asked, Observer, version, violations};
 use crate::operator::Operator;
 use crate::plane::Plane;
 use crate::proxy::Proxy;
-use crate::witness::{Asked, Witness, judge, version};
 
 const REPLICAS: usize = 8;
 const ROOM: usize = 2;
@@ -24,7 +24,7 @@ const LEASES: Kind = Kind("/apis/coordination.k8s.io/v1", "leases");
 
 /// What happens to an operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Trouble {
+pub(crate) enum Fault {
     /// It is killed with signal 9, and started again at once.
     Killed,
     /// There are two; the leader is stopped past its lease, and goes on as if nothing had been, or is
@@ -39,29 +39,29 @@ pub(crate) enum Trouble {
 }
 
 /// All of them.
-pub(crate) const ALL: [Trouble; 5] =
-    [Trouble::Killed, Trouble::Contended, Trouble::ApiServer, Trouble::Etcd, Trouble::Cut];
+pub(crate) const ALL: [Fault; 5] =
+    [Fault::Killed, Fault::Contended, Fault::ApiServer, Fault::Etcd, Fault::Cut];
 
-/// How a play ended.
+/// How an experiment ended.
 #[derive(Debug, Default)]
-pub(crate) struct Ending {
+pub(crate) struct Report {
     /// Promises that were broken, each a sentence.
     pub(crate) broken: Vec<String>,
     /// What did not come in time, though nothing was broken until then.
     pub(crate) late: Vec<String>,
     /// What was done, and when.
-    pub(crate) deeds: String,
+    pub(crate) actions: String,
 }
 
 /// Plays one, in a namespace of its own; `round` tells several of one seed apart.
-pub(crate) async fn play(
+pub(crate) async fn run(
     plane: &Plane,
     sluice: &Path,
-    trouble: Trouble,
+    fault: Fault,
     seed: u64,
     round: u32,
-) -> Ending {
-    let namespace = format!("{trouble:?}-{seed}-{round}").to_lowercase();
+) -> Report {
+    let namespace = format!("{fault:?}-{seed}-{round}").to_lowercase();
     let client = plane.client().await;
     let env = Env {
         client,
@@ -75,8 +75,8 @@ pub(crate) async fn play(
     made.expect("a namespace");
     let proxy = Proxy::before(&plane.address).await;
     // Each life has an identity of its own, and one that is killed leaves its lease to run out.
-    let elects = trouble != Trouble::Killed;
-    let operators = if trouble == Trouble::Contended { 2 } else { 1 };
+    let elects = fault != Fault::Killed;
+    let operators = if fault == Fault::Contended { 2 } else { 1 };
     let mut operators: Vec<Operator> = (0..operators)
         .map(|n| {
             let log = plane.dir().join(format!("logs/{namespace}-{n}.log"));
@@ -84,79 +84,79 @@ pub(crate) async fn play(
             Operator::new(sluice, kubeconfig, &namespace, elects, log)
         })
         .collect();
-    let mut deeds = Vec::new();
+    let mut actions = Vec::new();
     let outcome = {
         let injector =
-            FaultInjector { plane, env: &env, proxy: &proxy, rng: Rng::with_seed(seed), trouble };
+            FaultInjector { plane, env: &env, proxy: &proxy, rng: Rng::with_seed(seed), fault };
         let roll = async {
             tokio::join!(rollout(&env, "report", "Report"), rollout(&env, "prevent", "Prevent"))
         };
         tokio::select! {
             biased;
             outcome = roll => outcome,
-            never = injector.make(&mut operators, &mut deeds) => match never {},
+            never = injector.make(&mut operators, &mut actions) => match never {},
         }
     };
-    let mut ending = Ending::default();
+    let mut report = Report::default();
     for (name, (broken, failure)) in [("report", outcome.0), ("prevent", outcome.1)] {
-        ending.broken.extend(broken.into_iter().map(|words| format!("{name}: {words}")));
+        report.broken.extend(broken.into_iter().map(|words| format!("{name}: {words}")));
         match failure {
-            Err(Failure::Broken(words)) => ending.broken.push(format!("{name}: {words}")),
-            Err(Failure::Late(words)) => ending.late.push(format!("{name}: {words}")),
+            Err(Failure::Broken(words)) => report.broken.push(format!("{name}: {words}")),
+            Err(Failure::Late(words)) => report.late.push(format!("{name}: {words}")),
             Ok(()) => {}
         }
     }
     // The end may have come in the midst of it; etcd that runs refuses to be resumed.
-    match trouble {
-        Trouble::ApiServer => plane.order("restart", "kube-apiserver").await,
-        Trouble::Etcd => drop(plane.ordered("resume", "etcd").await),
+    match fault {
+        Fault::ApiServer => plane.order("restart", "kube-apiserver").await,
+        Fault::Etcd => drop(plane.ordered("resume", "etcd").await),
         _ => {}
     }
     for operator in &operators {
         let said = operator.said();
         let panics = said.lines().filter(|line| line.contains("panicked"));
-        ending.broken.extend(panics.map(str::to_owned));
+        report.broken.extend(panics.map(str::to_owned));
     }
     for mut operator in operators {
         operator.kill().await;
     }
-    if ending.broken.is_empty() {
+    if report.broken.is_empty() {
         let path = format!("/api/v1/namespaces/{namespace}");
         let _ = env.send("DELETE", &path, "application/json", &json!({})).await;
     }
-    Ending { deeds: deeds.join(", "), ..ending }
+    Report { actions: actions.join(", "), ..report }
 }
 
-/// What makes the trouble.
+/// Injects the faults.
 struct FaultInjector<'a> {
     plane: &'a Plane,
     env: &'a Env,
     proxy: &'a Proxy,
     rng: Rng,
-    trouble: Trouble,
+    fault: Fault,
 }
 
 impl FaultInjector<'_> {
-    /// Makes trouble until it is dropped.
+    /// Injects faults until it is dropped.
     async fn make(
         mut self,
         operators: &mut [Operator],
-        deeds: &mut Vec<String>,
+        actions: &mut Vec<String>,
     ) -> std::convert::Infallible {
         let began = Instant::now();
         loop {
-            let longest = if self.trouble == Trouble::Killed { 3_000 } else { 5_000 };
+            let longest = if self.fault == Fault::Killed { 3_000 } else { 5_000 };
             let end = Instant::now() + Duration::from_millis(self.rng.u64(300..longest));
             while Instant::now() < end {
                 operators.iter_mut().for_each(Operator::keep);
                 sleep(Duration::from_millis(50)).await;
             }
-            let own = matches!(self.trouble, Trouble::ApiServer | Trouble::Etcd);
-            if own && (deeds.len() >= STRIKES || !self.rolls().await) {
+            let own = matches!(self.fault, Fault::ApiServer | Fault::Etcd);
+            if own && (actions.len() >= STRIKES || !self.rolls().await) {
                 continue;
             }
-            let deed = self.strike(operators).await;
-            deeds.push(format!("{:.1?} {deed}", began.elapsed()));
+            let action = self.strike(operators).await;
+            actions.push(format!("{:.1?} {action}", began.elapsed()));
         }
     }
 
@@ -169,14 +169,14 @@ impl FaultInjector<'_> {
 
     async fn strike(&mut self, operators: &mut [Operator]) -> String {
         let while_away = Duration::from_millis(self.rng.u64(1_000..6_000));
-        match self.trouble {
-            Trouble::Killed => {
+        match self.fault {
+            Fault::Killed => {
                 for operator in operators {
                     operator.kill().await;
                 }
                 "killed".to_owned()
             }
-            Trouble::Contended => {
+            Fault::Contended => {
                 let lease = Env { namespace: "sluice-system".to_owned(), ..self.env.clone() };
                 let lease = lease.get(LEASES, "sluice").await.unwrap_or_default();
                 let holder = lease["spec"]["holderIdentity"].as_str().unwrap_or_default();
@@ -193,7 +193,7 @@ impl FaultInjector<'_> {
                 leader.signal("CONT").await;
                 format!("leader stopped for {:?}", while_away + Duration::from_secs(3))
             }
-            Trouble::ApiServer => {
+            Fault::ApiServer => {
                 self.plane.order("kill", "kube-apiserver").await;
                 sleep(while_away).await;
                 self.plane.order("restart", "kube-apiserver").await;
@@ -204,24 +204,24 @@ impl FaultInjector<'_> {
                 }
                 format!("API server away for {while_away:?}")
             }
-            Trouble::Etcd => {
+            Fault::Etcd => {
                 self.plane.order("pause", "etcd").await;
                 sleep(while_away + Duration::from_secs(2)).await;
                 self.plane.order("resume", "etcd").await;
                 format!("etcd paused for {:?}", while_away + Duration::from_secs(2))
             }
-            Trouble::Cut => format!("{} connections cut", self.proxy.cut(&mut self.rng)),
+            Fault::Cut => format!("{} connections cut", self.proxy.cut(&mut self.rng)),
         }
     }
 }
 
-/// One rollout under a witness: what was broken until its end, and how it ended.
+/// One rollout under an observer: what was broken until its end, and how it ended.
 async fn rollout(env: &Env, name: &str, leak: &str) -> (Vec<String>, Outcome) {
-    let witness = Witness::of(env, name);
+    let observer = Observer::of(env, name);
     let mut asked = Vec::new();
     let mut outcome = steps(env, name, leak, &mut asked).await;
     // Also of one that is late.
-    let mut broken = judge(&witness.notes(), &asked, "app:v2", leak == "Report");
+    let mut broken = violations(&observer.records(), &asked, "app:v2", leak == "Report");
     if outcome.is_ok() {
         match end(env, name).await {
             Ok(words) => broken.extend(words),
@@ -233,7 +233,7 @@ async fn rollout(env: &Env, name: &str, leak: &str) -> (Vec<String>, Outcome) {
 
 /// From `app:v1` to half of `app:v2`, to all of it with a pause in between.
 async fn steps(env: &Env, name: &str, leak: &str, asked: &mut Vec<Asked>) -> Outcome {
-    // Trouble begins with the operator: the user may have to ask twice.
+    // Fault begins with the operator: the user may have to ask twice.
     create(env, BUDGETS, &budget(name)).await?;
     create(env, ROLLOUTS, &object(name, leak)).await?;
     let done = |r: &Value| r["status"]["phase"] == "RolloutDone";
