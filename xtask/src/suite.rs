@@ -10,10 +10,9 @@ use std::path::Path;
 use std::process::Command;
 
 /// Packages whose tests are CPU-bound and never wait for a real clock, so a lack of CPU cannot fail them.
-const VIRTUAL_TIME: [&str; 7] = [
+const VIRTUAL_TIME: [&str; 6] = [
     "crates/engine",
     "crates/release",
-    "crates/server",
     "crates/simcluster",
     "tests/differential",
     "tests/scenarios",
