@@ -1,7 +1,7 @@
 //! Plans, and what a launch refuses.
 
 use release::ErrorCode;
-use release::model::{LaunchRequest, ListQuery, ReasonCode, ReleaseState, Show};
+use release::model::{LaunchRequest, ListQuery, ReasonCode, ReleaseState, ReleaseVerb, Show};
 use serde_json::json;
 use server::Problem;
 
@@ -183,4 +183,17 @@ async fn removing_notify_settings_removes_the_slack_annotations() {
         let annotation = |key| rollout["metadata"]["annotations"][key].as_str();
         assert_eq!([api::slack::CHANNEL, api::slack::LEVEL].map(annotation), expected);
     }
+}
+
+#[tokio::test]
+async fn a_rollback_to_a_version_without_notify_settings_keeps_the_slack_channel() {
+    let rig = Rig::start(&["a"]).await;
+    let web = |version| edited(request("web", version, &["a"]), "StatefulSet", "Deployment");
+    let settings = "notify_settings: {launch: {channel: '#web'}}\n    stages:";
+    rig.install(web("v1")).await;
+    let id = rig.install(edited(web("v2"), "stages:", settings)).await.id;
+    rig.verb(&id, ReleaseVerb::Rollback).await;
+    rig.until_all(&id, ReasonCode::RolledBack).await;
+    let rollout = rig.cluster("a").get("rollouts/web-dev").await;
+    assert_eq!(rollout["metadata"]["annotations"][api::slack::CHANNEL], "#web");
 }

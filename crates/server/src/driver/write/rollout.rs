@@ -1,6 +1,7 @@
 //! Writes a Deployment's release: the Rollout's steps, then the template, then the attempt.
 
 use api::batches::names::WORKLOAD_TYPE;
+use api::slack;
 use bedrock::{IDENTITY_ANNOTATION, Objects, ServiceKind};
 use release::decide::steps::{self, NextStep};
 use release::live::{LiveMetadata, LiveObject, LiveRollout, LiveWorkload, ObjectKind, PodSet};
@@ -93,6 +94,14 @@ async fn write_rollout(
         }
         desired["spec"] = live["spec"].clone();
         desired["spec"]["strategy"]["paused"] = json!(job.target.paused);
+        // The channel that heard of a release also hears of its rollback.
+        for key in [slack::CHANNEL, slack::LEVEL] {
+            let current = &live["metadata"]["annotations"][key];
+            let is_missing = desired["metadata"]["annotations"].get(key).is_none();
+            if job.target.rolling_back && is_missing && !current.is_null() {
+                desired["metadata"]["annotations"][key] = current.clone();
+            }
+        }
     }
     Ok(LiveRollout::read(&job.cluster.put(ObjectKind::Rollout, live, &desired).await?))
 }
