@@ -141,6 +141,7 @@ impl ReleaseDriver {
             let error = match AssertUnwindSafe(work).catch_unwind().await {
                 Ok(Ok(())) => {
                     self.failures.clear(&release.id);
+                    self.writes.recorded(&release.id, &results);
                     continue;
                 }
                 Ok(Err(error)) => UpdateError::Store(error),

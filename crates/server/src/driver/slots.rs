@@ -29,17 +29,20 @@ struct WriteSlot {
     task: Option<JoinHandle<WriteOutcome>>,
     next_try: Moment,
     delay: Duration,
+    /// Whether the release has stored the result of the last try.
+    is_recorded: bool,
 }
 
 impl WriteSlot {
     fn new(wanted: i64, now: Moment) -> Self {
-        Self { wanted, task: None, next_try: now, delay: Duration::ZERO }
+        Self { wanted, task: None, next_try: now, delay: Duration::ZERO, is_recorded: false }
     }
 
     /// How the task has ended, if it has.
     fn take_outcome(&mut self) -> Option<WriteOutcome> {
         let ended = self.task.as_mut()?.now_or_never()?;
         self.task = None;
+        self.is_recorded = false;
         Some(ended.unwrap_or_else(|panic| Err(WriteFailure::Panicked(panic))))
     }
 }
@@ -78,6 +81,15 @@ impl WriteSlots {
         results
     }
 
+    /// Notes that a release has stored these results. The write of any other result is repeated.
+    pub(super) fn recorded(&mut self, release: &str, results: &[WriteResult]) {
+        for result in results {
+            if let Some(slot) = self.0.get_mut(&(release.to_owned(), result.cluster.clone())) {
+                slot.is_recorded = true;
+            }
+        }
+    }
+
     /// Starts the writes that are due, and stops those that are no longer wanted.
     pub(super) fn start(&mut self, service: &Releases, catalog: &Catalog) {
         let now = service.now();
@@ -92,7 +104,7 @@ impl WriteSlots {
                 let key = (release.id.clone(), target.cluster.clone());
                 let slot = self.0.entry(key).or_insert_with(|| WriteSlot::new(target.wanted, now));
                 // The person's verb makes a new slot, which tries at least once.
-                let given_up = !slot.delay.is_zero() && target.write_waits_for_person();
+                let given_up = slot.is_recorded && target.write_waits_for_person();
                 if slot.task.is_none() && now >= slot.next_try && !given_up {
                     let write = write::deliver(service.clone(), Arc::clone(release), index);
                     slot.task = Some(tokio::spawn(write.instrument(span(release))));
