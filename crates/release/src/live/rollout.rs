@@ -120,7 +120,8 @@ impl LiveObject for LiveStatefulsetRollout {
                 metadata,
                 attempt: text(&spec["bapi"]["stageId"]).or_else(|| attempt(object)),
                 paused: spec["pauseRequested"] == true,
-                percent: number(&spec["percent"]),
+                // The default, also under a CRD that does not fill it in.
+                percent: number(&spec["percent"]).or(Some(100)),
                 has_phase: progress.phase.is_some(),
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
                 slack_url: slack_url(object),

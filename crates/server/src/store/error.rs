@@ -28,7 +28,7 @@ pub enum DataError {
     Null(String),
     #[error("{0} is out of range")]
     OutOfRange(String),
-    #[error("in {column}")]
+    #[error("{column}")]
     Undecodable { column: String, source: Box<dyn Error + Send + Sync> },
 }
 
