@@ -3,7 +3,8 @@
 //! - After a failure the subject is reconciled again after a pause. It doubles until a write succeeds, and is
 //!   at least the server's `Retry-After`.
 //! - After a failed action, actions wait for that pause even if an event triggers a reconcile. An urgent action
-//!   only waits after its own failure. Nothing waits after a conflict, which the next event resolves.
+//!   only waits after its own failure, and only its own failures lengthen that pause.
+//!   Nothing waits after a conflict, which the next event resolves.
 //! - An action that another client keeps reverting is repeated less and less often.
 
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub(crate) struct Backoff {
     /// The key of the action that failed last, and when its pause ends.
     failed: Option<(String, Timestamp)>,
     repeats: Option<Repeats>,
+    /// The key of the urgent action that is failing, and its own pauses.
+    urgent: (Option<String>, cluster::backoff::Backoff),
 }
 
 /// The last revertible write.
@@ -48,7 +51,8 @@ impl Backoff {
 
     /// `seed` seeds the jitter.
     pub(crate) fn new(seed: u64) -> Self {
-        Self { pauses: cluster::backoff::Backoff::new(seed), failed: None, repeats: None }
+        let pauses = cluster::backoff::Backoff::new(seed);
+        Self { urgent: (None, pauses.clone()), pauses, failed: None, repeats: None }
     }
 
     /// Until when `attempt` has to wait; `None` if it may go ahead.
@@ -76,11 +80,7 @@ impl Backoff {
 
     /// Records a failed write, and returns when to try again.
     pub(crate) fn write_failed(&mut self, error: &Error, now: Timestamp) -> Timestamp {
-        let asked = match error {
-            Error::Unknown { retry_after: Some(seconds), .. } => u64::from(*seconds),
-            _ => 0,
-        };
-        self.postponed(now).max(after(now, Duration::from_secs(asked)))
+        after(now, self.pauses.pause().max(retry_after(error)))
     }
 
     /// Records a successful write.
@@ -95,7 +95,15 @@ impl Backoff {
         error: &Error,
         now: Timestamp,
     ) -> Timestamp {
-        let retry = self.write_failed(error, now);
+        let retry = if attempt.urgent {
+            let (key, pauses) = &mut self.urgent;
+            if key.replace(attempt.key.clone()).as_ref() != Some(&attempt.key) {
+                pauses.reset();
+            }
+            after(now, pauses.pause().max(retry_after(error)))
+        } else {
+            self.write_failed(error, now)
+        };
         if !error.is_conflict() {
             self.failed = Some((attempt.key.clone(), retry));
         }
@@ -106,6 +114,7 @@ impl Backoff {
     pub(crate) fn action_succeeded(&mut self, attempt: &Attempt, now: Timestamp) {
         self.write_succeeded();
         self.failed = None;
+        self.urgent.0 = None;
         if attempt.revertible {
             let same = |it: &Repeats| {
                 it.key == attempt.key && now.duration_since(it.at) < Self::REPEAT_WINDOW
@@ -113,6 +122,14 @@ impl Backoff {
             let times = self.repeats.take().filter(same).map_or(0, |it| it.times.saturating_add(1));
             self.repeats = Some(Repeats { key: attempt.key.clone(), at: now, times });
         }
+    }
+}
+
+/// The pause that the server asked for.
+fn retry_after(error: &Error) -> Duration {
+    match error {
+        Error::Unknown { retry_after: Some(seconds), .. } => Duration::from_secs((*seconds).into()),
+        _ => Duration::ZERO,
     }
 }
 
@@ -175,6 +192,19 @@ mod tests {
         assert_eq!(backoff.until(&hold, at(8)), None);
         assert_eq!(backoff.until(&attempt("remove-finalizer"), at(8)), Some(at(9)));
         assert_eq!(backoff.until(&attempt("remove-finalizer"), at(9)), None);
+    }
+
+    #[test]
+    fn only_its_own_failures_lengthen_the_pause_of_an_urgent_action() {
+        let (mut backoff, error) = (Backoff::new(1), unavailable(None));
+        for _ in 0..6 {
+            backoff.write_failed(&error, at(0));
+        }
+        for (key, most) in [("hold", 1), ("hold", 2), ("hold", 4), ("roll-back", 1)] {
+            let urgent = Attempt { urgent: true, ..attempt(key) };
+            let retry = backoff.action_failed(&urgent, &error, at(0));
+            assert!(at(most / 2) < retry && retry <= at(most), "{key}: {retry} of {most} s");
+        }
     }
 
     #[test]

@@ -5,13 +5,15 @@
 
 use cluster::{ActReport, Error};
 use engine::front::batch_release::Change;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
 use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role};
 use super::{Next, Scope, earlier};
 use crate::backoff::{Backoff, after};
 use crate::state::ReconcileState;
+
+const SOON: SignedDuration = SignedDuration::from_secs(1);
 
 /// Reconciles the subject once. `None` if it is gone.
 pub(super) async fn run<R: Resource>(
@@ -152,7 +154,13 @@ impl<R: Resource> Sequence<'_, R> {
         let (scope, backoff) = (self.scope, self.backoff(info));
         if let Some(error) = &report.failed {
             scope.log_failure(error, "the action did not complete");
-            return Some(backoff.action_failed(&info.attempt, error, scope.now()));
+            let retry = backoff.action_failed(&info.attempt, error, scope.now());
+            // The engine withholds a throttled action itself, and says so in the next status.
+            return Some(if report.hold_until.is_some() {
+                after(scope.now(), SOON)
+            } else {
+                retry
+            });
         }
         if let Some(why) = &report.postponed {
             info!(why, "action postponed");

@@ -95,7 +95,11 @@ impl Resource for Observed {
             urgent: matches!(
                 action,
                 Action::RollBack
-                    | Action::Move(PodAction::Apply { .. } | PodAction::SetStrategy { .. })
+                    | Action::Move(
+                        PodAction::Apply { .. }
+                            | PodAction::SetStrategy { .. }
+                            | PodAction::RestoreRevision { .. }
+                    )
             ),
             // The engine already limits writes to one per interval.
             revertible: false,

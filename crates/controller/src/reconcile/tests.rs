@@ -21,9 +21,11 @@ struct Case {
     change: Change,
     action: Option<Role>,
     failing: Option<&'static str>,
+    throttled: bool,
 }
 
-const ACTING: Case = Case { change: Change::State, action: Some(Role::Ordinary), failing: None };
+const ACTING: Case =
+    Case { change: Change::State, action: Some(Role::Ordinary), failing: None, throttled: false };
 const RETRY_AFTER: u32 = 40;
 
 thread_local! {
@@ -105,7 +107,8 @@ impl<const ANNOUNCES: bool> Resource for Fake<ANNOUNCES> {
     }
 
     async fn act(&self, _: &Scope<'_>, _: &Role, _: MayProceed<'_>) -> ActReport {
-        ActReport { failed: write("action").err(), requests: 1, ..ActReport::default() }
+        let hold_until = CASE.with_borrow(|case| case.throttled.then_some(Timestamp::MAX));
+        ActReport { failed: write("action").err(), hold_until, requests: 1, ..ActReport::default() }
     }
 
     async fn annotate(&self, _: &Scope<'_>, (): &()) -> Result<PendingWrites, Error> {
@@ -207,9 +210,16 @@ async fn a_failed_webhook_label_delays_no_other_action() {
 #[tokio::test(start_paused = true)]
 async fn a_change_of_counts_waits_for_the_interval() {
     let mut fixture = Fixture::new();
-    let counts = Case { change: Change::Numbers, action: None, failing: None };
+    let counts = Case { change: Change::Numbers, action: None, ..ACTING };
     assert_eq!(fixture.run::<true>(counts).await, expect("status history annotation", None));
     assert_eq!(fixture.run::<true>(counts).await, expect("history annotation", Some(5)));
     let unchanged = Case { change: Change::None, ..counts };
     assert_eq!(fixture.run::<true>(unchanged).await, expect("history annotation", None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_throttled_action_is_reported_before_its_pause_ends() {
+    let throttled = Case { failing: Some("action"), throttled: true, ..ACTING };
+    let done = Fixture::new().run::<true>(throttled).await;
+    assert_eq!(done, expect("status history action annotation", Some(1)));
 }
