@@ -1,7 +1,7 @@
 #!/bin/sh
-# Compiles test binaries without optimisation, whatever the profile says for their package. Cargo has no
-# setting for that. Tests spend their time in the libraries, and optimising them would take minutes.
+# Compiles binaries and tests without optimisation, whatever the profile says for their package. Cargo has no
+# setting for that. They spend their time in the libraries, and optimising them would take minutes.
 case " $* " in
-*" --test "*) exec "$@" -C opt-level=0 ;;
+*" --test "* | *" --crate-type bin "*) exec "$@" -C opt-level=0 ;;
 *) exec "$@" ;;
 esac

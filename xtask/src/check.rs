@@ -26,6 +26,7 @@ const SECOND_TIER: &[Stage] = &[
     Stage::new("dependencies", lint::dependencies),
     Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
     Stage::new("clippy", lint::clippy),
+    Stage::new("list tests", |run| run.ignored().map(drop)),
     Stage::new("slow", suite::slow).in_background(),
     // Waits for the control plane's build, which would slow down the tests that have real deadlines.
     Stage::new("go", go::own_tests),

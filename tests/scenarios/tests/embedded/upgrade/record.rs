@@ -132,7 +132,7 @@ async fn save(env: &Env, file: &Path) -> Outcome {
 }
 
 #[test]
-#[ignore = "writes fixtures; run it once for each released version"]
+#[ignore = "writes fixtures"]
 fn fixtures_of_this_version() {
     let version = std::env::var("SLUICE_VERSION").expect("SLUICE_VERSION names the folder");
     let folder = fixtures().join(version);
