@@ -9,13 +9,13 @@ runs:
   steps:
     - uses: mamba-org/setup-micromamba@v2
       with:
-        micromamba-binary-path: /tmp/micromamba/bin/micromamba
+        micromamba-binary-path: ${{ runner.temp }}/micromamba/bin/micromamba
         init-shell: none
     - shell: bash
       env:
         PROGRAMS: ${{ inputs.programs }}
       run: |
-        PATH=/tmp/micromamba/bin:$PATH
+        PATH=$RUNNER_TEMP/micromamba/bin:$PATH
         read -ra names <<<"$PROGRAMS"
         tools=$(.ci/tools --programs "${names[@]}")
         eval "$tools"
