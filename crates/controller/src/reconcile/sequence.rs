@@ -13,7 +13,8 @@ use super::{Next, Scope, earlier};
 use crate::backoff::{Backoff, after};
 use crate::state::ReconcileState;
 
-const SOON: SignedDuration = SignedDuration::from_secs(1);
+/// How soon the status says that the API server has throttled an action.
+const THROTTLING_REPORT_DELAY: SignedDuration = SignedDuration::from_secs(1);
 
 /// Reconciles the subject once. `None` if it is gone.
 pub(super) async fn run<R: Resource>(
@@ -157,7 +158,7 @@ impl<R: Resource> Sequence<'_, R> {
             let retry = backoff.action_failed(&info.attempt, error, scope.now());
             // The engine withholds a throttled action itself, and says so in the next status.
             return Some(if report.hold_until.is_some() {
-                after(scope.now(), SOON)
+                after(scope.now(), THROTTLING_REPORT_DELAY)
             } else {
                 retry
             });
