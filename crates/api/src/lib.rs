@@ -18,6 +18,7 @@ pub mod parse;
 pub mod progress;
 pub mod slack;
 pub mod structural;
+pub mod update_rules;
 
 pub use crds::{crd_manifests, crds, generated_files, to_yaml};
 pub use finding::{Finding, FindingKind, Severity};

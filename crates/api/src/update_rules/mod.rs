@@ -1,0 +1,110 @@
+//! The annotations that set how many Pods are updated at once, and in which order.
+//!
+//! A Rollout and a StatefulsetRollout take the same three. [`UpdateRules::parse`] reads them.
+
+mod label;
+mod selector;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use engine::quantity::IntOrPercent;
+use serde_json::Value;
+
+pub use self::selector::PodSelector;
+use crate::batches::count;
+
+/// How many Pods of a StatefulSet may be down at once: a number or a percentage.
+pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
+/// The label of a Pod or its Node whose values are updated one after another.
+pub const UPDATE_BY: &str = "sluice.dev/update-by";
+/// A label selector for the Pods that go last.
+pub const UPDATE_LAST: &str = "sluice.dev/update-last";
+/// All three.
+pub const ANNOTATIONS: [&str; 3] = [MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST];
+
+/// What the annotations ask for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UpdateRules {
+    /// At least 1 or 1%, and at most 100%.
+    pub max_unavailable: Option<IntOrPercent>,
+    /// A label key.
+    pub update_by: Option<String>,
+    pub update_last: Option<PodSelector>,
+}
+
+/// An annotation whose value cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{annotation}: {problem}; {}", self.remedy())]
+pub struct InvalidRule {
+    /// One of [`ANNOTATIONS`].
+    pub annotation: &'static str,
+    /// What is wrong with the value.
+    pub problem: String,
+}
+
+impl InvalidRule {
+    /// What to write instead.
+    pub fn remedy(&self) -> &'static str {
+        match self.annotation {
+            MAX_UNAVAILABLE => {
+                "write a number of Pods such as \"3\", or a percentage from \"1%\" to \"100%\""
+            }
+            UPDATE_BY => "write the key of one label, such as topology.kubernetes.io/zone",
+            _ => "write a label selector, such as role=primary or \"role in (primary,leader)\"",
+        }
+    }
+}
+
+impl UpdateRules {
+    /// Reads the rules among an object's annotations. The error has one entry for each that is invalid.
+    pub fn parse(annotations: &BTreeMap<String, String>) -> Result<Self, Vec<InvalidRule>> {
+        let mut invalid = Vec::new();
+        let rules = Self {
+            max_unavailable: read(annotations, MAX_UNAVAILABLE, max_unavailable, &mut invalid),
+            update_by: read(annotations, UPDATE_BY, update_by, &mut invalid),
+            update_last: read(annotations, UPDATE_LAST, PodSelector::parse, &mut invalid),
+        };
+        if invalid.is_empty() { Ok(rules) } else { Err(invalid) }
+    }
+}
+
+fn read<T>(
+    annotations: &BTreeMap<String, String>,
+    annotation: &'static str,
+    parse: fn(&str) -> Result<T, String>,
+    invalid: &mut Vec<InvalidRule>,
+) -> Option<T> {
+    let text = annotations.get(annotation)?;
+    let parsed =
+        if text.trim().is_empty() { Err("the value is empty".into()) } else { parse(text) };
+    parsed.map_err(|problem| invalid.push(InvalidRule { annotation, problem })).ok()
+}
+
+fn max_unavailable(text: &str) -> Result<IntOrPercent, String> {
+    let digits = text.bytes().all(|byte| byte.is_ascii_digit());
+    let number = text.parse::<u32>().ok().filter(|_| digits);
+    let problem = match count(&number.map_or_else(|| text.into(), Value::from)) {
+        Ok(IntOrPercent::Int(0) | IntOrPercent::Percent(0)) => "would let no Pod be updated",
+        Ok(IntOrPercent::Percent(101..)) => "is more than all Pods",
+        Ok(limit) => return Ok(limit),
+        Err(_) if digits => "is too large",
+        Err(_) if text.starts_with('-') => "is negative",
+        Err(_) if text.contains(char::is_whitespace) => "has a space in it",
+        Err(_) => "is no whole number or percentage",
+    };
+    Err(format!("{} {problem}", quoted(text)))
+}
+
+fn update_by(text: &str) -> Result<String, String> {
+    label::key(text).map(str::to_owned)
+}
+
+/// A user's text for a message. An annotation may have 256 kB, and the message may go into a status.
+fn quoted(text: &str) -> String {
+    match text.char_indices().nth(80) {
+        Some((end, _)) => format!("{:?}…", &text[..end]),
+        None => format!("{text:?}"),
+    }
+}
