@@ -9,6 +9,7 @@ pub mod bedrock;
 pub mod canonical;
 pub mod checkpoint;
 pub mod crds;
+pub mod domains;
 pub mod finding;
 mod notice;
 mod on_failure;

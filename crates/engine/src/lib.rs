@@ -5,8 +5,8 @@
 //!
 //! In reading order: observed state ([`world`]), reason codes ([`reason`]), writes ([`action`]), differences
 //! between workload kinds ([`traits`]), the input of account, budget and movers ([`inputs`]), the Pod
-//! accounting behind every check ([`account`]), disruption limits ([`budget`]), a rollout's current target
-//! ([`front`]), and the next write towards that target ([`mover`]).
+//! accounting behind every check ([`account`]), disruption limits ([`budget`]), domains and leaders
+//! ([`order`]), a rollout's current target ([`front`]), and the next write towards that target ([`mover`]).
 
 mod names;
 pub mod quantity;
@@ -20,6 +20,7 @@ pub mod traits;
 pub mod inputs;
 pub mod account;
 pub mod budget;
+pub mod order;
 pub mod discovery;
 pub mod history;
 pub mod checkpoint;

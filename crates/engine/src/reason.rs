@@ -89,6 +89,20 @@ names!(
         NoLeak,
         /// The rollout names an integration that the operator lacks.
         NotConfigured,
+        /// As many Pods are down as `sluice.dev/max-unavailable` allows.
+        MaxUnavailableReached,
+        /// A Pod is down outside the domain whose turn it is.
+        OtherDomainDown,
+        /// Neither a Pod nor its Node has the label that `sluice.dev/update-by` names.
+        DomainLabelMissing,
+        /// The operator has not read the Nodes yet.
+        WaitingForNodes,
+        /// The operator may not read Nodes.
+        NodesForbidden,
+        /// An annotation needs Sluice to choose the Pods, and a partition or a Deployment does that.
+        CannotChoosePods,
+        /// An annotation of the rollout cannot be read.
+        InvalidAnnotation,
 
         // Rollout and BatchRelease
         /// A release is starting.
@@ -207,13 +221,15 @@ impl Reason {
     fn effect(self) -> Effect {
         use Reason::*;
         match self {
-            BudgetExhausted | BudgetNotReady | ApiServerBusy => Effect::BlocksBriefly,
+            BudgetExhausted | BudgetNotReady | ApiServerBusy | MaxUnavailableReached
+            | OtherDomainDown => Effect::BlocksBriefly,
             UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
             | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
-            | PodsRestarting | PodsNotReady => Effect::Blocks,
+            | PodsRestarting | PodsNotReady | DomainLabelMissing => Effect::Blocks,
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
-            | MinReadyDegradedDriftDetected | WorkloadPaused => Effect::BlocksUntilFixed,
+            | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
+            | InvalidAnnotation => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | ProgressDeadlineExceeded
@@ -225,7 +241,7 @@ impl Reason {
             | WorkloadNotFound | NoStableRevision | Beginning | TakingOver | Moving | Sizing
             | Labelling | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack
             | UnsupportedStyle | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt
-            | MinReadyBatching | Self::None => Effect::None,
+            | MinReadyBatching | WaitingForNodes | Self::None => Effect::None,
         }
     }
 
@@ -264,6 +280,12 @@ impl Reason {
             AnnotationSpoilt => Remedy::ReapplyStrategy,
             MinReadyDegradedMissingAnnotations => Remedy::RestoreAnnotations,
             MinReadyDegradedDriftDetected => Remedy::UseRollingUpdate,
+            MaxUnavailableReached => Remedy::FixPodOrRaiseLimit,
+            OtherDomainDown => Remedy::FixPodOrRemoveUpdateBy,
+            DomainLabelMissing => Remedy::LabelOrRemoveUpdateBy,
+            NodesForbidden => Remedy::AllowNodesOrRemoveUpdateBy,
+            CannotChoosePods => Remedy::RemoveOrder,
+            InvalidAnnotation => Remedy::RemoveAnnotation,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | RolledBack | CannotWriteStatefulSet
             | BudgetNotReady | EvictionRefused | ApiServerBusy | WaitingForDiscovery
@@ -272,8 +294,8 @@ impl Reason {
             | InTerminating | Disabled | Waiting | NotServed | InvalidPlan | UnsupportedWorkload
             | CannotWriteWorkload | WorkloadNotFound | NoStableRevision | Beginning | TakingOver
             | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
-            | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | Self::None
-            => return Option::None,
+            | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | WaitingForNodes
+            | Self::None => return Option::None,
         })
     }
 }

@@ -10,6 +10,7 @@ use super::replicas::IntOrString;
 use super::rollout::WorkloadRef;
 use super::rollout_status::{RolloutCondition, is_zero};
 use super::schema;
+use crate::domains::DomainRecordStatus;
 
 /// The workload to release, and how far the release may go.
 #[derive(CustomResource, JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
@@ -168,6 +169,14 @@ pub struct BatchReleaseStatus {
     /// UIDs of Pods that are about to be evicted, or were evicted and still exist.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub evicting: Vec<String>,
+
+    /// The domain that is being updated, under the annotation sluice.dev/update-by.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
+
+    /// What the operator remembers for that annotation.
+    #[serde(skip_serializing_if = "DomainRecordStatus::is_empty")]
+    pub domain_record: DomainRecordStatus,
 
     /// When a Pod was last evicted.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -33,6 +33,10 @@ pub struct RolloutStatus {
     #[schemars(schema_with = "schema::small_integer")]
     pub inherited_replicas: Option<i64>,
 
+    /// The domain that is being updated, under the annotation sluice.dev/update-by.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
+
     /// Status of a blue-green release. Stored, but not supported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]

@@ -9,6 +9,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use super::schema;
+use crate::domains::DomainRecordStatus;
 use crate::history::HistoryStatus;
 use crate::slack::SlackMessage;
 
@@ -142,6 +143,14 @@ pub struct StatefulsetRolloutStatus {
     /// UIDs of Pods that are about to be evicted, or were evicted and still exist.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub evicting: Vec<String>,
+
+    /// The domain that is being updated, under the annotation sluice.dev/update-by.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
+
+    /// What the operator remembers for that annotation.
+    #[serde(skip_serializing_if = "DomainRecordStatus::is_empty")]
+    pub domain_record: DomainRecordStatus,
 
     /// When the last eviction was requested.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -16,6 +16,8 @@ pub struct BatchReleaseProgress {
     pub phase: Option<Reported<Phase>>,
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    pub domain: Option<String>,
     /// The batch that is under way or comes first. From 1, like a Rollout's step; it is stored from 0.
     pub batch: i64,
     pub batch_state: Option<Reported<BatchState>>,
@@ -58,6 +60,7 @@ impl From<&BatchReleaseStatus> for BatchReleaseProgress {
             phase: Reported::read(&status.phase),
             message: status.message.clone(),
             conditions: status.conditions.as_slice().into(),
+            domain: status.domain.clone(),
             batch: batch.current_batch.saturating_add(1),
             batch_state: Reported::read(&batch.batch_state),
             ready_since: batch.batch_ready_time,

@@ -17,6 +17,8 @@ pub struct RolloutProgress {
     pub phase: Option<Reported<Phase>>,
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    pub domain: Option<String>,
     /// The current or last release.
     pub canary: Option<CanaryProgress>,
 }
@@ -92,6 +94,7 @@ impl From<&RolloutStatus> for RolloutProgress {
             phase: Reported::read(&status.phase),
             message: status.message.clone(),
             conditions: status.conditions.as_slice().into(),
+            domain: status.domain.clone(),
             canary: status.canary_status.as_ref().map(CanaryProgress::from),
         }
     }

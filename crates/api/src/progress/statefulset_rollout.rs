@@ -24,6 +24,8 @@ pub struct StatefulsetRolloutProgress {
     /// `status.reason`, which is a sentence. [`Self::reason`] has the code.
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    pub domain: Option<String>,
     pub paused: bool,
     pub update_revision: Option<String>,
     /// The version that is rolled out.
@@ -126,6 +128,7 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
             phase: status.phase.as_ref().map(Reported::from),
             message: status.reason.clone(),
             conditions: status.conditions.as_slice().into(),
+            domain: status.domain.clone(),
             paused: status.paused,
             update_revision: non_empty(&status.update_revision),
             version: non_empty(&status.build_metadata.version),

@@ -8,6 +8,7 @@ use api::batches::{self, BatchRelease};
 use api::bedrock::OWNER_ANNOTATION;
 use engine::front::batch_release::{Control, PodMarks, Target, TargetWorkload, World};
 use engine::front::rollout::ConditionKind;
+use engine::order::{Placement, UpdateRules};
 use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::Value;
@@ -140,6 +141,9 @@ pub fn observe(
         inherited_replicas: stores
             .status_of_owner(seen)
             .and_then(|status| status.inherited_replicas?.try_into().ok()),
+        rules: UpdateRules::default(),
+        placement: Placement::default(),
+        history: stores.status_of_owner(seen).map(|it| (&it.history).into()).unwrap_or_default(),
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
         cancelled: is_cancelled(&stores, seen),

@@ -6,6 +6,7 @@ use api::batches;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
 use engine::front::statefulset_rollout::{PercentRollout, World};
+use engine::order::{Placement, UpdateRules};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Pod, Settings, Uid};
 use jiff::Timestamp;
@@ -218,6 +219,8 @@ impl Related<'_> {
             checkpoint: api::checkpoint::read(&rollout.metadata),
             rival,
             namesake: namesake(stores, seen),
+            rules: UpdateRules::default(),
+            placement: Placement::default(),
             budgets: budgets.map(|seen| seen.budget.clone()).collect(),
             discovery: if asked.services.is_empty() {
                 Discovery::NotAsked

@@ -1,6 +1,7 @@
 //! What a user can do about a cause.
 
 use super::{ObjectName, Pacing};
+use crate::order::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
 
 /// A way out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +44,16 @@ pub enum Remedy {
     StopOtherManager,
     EnableWebhook,
     AddLabelToManifest,
+    FixPodOrRaiseLimit,
+    FixPodOrRemoveUpdateBy,
+    LabelOrRemoveUpdateBy,
+    AllowNodesOrRemoveUpdateBy,
+    RemoveUpdateBy,
+    RemoveUpdateLast,
+    RemoveOrder,
+    UseOnDeleteOrRemoveOrder,
+    ReportLeaksOrRemoveOrder,
+    RemoveAnnotation,
 }
 
 impl Remedy {
@@ -140,6 +151,27 @@ impl Remedy {
                  of these fields to the {kind} again"
             ),
             Self::StopOtherManager => "stop it, and Sluice continues where it left off".into(),
+            Self::FixPodOrRaiseLimit => format!("fix that Pod, or raise the rollout's annotation {MAX_UNAVAILABLE}"),
+            Self::FixPodOrRemoveUpdateBy => format!("fix that Pod, or {}", remove(UPDATE_BY)),
+            Self::LabelOrRemoveUpdateBy => format!("add the label, or {}", remove(UPDATE_BY)),
+            Self::AllowNodesOrRemoveUpdateBy => {
+                format!("let its service account list and watch nodes, or {}", remove(UPDATE_BY))
+            }
+            Self::RemoveUpdateBy => format!("to go on without waiting, {}", remove(UPDATE_BY)),
+            Self::RemoveUpdateLast => format!("to go on without waiting, {}", remove(UPDATE_LAST)),
+            Self::RemoveOrder => "remove that from the rollout's annotations".into(),
+            Self::UseOnDeleteOrRemoveOrder => format!(
+                "remove that from the rollout's annotations, or roll back and give the {kind} the \
+                 updateStrategy OnDelete"
+            ),
+            Self::ReportLeaksOrRemoveOrder => {
+                "remove that from the rollout's annotations, or set versionLeak to Report or Pause".into()
+            }
+            Self::RemoveAnnotation => "or else remove the annotation".into(),
         }
     }
+}
+
+fn remove(annotation: &str) -> String {
+    format!("remove the rollout's annotation {annotation}")
 }

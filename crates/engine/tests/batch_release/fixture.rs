@@ -10,6 +10,8 @@ use engine::front::batch_release::{
     Rolling, Status, Target, TargetWorkload, World, decide,
 };
 use engine::health::Probation;
+use engine::history::ReleaseHistory;
+use engine::order::{Placement, UpdateRules};
 use engine::quantity::IntOrPercent;
 use engine::traits::KindTraits;
 use engine::world::{Outcome, Pod, Settings, Strategy, Trouble, Workload};
@@ -105,6 +107,9 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         aborted: false,
         cancelled: false,
         inherited_replicas: None,
+        rules: UpdateRules::default(),
+        placement: Placement::default(),
+        history: ReleaseHistory::default(),
         settings: Settings::default(),
     };
     Fixture { world, max_unavailable: None }

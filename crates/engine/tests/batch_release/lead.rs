@@ -161,6 +161,7 @@ impl Led {
             baseline: None,
             last_progress: status.last_progress,
             stuck: false,
+            domain: status.domains.current.clone(),
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
                 let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;
                 Some((reason, it.message.clone()))

@@ -8,6 +8,7 @@ use engine::action::Action;
 use engine::front::statefulset_rollout::{
     Build, Decision, PercentRollout, Phase, Status, VersionLeak, World,
 };
+use engine::order::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::world::{
@@ -84,6 +85,8 @@ pub(crate) fn world() -> Fixture {
         pods: Vec::new(),
         rival: None,
         namesake: None,
+        rules: UpdateRules::default(),
+        placement: Placement::default(),
         checkpoint: None,
         revisions: Vec::new(),
         budgets: Vec::new(),

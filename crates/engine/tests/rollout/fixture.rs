@@ -85,6 +85,7 @@ pub(crate) fn healthy() -> World {
     };
     let status = Status {
         inherited_replicas: None,
+        domain: None,
         history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
@@ -146,6 +147,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
     };
     world.status = Status {
         inherited_replicas: None,
+        domain: None,
         history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),
@@ -210,6 +212,7 @@ pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
         current_batch: step - 1,
         updated: moved,
         updated_ready: moved,
+        domain: None,
         observed_rollout_id: "v2".to_owned(),
         message: String::new(),
         held: None,

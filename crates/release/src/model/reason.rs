@@ -178,7 +178,9 @@ impl From<Reason> for ReasonCode {
             | LabelRemoved | NoStableRevision | Beginning | TakingOver | Sizing | Labelling
             | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack | UnsupportedStyle
             | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
-            | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected | Reason::None
+            | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
+            | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
+            | NodesForbidden | CannotChoosePods | InvalidAnnotation | Reason::None
             => Self::Other,
         }
     }

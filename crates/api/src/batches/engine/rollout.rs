@@ -104,6 +104,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         conditions: status.conditions.iter().filter_map(condition_in).collect(),
         canary: status.canary_status.as_ref().map(canary_in),
         inherited_replicas: status.inherited_replicas.map(narrow),
+        domain: status.domain.clone(),
         history: (&status.history).into(),
     }
 }
@@ -157,6 +158,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         canary_status: canary.map(|canary| canary_out(canary, kept.canary_status.as_ref())),
         blue_green_status: kept.blue_green_status,
         inherited_replicas: status.inherited_replicas.map(i64::from),
+        domain: status.domain.clone(),
         history: (&status.history).into(),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),
@@ -240,6 +242,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
         surplus: condition(&status.conditions, "Surplus", "True")
             .or_else(|| condition(&status.conditions, "StrategyBatching", "True"))
             .map(|it| it.message.clone()),
+        domain: status.domain,
         observed_rollout_id: status.observed_rollout_id,
         message: status.message,
     }

@@ -97,6 +97,7 @@ fn full_status() -> inner::Status {
         last_eviction: at("2026-01-01T00:00:00.25Z"),
         last_progress: at("2026-01-01T00:00:00.75Z"),
         progressed: 2,
+        domains: crate::domains::example(),
         awaited_at_replicas: 4,
         rollback_generation: 2,
         paused_seconds: 5,

@@ -46,7 +46,8 @@ impl Remark {
             | ReleaseTaken | NoWebhook | LabelRemoved | WorkloadPaused | NoStableRevision
             | Beginning | TakingOver | Moving | Sizing | Labelling | NextBatch | LettingGo
             | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
-            | Reason::None => {
+            | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
+            | NodesForbidden | CannotChoosePods | InvalidAnnotation | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }
             }
         }

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::world::TargetWorkload;
 use crate::names::names;
+use crate::order::DomainRecord;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 use crate::world::Uid;
@@ -69,6 +70,8 @@ pub struct Status {
     pub conditions: Vec<Condition>,
     /// `evicting`: UIDs of Pods whose eviction is about to be asked for, or was.
     pub evicting: Vec<Uid>,
+    /// `domain` and `domainRecord`.
+    pub domains: DomainRecord,
     /// `lastEvictionTime`.
     pub last_eviction: Option<Timestamp>,
     /// `lastProgressTime`: when the batch last made progress; `None` while not waiting.

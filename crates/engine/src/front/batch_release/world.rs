@@ -8,7 +8,9 @@ use super::min_ready::MinReadyDeployment;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName};
 use crate::health::Probation;
+use crate::history::ReleaseHistory;
 use crate::mover::replica_sets::ReplicaSet;
+use crate::order::{Placement, UpdateRules};
 use crate::quantity::IntOrPercent;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Outcome, Pod, Settings, Strategy, Uid, Workload};
@@ -32,6 +34,10 @@ pub struct World {
     pub costs: BTreeMap<Uid, i32>,
     /// The disruption budgets whose selector matches the workload's Pods.
     pub budgets: Vec<Budget>,
+    /// What the Rollout's annotations ask for.
+    pub rules: UpdateRules,
+    /// The domains of the Pods, and the leaders among them.
+    pub placement: Placement,
     /// The result of the last action.
     pub outcome: Outcome,
     /// Whether the caches still lack one of this process's writes to the workload, its ReplicaSets or its
@@ -47,6 +53,8 @@ pub struct World {
     /// The initial size of the unfinished release that this one superseded. It also inherits that one's
     /// stable revision.
     pub inherited_replicas: Option<u32>,
+    /// The history of the Rollout that owns this release, which tells an `undo` from a new revision.
+    pub history: ReleaseHistory,
     /// Operator settings.
     pub settings: Settings,
 }

@@ -67,6 +67,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     stuck::note(&mut cx);
     rollback::decide(&mut cx);
     held::note(&mut cx);
+    cx.status.domain = cx.release().and_then(|release| release.domain.clone());
     protection::report(&mut cx);
     protection::restore_label(&mut cx);
     phase::upkeep(&mut cx);

@@ -27,6 +27,8 @@ pub struct Status {
     pub history: ReleaseHistory,
     /// `inheritedReplicas`: the initial size of the unfinished release that the current one superseded.
     pub inherited_replicas: Option<u32>,
+    /// `domain`: the one that its BatchRelease is updating.
+    pub domain: Option<String>,
 }
 
 /// `status.canaryStatus`.

@@ -244,6 +244,8 @@ pub struct OwnedRelease {
     pub updated: u32,
     /// `status.canaryStatus.updatedReadyReplicas`.
     pub updated_ready: u32,
+    /// `status.domain`.
+    pub domain: Option<String>,
     /// `status.lastProgressTime`.
     pub last_progress: Option<Timestamp>,
     /// Its condition `Stuck`.

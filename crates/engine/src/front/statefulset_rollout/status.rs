@@ -6,6 +6,7 @@ use super::Build;
 use crate::account::PodRow;
 use crate::history::ReleaseHistory;
 use crate::names::names;
+use crate::order::DomainRecord;
 use crate::reason::Reason;
 use crate::world::{Applied, Uid};
 
@@ -93,6 +94,8 @@ pub struct Status {
     pub leaked_replicas: u32,
     /// `evicting`.
     pub evicting: Vec<Uid>,
+    /// `domain` and `domainRecord`.
+    pub domains: DomainRecord,
     /// `lastEvictionTime`.
     pub last_eviction: Option<Timestamp>,
     /// `lastProgressTime`.

@@ -6,6 +6,7 @@ use super::cause::PhaseCause;
 use super::status::Status;
 use crate::checkpoint::Checkpoint;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
+use crate::order::{Placement, UpdateRules};
 use crate::quantity::Percent;
 use crate::rollback::OnFailure;
 use crate::world::{
@@ -34,6 +35,10 @@ pub struct World {
     pub namesake: Option<String>,
     /// The disruption budgets whose selector matches the workload's Pod template.
     pub budgets: Vec<Budget>,
+    /// What the rollout's annotations ask for.
+    pub rules: UpdateRules,
+    /// The domains of the Pods, and the leaders among them.
+    pub placement: Placement,
     /// Pod health according to service discovery, or why there is no reading.
     pub discovery: Discovery,
     /// The result of the last action, as far as this process knows.

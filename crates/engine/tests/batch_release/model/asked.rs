@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::front::batch_release::{Control, Mechanism, Target, World};
+use engine::history::ReleaseHistory;
+use engine::order::{Placement, UpdateRules};
 use engine::world::{Pod, Settings, Uid};
 
 use super::{Cluster, View};
@@ -67,6 +69,9 @@ impl Cluster {
             aborted: false,
             cancelled: false,
             inherited_replicas: None,
+            rules: UpdateRules::default(),
+            placement: Placement::default(),
+            history: ReleaseHistory::default(),
             settings: Settings::default(),
         }
     }

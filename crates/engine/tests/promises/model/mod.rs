@@ -5,6 +5,7 @@ mod looking;
 mod writes;
 
 use engine::front::statefulset_rollout::{PercentRollout, Status, World};
+use engine::order::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};
 
@@ -233,6 +234,8 @@ impl Cluster {
             pods: self.view.pods.clone(),
             rival: None,
             namesake: None,
+            rules: UpdateRules::default(),
+            placement: Placement::default(),
             checkpoint: None,
             revisions: Vec::new(),
             budgets: self.view.budget.iter().cloned().collect(),

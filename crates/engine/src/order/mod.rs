@@ -1,0 +1,12 @@
+//! What a rollout's annotations ask for: a limit on the Pods that are down, one domain at a time, and the
+//! leaders last.
+//!
+//! A domain is a value of the label that [`UPDATE_BY`] names, such as a zone. A leader is a Pod that
+//! [`UPDATE_LAST`] selects. Both only decide which *ready* Pod goes next. A Pod that is down at another
+//! revision goes first wherever it is, so that no rule traps a rollback.
+
+mod record;
+mod rules;
+
+pub use record::DomainRecord;
+pub use rules::{MAX_UNAVAILABLE, NodeAccess, Placement, UPDATE_BY, UPDATE_LAST, UpdateRules};

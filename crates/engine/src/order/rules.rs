@@ -1,0 +1,58 @@
+//! The annotations of a rollout, and what they mean for each of its Pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::quantity::IntOrPercent;
+use crate::world::Uid;
+
+/// How many Pods of a StatefulSet may be down at once: a number or a percentage.
+pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
+/// The label of a Pod or its Node whose values are updated one after another.
+pub const UPDATE_BY: &str = "sluice.dev/update-by";
+/// A label selector for the Pods that go last.
+pub const UPDATE_LAST: &str = "sluice.dev/update-last";
+
+/// What the annotations ask for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UpdateRules {
+    /// [`MAX_UNAVAILABLE`].
+    pub max_unavailable: Option<IntOrPercent>,
+    /// [`UPDATE_BY`]: the key of a label.
+    pub update_by: Option<String>,
+    /// [`UPDATE_LAST`]: the selector, for messages. [`Placement::leaders`] has the Pods that it selects.
+    pub update_last: Option<String>,
+    /// Which annotation cannot be read, why, and what to write instead.
+    pub invalid: Option<String>,
+}
+
+impl UpdateRules {
+    /// How many of `replicas` Pods [`MAX_UNAVAILABLE`] lets be down. Like a StatefulSet's own
+    /// `maxUnavailable`, a percentage is rounded down, but not to zero.
+    pub fn limit(&self, replicas: u32) -> Option<u32> {
+        self.max_unavailable.map(|most| most.of_rounded_down(replicas).max(1))
+    }
+}
+
+/// Where the Pods run and which of them lead.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Placement {
+    /// The value of the label [`UpdateRules::update_by`] on each Pod, or else on its Node. A Pod without one
+    /// has no entry.
+    pub domains: BTreeMap<Uid, String>,
+    /// The Pods that [`UpdateRules::update_last`] selects.
+    pub leaders: BTreeSet<Uid>,
+    /// Whether `domains` has the labels of Nodes.
+    pub nodes: NodeAccess,
+}
+
+/// Whether the operator knows the labels of Nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum NodeAccess {
+    /// It does, or the rollout needs none.
+    #[default]
+    Known,
+    /// Their list has not arrived yet.
+    Loading,
+    /// It may not list or watch them.
+    Forbidden,
+}
