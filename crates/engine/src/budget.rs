@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use crate::account::{Account, PodState, Slot};
 use crate::discovery;
 use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remedy};
-use crate::inputs::{Facts, Inputs};
+use crate::inputs::{Facts, Inputs, Limits};
 use crate::quantity::IntOrPercent;
 use crate::traits::ReplacementOrder;
 use crate::world::{Budget, BudgetLimit, Outcome, Pod, PodManagement, PodPhase};
@@ -35,12 +35,15 @@ pub fn allowance(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> 
         return Allowance::none(hold);
     }
     let mut room = match facts.budgets {
-        [] => without_budget(limits.unbudgeted, account),
+        [] => without_budget(limits, account),
         [budget] => under_budget(facts, budget, account),
         several => Allowance::none(ambiguous(facts, several)),
     };
     if let Some(most) = limits.most {
         at_most(&mut room, most, account);
+    }
+    if let Some(most) = limits.max_unavailable {
+        at_most_down(&mut room, most, account);
     }
     if room.pods > 0
         && let Some(hold) = broken_update(inputs, account)
@@ -89,9 +92,10 @@ pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Optio
 }
 
 /// The in-flight limit, minus the Pods in flight.
-fn without_budget(unbudgeted: u32, account: &Account<'_>) -> Allowance {
-    let pacing = (unbudgeted == 1).then_some(Pacing::NoBudget);
-    match unbudgeted.saturating_sub(account.awaited()) {
+fn without_budget(limits: &Limits<'_>, account: &Account<'_>) -> Allowance {
+    let by_default = limits.unbudgeted == 1 && limits.max_unavailable.is_none();
+    let pacing = by_default.then_some(Pacing::NoBudget);
+    match limits.unbudgeted.saturating_sub(account.awaited()) {
         0 => Allowance { pods: 0, hold: Some(waiting(account)), pacing },
         pods => Allowance { pods, hold: None, pacing },
     }
@@ -104,6 +108,24 @@ fn at_most(room: &mut Allowance, most: u32, account: &Account<'_>) {
         room.hold = Some(waiting(account));
     }
     room.pods = room.pods.min(most);
+}
+
+/// The rollout's own limit. Like a disruption budget, it counts old Pods that are down as well.
+fn at_most_down(room: &mut Allowance, most: u32, account: &Account<'_>) {
+    let down = account.count(Slot::down);
+    if room.pods > 0 && down >= most {
+        let old = account.slots.iter().filter(|slot| slot.state == PodState::OldUnready);
+        room.hold = Some(match old.min_by_key(|slot| slot.ready()) {
+            Some(slot) if account.awaited() == 0 => {
+                Cause::LimitReached { most, down, pod: PodProblem::of_slot(slot) }
+                    .about(account.workload.clone())
+                    .since(slot.pod.and_then(|pod| pod.unready_since))
+                    .with_remedy()
+            }
+            _ => waiting(account),
+        });
+    }
+    room.pods = room.pods.min(most.saturating_sub(down));
 }
 
 fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Allowance {

@@ -10,6 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::account::PodRow;
 use crate::explain::{ObjectName, Remedy};
 use crate::health::Probation;
+use crate::order::{DomainRecord, Placement, UpdateRules};
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 
@@ -41,6 +42,10 @@ pub struct Facts<'a> {
     pub costs: &'a BTreeMap<Uid, i32>,
     /// The disruption budgets that select its Pods.
     pub budgets: &'a [Budget],
+    /// What the rollout's annotations ask for.
+    pub rules: &'a UpdateRules,
+    /// The domains of the Pods, and the leaders among them.
+    pub placement: &'a Placement,
     /// Pod health according to service discovery.
     pub discovery: &'a Discovery,
     /// The result of the last action.
@@ -83,6 +88,8 @@ pub struct Limits<'a> {
     pub own_pace: bool,
     /// A cap on Pods in flight, even if a budget allows more.
     pub most: Option<u32>,
+    /// A cap on Pods that are down, whatever their revision and the cause: `sluice.dev/max-unavailable`.
+    pub max_unavailable: Option<u32>,
     /// How many Pods of the update revision may be in trouble before no more are moved.
     pub tolerated: u32,
     /// How long an updated Pod that restarted must stay ready.
@@ -119,4 +126,6 @@ pub struct Recorded<'a> {
     pub services_seen: &'a [String],
     /// Whether the update revision finished before, and another was tried since.
     pub rolling_back: bool,
+    /// Where Pods ran, and which domain was updated last.
+    pub domains: &'a DomainRecord,
 }

@@ -8,6 +8,8 @@ pub struct KindTraits {
     pub name: &'static str,
     /// How its Pods are told apart.
     pub places: PodNaming,
+    /// Whether a Pod's replacement runs on the same Node.
+    pub on_nodes: bool,
     /// What a partition holds.
     pub holds: PartitionScope,
     /// How the Pods that a partition opens are replaced.
@@ -81,6 +83,7 @@ impl KindTraits {
     pub const STATEFUL_SET: Self = Self {
         name: "StatefulSet",
         places: PodNaming::Ordinals,
+        on_nodes: false,
         holds: PartitionScope::Lowest,
         replaced: ReplacementMode::OneByOne,
         first: ReplacementOrder::Highest,
@@ -92,6 +95,7 @@ impl KindTraits {
     pub const DAEMON_SET: Self = Self {
         name: "DaemonSet",
         places: PodNaming::Names,
+        on_nodes: true,
         holds: PartitionScope::Nothing,
         replaced: ReplacementMode::OneByOne,
         first: ReplacementOrder::Unready,
@@ -103,6 +107,7 @@ impl KindTraits {
     pub const CLONE_SET: Self = Self {
         name: "CloneSet",
         places: PodNaming::Names,
+        on_nodes: false,
         holds: PartitionScope::Any,
         replaced: ReplacementMode::Together,
         first: ReplacementOrder::Unready,
@@ -114,6 +119,7 @@ impl KindTraits {
     pub const ADVANCED_STATEFUL_SET: Self = Self {
         name: "Advanced StatefulSet",
         places: PodNaming::Ordinals,
+        on_nodes: false,
         holds: PartitionScope::Lowest,
         replaced: ReplacementMode::Together,
         first: ReplacementOrder::Highest,
@@ -132,6 +138,7 @@ impl KindTraits {
     pub const ADVANCED_DAEMON_SET: Self = Self {
         name: "Advanced DaemonSet",
         places: PodNaming::Names,
+        on_nodes: true,
         holds: PartitionScope::Living,
         replaced: ReplacementMode::Together,
         first: ReplacementOrder::Unknown,

@@ -103,6 +103,11 @@ impl Slot<'_> {
         !self.movable() && self.state != PodState::Updated
     }
 
+    /// Whether the slot lacks an available Pod, at whatever revision and for whatever reason.
+    pub fn down(&self) -> bool {
+        self.awaited() || self.state == PodState::OldUnready
+    }
+
     /// Whether the Pod is Ready, which is what disruption budgets count.
     pub fn ready(&self) -> bool {
         self.pod.is_some_and(|pod| pod.ready_since.is_some() && pod.deletion.is_none())

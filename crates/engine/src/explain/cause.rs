@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::{PodProblem, causes, clause, listed, pods};
 use crate::mover::replica_sets::Wait;
+use crate::order::{MAX_UNAVAILABLE, UPDATE_BY};
 use crate::reason::Reason;
 use crate::world::BudgetLimit;
 
@@ -58,7 +59,33 @@ causes! {
         "PodDisruptionBudgets {} all select the Pods of {object}, and the Eviction API refuses such Pods",
         listed(names);
 
+    // The rollout's annotations
+    LimitReached { most: u32, down: u32, pod: Box<PodProblem> }
+        => if pod.is_ready() { Reason::WaitingForPods } else { Reason::MaxUnavailableReached },
+        "{MAX_UNAVAILABLE} lets {} be down, and {down} of {object} {}; {pod}", pods(*most),
+        if *down == 1 { "is" } else { "are" };
+    DomainWaits { label: String, domain: String, other: Option<String>, expected: bool, pod: Box<PodProblem> }
+        => if *expected { Reason::WaitingForPods } else { Reason::OtherDomainDown },
+        "{label}={domain} waits for a Pod {}; {pod}",
+        other.as_ref().map_or("whose domain is not known".to_owned(), |other| format!("of {other}"));
+    LeaderWaits { leader: String, selector: String, pod: Box<PodProblem> } => Reason::WaitingForPods,
+        "Pod {leader} matches {selector} and waits until all others are available; {pod}";
+    DomainLabelMissing { label: String, node: Option<String> } => Reason::DomainLabelMissing,
+        "neither {object} nor its Node{} has the label {label}, which {UPDATE_BY} names",
+        node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
+    NodesLoading { label: String } => Reason::WaitingForNodes,
+        "reading the label {label} of the Nodes";
+    NodesForbidden { label: String } => Reason::NodesForbidden,
+        "the Pods of {object} need the label {label} of their Nodes, which the operator may not read";
+    CannotChoosePods { annotations: Vec<&'static str> } => Reason::CannotChoosePods,
+        "the controller of {object} decides which Pods are updated next, so Sluice cannot follow {}",
+        annotations.join(" and ");
+    InvalidAnnotation { error: String } => Reason::InvalidAnnotation,
+        "no Pod of {object} is updated while an annotation of the rollout is invalid: {error}";
+
     // Evictions
+    EvictionUnconfirmed => Reason::WaitingForPods,
+        "waiting to see whether an earlier eviction of {object} takes effect";
     Interval { seconds: i64, next: Timestamp } => Reason::WaitingForInterval,
         "minPodEvictionIntervalSeconds is {seconds}: the next Pod may be evicted at {next:.0}";
     EvictionRefused { reason: Reason, answer: String } => *reason,
@@ -98,6 +125,9 @@ impl Cause {
                 pod.as_deref()
             }
             Self::LowerPod { pod, .. }
+            | Self::LimitReached { pod, .. }
+            | Self::DomainWaits { pod, .. }
+            | Self::LeaderWaits { pod, .. }
             | Self::Restarted { pod, .. }
             | Self::PodsDown { pod, .. } => Some(pod),
             Self::BrokenBelowPartition { hold } => hold.cause.pod(),
@@ -109,7 +139,7 @@ impl Cause {
 /// Why Pods are updated one at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pacing {
-    /// No disruption budget selects them.
+    /// No disruption budget selects them, and no annotation sets a limit.
     NoBudget,
     /// The StatefulSet creates them in order.
     OrderedReady,
@@ -117,10 +147,15 @@ pub enum Pacing {
 
 impl fmt::Display for Pacing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::NoBudget => "no PodDisruptionBudget selects the Pods, so they are updated one at a time; create one to \
-                 go faster",
-            Self::OrderedReady => "podManagementPolicy OrderedReady updates Pods one at a time",
-        })
+        match self {
+            Self::NoBudget => write!(
+                f,
+                "no PodDisruptionBudget selects the Pods, so they are updated one at a time; to go faster, \
+                 create one or give the rollout the annotation {MAX_UNAVAILABLE}"
+            ),
+            Self::OrderedReady => {
+                f.write_str("podManagementPolicy OrderedReady updates Pods one at a time")
+            }
+        }
     }
 }

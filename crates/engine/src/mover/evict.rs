@@ -1,28 +1,26 @@
 //! Eviction under `OnDelete`: every evicted Pod is recreated at the update revision.
 //!
 //! Order: unready Pods at an old revision (they use no budget), Pods whose eviction was announced before a
-//! crash, superseded Pods, then highest ordinal first. For a DaemonSet: Pods that never started, then by
-//! deletion cost, then the newest. An announced Pod still counts towards the target, since it may be gone
-//! before the cache shows that.
+//! crash, then domain by domain with the leaders last ([`crate::order`]). Within a domain: superseded Pods,
+//! then highest ordinal first. For a DaemonSet: Pods that never started, then by deletion cost, then the
+//! newest. An announced Pod still counts towards the target, since it may be gone before the cache shows that.
 
 use std::cmp::Reverse;
 
 use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
 use crate::account::Slot;
 use crate::action::Victim;
+use crate::order::Sequence;
 use crate::traits::PodNaming;
 use crate::world::{PodManagement, PodPhase};
 
 /// The Pods that may still be moved, in the order in which they would go.
-pub fn order<'a, 'b>(context: &MoveContext<'b>) -> Vec<&'a Slot<'b>>
-where
-    'b: 'a,
-{
+pub(crate) fn order<'a>(context: &MoveContext<'a>, sequence: &Sequence<'a>) -> Vec<&'a Slot<'a>> {
     let ordered = context.inputs.facts.workload.management == PodManagement::OrderedReady;
     let mut slots: Vec<&Slot<'_>> =
         context.account.slots.iter().filter(|slot| slot.movable()).collect();
     let (traits, costs) = (context.inputs.facts.traits, context.inputs.facts.costs);
-    slots.sort_by_key(|slot| {
+    slots.sort_by_cached_key(|slot| {
         let unready = is_unready(slot);
         // Generated names imply no order: take the lowest deletion cost first, then the newest.
         let own = slot.pod.filter(|_| traits.places == PodNaming::Names).map(|pod| {
@@ -35,7 +33,8 @@ where
         let rank =
             if ordered && unready { i64::from(slot.ordinal) } else { -i64::from(slot.ordinal) };
         let superseded = slot.superseded && !(ordered && unready);
-        (Reverse(unready), Reverse(slot.announced), Reverse(superseded), own, rank)
+        let turn = (!unready).then(|| sequence.rank(slot));
+        (Reverse(unready), Reverse(slot.announced), turn, Reverse(superseded), own, rank)
     });
     slots
 }
@@ -48,7 +47,7 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     if let Some(hold) = context.refusal() {
         return Move::Wait(hold);
     }
-    let chosen = choose(context, &order(context), left);
+    let chosen = choose(context, left);
     batch(chosen.evict, chosen.delete, None, chosen.hold, context.account)
 }
 
@@ -60,12 +59,14 @@ pub(super) struct Chosen {
 }
 
 /// Takes candidates in their order: unready ones cost no room, ready ones one each.
-fn choose(context: &MoveContext<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
+fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
+    let sequence = Sequence::new(context);
+    let order = order(context, &sequence);
     let mut chosen = Chosen { evict: Vec::new(), delete: Vec::new(), hold: None };
     let one_at_a_time = context.inputs.facts.workload.management == PodManagement::OrderedReady;
     let most = usize::try_from(context.inputs.limits.unbudgeted).unwrap_or(usize::MAX);
     let unbudgeted = context.inputs.facts.budgets.is_empty().then_some(most);
-    let mut announced = reserved(order);
+    let mut announced = reserved(&order);
     let (mut left, mut ready_room) = (left, None);
     for slot in order {
         let Some(pod) = slot.pod else { continue };
@@ -93,7 +94,8 @@ fn choose(context: &MoveContext<'_>, order: &[&Slot<'_>], left: u32) -> Chosen {
             // Without a budget a fixed number of Pods move at a time, and unready ones count towards it.
             break;
         }
-        let (room, hold) = ready_room.get_or_insert_with(|| context.ready_room(left));
+        let (room, hold) =
+            ready_room.get_or_insert_with(|| sequence.narrow(context.ready_room(left)));
         if *room == 0 {
             if chosen.hold.is_none() {
                 chosen.hold = hold.take();

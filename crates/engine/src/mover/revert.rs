@@ -96,9 +96,9 @@ fn candidates<'a>(context: &MoveContext<'a>, surplus: u32) -> Vec<&'a Slot<'a>> 
 fn revert_allowance(context: &MoveContext<'_>) -> (u32, Option<Hold>) {
     let MoveContext { inputs, account, .. } = *context;
     let (room, hold) = context.ready_room(u32::MAX);
-    let unbudgeted = inputs.facts.budgets.is_empty();
+    let uncounted = inputs.facts.budgets.is_empty() && inputs.limits.max_unavailable.is_none();
     let taken = account.count(|slot| match slot.state {
-        PodState::OldUnready => unbudgeted || slot.ready(),
+        PodState::OldUnready => uncounted || slot.ready(),
         PodState::Old => slot.open,
         _ => false,
     });

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::explain::{Cause, Explain, Hold, ObjectName, Remedy};
 use crate::quantity::IntOrPercent;
 use crate::world::Uid;
 
@@ -30,6 +31,32 @@ impl UpdateRules {
     /// `maxUnavailable`, a percentage is rounded down, but not to zero.
     pub fn limit(&self, replicas: u32) -> Option<u32> {
         self.max_unavailable.map(|most| most.of_rounded_down(replicas).max(1))
+    }
+
+    /// The cap on Pods in flight while an annotation cannot be read: a rollback goes on, at the safest pace.
+    pub(crate) fn fallback(&self) -> Option<u32> {
+        self.invalid.as_ref().map(|_| 1)
+    }
+
+    /// The annotations that need Sluice to choose the Pods.
+    fn orders(&self) -> Vec<&'static str> {
+        let set = [(UPDATE_BY, &self.update_by), (UPDATE_LAST, &self.update_last)];
+        set.into_iter().filter(|(_, value)| value.is_some()).map(|(name, _)| name).collect()
+    }
+
+    /// Whether they ask for an order of the Pods.
+    pub(crate) fn has_order(&self) -> bool {
+        self.update_by.is_some() || self.update_last.is_some()
+    }
+
+    /// The hold for rules that cannot be followed. `no_choice` is the remedy where Sluice does not choose the
+    /// Pods. A front does not ask in a rollback, which must not wait for a correction.
+    pub(crate) fn refusal(&self, workload: ObjectName, no_choice: Option<Remedy>) -> Option<Hold> {
+        if let Some(error) = self.invalid.clone() {
+            return Some(Cause::InvalidAnnotation { error }.about(workload).with_remedy());
+        }
+        let remedy = no_choice.filter(|_| self.has_order())?;
+        Some(Cause::CannotChoosePods { annotations: self.orders() }.about(workload).remedy(remedy))
     }
 }
 

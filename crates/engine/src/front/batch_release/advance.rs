@@ -13,7 +13,7 @@ use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
 use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
-use super::{take, verified};
+use super::{rules, take, verified};
 use crate::explain::{Hold, PodProblem};
 
 /// The next write of the batch, or what it waits for.
@@ -43,8 +43,10 @@ pub(super) fn advance(
         return paused(world, status, &mover, count.updated, wanted);
     }
     let restarts = restarts(world, body, now);
+    let refusal = rules::refusal(world, &seen, body, &mover).filter(|_| count.updated < wanted);
     // No more Pods get a version that keeps crashing. A surplus is still the mover's to deal with.
-    let next = if restarts.is_some() && count.updated <= with_surge(body, wanted) {
+    let stops = restarts.is_some() || refusal.is_some();
+    let next = if stops && count.updated <= with_surge(body, wanted) {
         mover.contain()
     } else {
         mover.advance()
@@ -57,6 +59,13 @@ pub(super) fn advance(
         BatchMove::Wait(hold) => Some(hold),
         BatchMove::Rest => None,
     };
+    let held = refusal.or(held).map(|hold| {
+        let healthy =
+            !hold.reason().blocks() && !hold.cause.pod().is_some_and(PodProblem::is_error);
+        let faster = rules::faster(world, body).filter(|_| healthy && count.updated + 1 < wanted);
+        let remedy = hold.remedy.or(faster);
+        hold.remedy(remedy)
+    });
     let labels = labels(world, &seen, body);
     if !labels.missing.is_empty() {
         begun(status);

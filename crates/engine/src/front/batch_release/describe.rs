@@ -52,7 +52,7 @@ pub(super) fn announce(
     }
 }
 
-fn victims(action: Option<&Action>) -> &[Victim] {
+pub(super) fn victims(action: Option<&Action>) -> &[Victim] {
     match action {
         Some(Action::Move(action)) => PodAction::victims(action),
         _ => &[],

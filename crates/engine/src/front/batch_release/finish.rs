@@ -1,8 +1,9 @@
 //! Finalizing: hands the workload back.
 //!
 //! Usually one write restores the user's fields and removes our marks, and the workload's controller does the
-//! rest. It would not if the user's strategy is `OnDelete`, so the remaining Pods are moved first. So are
-//! broken Pods, which would block a StatefulSet controller. A release that is being deleted does not wait.
+//! rest. It would not if the user's strategy is `OnDelete`, so the remaining Pods are moved first. So they
+//! are if the Rollout asks for an order, and so are broken Pods, which would block a StatefulSet controller. A
+//! release that is being deleted does not wait.
 
 use jiff::Timestamp;
 
@@ -11,6 +12,7 @@ use super::count::restarts;
 use super::decision::{Action, Original};
 use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
+use super::rules;
 use super::status::{Phase, Status};
 use super::take::{is_held, original};
 use super::world::{Control, TargetWorkload, World};
@@ -113,12 +115,16 @@ fn first(
         return Some(Progress::new(world.explain(ReleaseCause::NotObserved { generation })));
     }
     let mover = BatchMover::new(world, status, body, body.workload.replicas, now);
-    if restore != ON_DELETE {
+    if restore != ON_DELETE && !rules::finishes_in_order(world, &mover) {
         return match mover.broken() {
             BatchMove::Act(remark, action) => Some(Progress::act(remark, action)),
             BatchMove::Wait(hold) => Some(Progress::new(hold.into())),
             BatchMove::Rest => None,
         };
+    }
+    let waits = !world.release.immediate && mover.moved() < body.workload.replicas;
+    if let Some(hold) = rules::refusal(world, status, body, &mover).filter(|_| waits) {
+        return Some(Progress::new(hold.into()));
     }
     match mover.advance() {
         BatchMove::Act(remark, action) => Some(Progress::act(remark, action)),

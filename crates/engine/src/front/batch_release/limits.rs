@@ -91,6 +91,13 @@ pub(super) fn tolerated(release: &Release, body: &TargetWorkload, updated: u32) 
     health::tolerated(release.failure_threshold, body.max_unavailable, updated)
 }
 
+/// Whether the template is back at the stable revision, or at one that finished earlier.
+pub(super) fn rolls_back(world: &World, status: &Status, body: &TargetWorkload) -> bool {
+    let update = &body.workload.update_revision;
+    status.stable(body) == Some(update)
+        || body.aliases.iter().chain([update]).any(|name| world.history.is_rollback(name))
+}
+
 /// The mover inputs for a workload whose Pods are moved individually.
 pub(super) fn inputs<'a>(
     world: &'a World,
@@ -107,6 +114,8 @@ pub(super) fn inputs<'a>(
         pods: &world.pods,
         costs: &world.costs,
         budgets: &world.budgets,
+        rules: &world.rules,
+        placement: &world.placement,
         discovery: &Discovery::NotAsked,
         outcome: &world.outcome,
         settings: &world.settings,
@@ -116,6 +125,9 @@ pub(super) fn inputs<'a>(
     let step = step(&world.release, status.current_batch);
     // An abort must not wait for stable Pods to prove themselves.
     let aborted = world.release.batch_partition.is_none() && body.is_at(&status.stable_revision);
+    // The other kinds have a `maxUnavailable` of their own.
+    let max_unavailable =
+        world.rules.limit(body.workload.replicas).filter(|_| traits == KindTraits::STATEFUL_SET);
     let limits = Limits {
         target,
         all: false,
@@ -124,15 +136,17 @@ pub(super) fn inputs<'a>(
         stable: revert_to(status, body),
         unhealthy_pods: UnhealthyPods::Report,
         interval: SignedDuration::ZERO,
-        unbudgeted: quota.max(1),
+        unbudgeted: max_unavailable.unwrap_or(quota.max(1)),
         percent: match step {
             Some(IntOrPercent::Percent(percent)) => Some(percent),
             _ => None,
         },
         own_pace: traits.replaced == ReplacementMode::OneByOne
-            && traits.holds == PartitionScope::Lowest,
+            && traits.holds == PartitionScope::Lowest
+            && max_unavailable.is_none(),
         // Caps our evictions only; the workload's controller limits its own replacements.
-        most: traits.recreates_updated().then_some(quota.max(1)),
+        most: world.rules.fallback().or(traits.recreates_updated().then_some(quota.max(1))),
+        max_unavailable,
         tolerated: tolerated(&world.release, body, status.updated),
         probation: if aborted { Probation::NONE } else { world.release.probation },
         services: &[],
@@ -144,7 +158,8 @@ pub(super) fn inputs<'a>(
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
         services_seen: &[],
-        rolling_back: false,
+        rolling_back: rolls_back(world, status, body),
+        domains: &status.domains,
     };
     Inputs { facts, limits, recorded }
 }

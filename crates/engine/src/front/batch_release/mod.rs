@@ -17,6 +17,7 @@ mod verified;
 mod labels;
 mod progress;
 mod mover;
+mod rules;
 mod min_ready;
 mod take;
 mod prepare;
@@ -56,6 +57,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut status = begin(world);
     let mut progress = assess(world, &mut status, now);
     let early = gate(world, &mut progress, now);
+    status.domains = rules::record(world, &status, progress.action.as_ref(), now);
     announce(&mut status, world, progress.action.as_ref(), now);
     run_clock(&mut status, world, &progress, now);
     status.message = progress.remark.to_string();

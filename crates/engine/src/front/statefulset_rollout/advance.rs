@@ -59,6 +59,13 @@ pub(super) fn advance(
             world.explain(PhaseCause::Paused { updated, replicas, target }),
         );
     }
+    if let Some(why) = refusal(context, mover) {
+        return Assessment {
+            phase: Phase::InProgress,
+            why: why.into(),
+            action: mover.freeze(context),
+        };
+    }
     // The pace matters only while Pods are left to update.
     let pacing =
         budget::allowance(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
@@ -84,6 +91,14 @@ pub(super) fn advance(
     let failing = held.reason().blocks() || held.cause.pod().is_some_and(PodProblem::is_error);
     let remedy = held.remedy.or(pacing.filter(|_| !failing).map(Remedy::Pace));
     Assessment::new(Phase::InProgress, held.remedy(remedy).into())
+}
+
+/// The hold for annotations that cannot be followed, while Pods are left to update.
+pub(super) fn refusal(context: &MoveContext<'_>, mover: Mover) -> Option<Hold> {
+    let MoveContext { inputs, account, .. } = *context;
+    let due = (account.left() > 0 || opened(account)) && !inputs.recorded.rolling_back;
+    let no_choice = (mover != Mover::Evict).then_some(Remedy::ReportLeaksOrRemoveOrder);
+    inputs.facts.rules.refusal(inputs.facts.object(), no_choice).filter(|_| due)
 }
 
 /// The hold for updated Pods that restarted and have not stayed ready since.

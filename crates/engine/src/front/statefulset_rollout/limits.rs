@@ -29,11 +29,14 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         pods: &world.pods,
         costs: &NO_COSTS,
         budgets: &world.budgets,
+        rules: &world.rules,
+        placement: &world.placement,
         discovery: &world.discovery,
         outcome: &world.outcome,
         settings: &world.settings,
     };
     let percent = super::rollback::percent(world);
+    let max_unavailable = world.rules.limit(workload.replicas);
     let limits = Limits {
         target: percent.of(workload.replicas),
         all: percent.is_all(),
@@ -42,10 +45,11 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         stable: None,
         unhealthy_pods: rollout.unhealthy_pods,
         interval: rollout.min_eviction_interval,
-        unbudgeted: 1,
+        unbudgeted: max_unavailable.unwrap_or(1),
         percent: None,
         own_pace: false,
-        most: None,
+        most: world.rules.fallback(),
+        max_unavailable,
         tolerated: 0,
         probation: Probation::DEFAULT,
         services: &rollout.services,
@@ -58,6 +62,7 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         stable_revision: &status.stable_revision,
         services_seen: &status.consul_services,
         rolling_back: status.history.is_rollback(&workload.update_revision),
+        domains: &status.domains,
     };
     Inputs { facts, limits, recorded }
 }

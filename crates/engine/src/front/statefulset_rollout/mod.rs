@@ -36,6 +36,7 @@ use crate::action::Action;
 use crate::budget;
 use crate::explain::Explanation;
 use crate::mover::{MoveContext, Mover};
+use crate::order::DomainRecord;
 use crate::reason::Reason;
 use crate::world::Claim;
 use report::conditions;
@@ -107,6 +108,8 @@ fn step(world: &World, now: Timestamp) -> Decision {
     if early.is_some() {
         assessment.action = None;
     }
+    let victims = assessment.action.as_ref().map(Action::victims).unwrap_or_default();
+    status.domains = context.map(|it| DomainRecord::after(&it, victims)).unwrap_or_default();
     announce(&mut status, world, assessment.action.as_ref(), now);
     status.paused = assessment.phase == Phase::Paused;
     let given_up = assessment.phase == Phase::Failed;

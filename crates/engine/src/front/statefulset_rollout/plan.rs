@@ -2,13 +2,15 @@
 
 use jiff::Timestamp;
 
+use super::advance::refusal;
 use super::limits::inputs;
 use super::{VersionLeak, World};
 use crate::account::{Account, PodState};
 use crate::budget;
-use crate::explain::Hold;
+use crate::explain::{Hold, Pacing};
 use crate::mover::{MoveContext, Mover, evict, partition, slices};
-use crate::world::PodManagement;
+use crate::order::{MAX_UNAVAILABLE, Sequence};
+use crate::world::{PodManagement, Workload};
 
 /// What would move.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +44,10 @@ pub struct Planned {
     pub revision: String,
     /// Whether it goes first because it is not ready.
     pub unready: bool,
+    /// Its domain under `sluice.dev/update-by`, if that is known.
+    pub domain: Option<String>,
+    /// Whether `sluice.dev/update-last` selects it.
+    pub leader: bool,
 }
 
 /// Plans from here. A template that has not been applied yet moves every Pod: `fresh`.
@@ -55,8 +61,9 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
     let inputs = inputs(&world, workload);
     let account = Account::new(&inputs, now);
     let context = MoveContext { inputs: &inputs, account: &account, now };
-    let slots = match Mover::of(&inputs) {
-        Mover::Evict => evict::order(&context),
+    let (mover, sequence) = (Mover::of(&inputs), Sequence::new(&context));
+    let slots = match mover {
+        Mover::Evict => evict::order(&context, &sequence),
         Mover::Partition => partition::order(&context),
         Mover::Slices => slices::order(&context),
     };
@@ -67,34 +74,54 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         .filter_map(|slot| {
             let pod = slot.pod?;
             let unready = slot.state == PodState::OldUnready;
-            Some(Planned { name: slot.name.clone(), revision: pod.revision.clone(), unready })
+            Some(Planned {
+                name: slot.name.clone(),
+                revision: pod.revision.clone(),
+                unready,
+                domain: sequence.domain(slot).map(str::to_owned),
+                leader: sequence.is_leader(slot),
+            })
         })
         .collect();
     let room = budget::allowance(&inputs, &account, now);
-    let (at_once, pace) = pace(&world, workload.management);
+    let (room, hold) = match refusal(&context, mover) {
+        Some(hold) => (0, Some(hold)),
+        None => sequence.narrow((room.pods, room.hold)),
+    };
+    let (at_once, pace) = pace(&world, workload);
     Some(Plan {
         replicas: account.replicas(),
         target: account.target,
         moved: account.moved(),
         order,
         at_once,
-        now: room.pods,
-        hold: room.hold,
+        now: room,
+        hold,
         pace,
         guard: guard(world.rollout.version_leak),
     })
 }
 
-fn pace(world: &World, management: PodManagement) -> (u32, String) {
-    let (pods, words) = match world.budgets.as_slice() {
-        [] => (1, "no PodDisruptionBudget selects the Pods: one at a time".to_owned()),
-        [budget] => {
+fn pace(world: &World, workload: &Workload) -> (u32, String) {
+    let ordered = workload.management == PodManagement::OrderedReady;
+    let limit = world.rules.max_unavailable.zip(world.rules.limit(workload.replicas));
+    let limit = limit.map(|(written, most)| (most, format!("{MAX_UNAVAILABLE} ({written})")));
+    let (pods, words) = match (world.budgets.as_slice(), limit) {
+        ([], None) if ordered => return (1, Pacing::OrderedReady.to_string()),
+        ([], None) => (1, Pacing::NoBudget.to_string()),
+        ([], Some((most, limit))) => (most, format!("{limit}: {most} at a time")),
+        ([budget], limit) => {
             let most = budget.expected.saturating_sub(budget.desired_healthy);
-            let words =
-                format!("PodDisruptionBudget {} ({}): {most} at a time", budget.name, budget.limit);
-            (most, words)
+            let budget = format!("PodDisruptionBudget {} ({})", budget.name, budget.limit);
+            let (most, source) = match limit {
+                Some((own, limit)) => {
+                    (most.min(own), format!("the smaller of {budget} and {limit}"))
+                }
+                None => (most, budget),
+            };
+            (most, format!("{source}: {most} at a time"))
         }
-        several => {
+        (several, _) => {
             let names: Vec<&str> = several.iter().map(|budget| budget.name.as_str()).collect();
             (
                 0,
@@ -106,7 +133,7 @@ fn pace(world: &World, management: PodManagement) -> (u32, String) {
         }
     };
     let interval = world.rollout.min_eviction_interval;
-    if management == PodManagement::OrderedReady {
+    if ordered {
         return (pods.min(1), format!("{words}; OrderedReady: one at a time"));
     }
     if !interval.is_zero() {

@@ -1,0 +1,69 @@
+//! The Rollout's annotations in a release: when they block it, and what its status records for them.
+
+use jiff::Timestamp;
+
+use super::decision::Action;
+use super::describe::victims;
+use super::limits::{rolls_back, target};
+use super::mover::BatchMover;
+use super::status::{Phase, Status};
+use super::world::{Mechanism, Target, TargetWorkload, World};
+use crate::explain::{Hold, Pacing, Remedy};
+use crate::mover::{MoveContext, Mover};
+use crate::order::DomainRecord;
+use crate::traits::KindTraits;
+use crate::world::PodManagement;
+
+/// The hold for annotations that cannot be followed. A rollback has none.
+pub(super) fn refusal(
+    world: &World,
+    status: &Status,
+    body: &TargetWorkload,
+    mover: &BatchMover<'_>,
+) -> Option<Hold> {
+    let no_choice = match mover.account() {
+        Some((inputs, _)) if Mover::of(inputs) == Mover::Evict => None,
+        Some(_) => Some(Remedy::UseOnDeleteOrRemoveOrder),
+        None => Some(Remedy::RemoveOrder),
+    };
+    world.rules.refusal(world.object(), no_choice).filter(|_| !rolls_back(world, status, body))
+}
+
+/// Whether Sluice should evict the remaining Pods itself, since the workload's controller would keep no order.
+/// A deletion does not wait for that.
+pub(super) fn finishes_in_order(world: &World, mover: &BatchMover<'_>) -> bool {
+    let evicts = mover.account().is_some_and(|(inputs, _)| Mover::of(inputs) == Mover::Evict);
+    let asked = world.rules.has_order() || world.rules.invalid.is_some();
+    evicts && asked && !world.release.immediate
+}
+
+/// How to go faster, for a StatefulSet that goes one Pod at a time only because nothing says otherwise.
+pub(super) fn faster(world: &World, body: &TargetWorkload) -> Option<Remedy> {
+    let by_default =
+        matches!(body.mechanism, Mechanism::Pods { traits: KindTraits::STATEFUL_SET, .. })
+            && body.workload.management == PodManagement::Parallel
+            && body.max_unavailable.is_none()
+            && world.budgets.is_empty()
+            && world.rules.max_unavailable.is_none();
+    by_default.then_some(Remedy::Pace(Pacing::NoBudget))
+}
+
+/// The record of domains for the status that announces `action`.
+pub(super) fn record(
+    world: &World,
+    status: &Status,
+    action: Option<&Action>,
+    now: Timestamp,
+) -> DomainRecord {
+    let asked = world.rules.update_by.is_some() && status.phase != Some(Phase::Completed);
+    let (true, Target::Found(body)) = (asked, &world.target) else {
+        return DomainRecord::default();
+    };
+    let target = match status.phase {
+        Some(Phase::Finalizing) => body.workload.replicas,
+        _ => target(&world.release, status, body, status.current_batch),
+    };
+    let mover = BatchMover::new(world, status, body, target, now);
+    let Some((inputs, account)) = mover.account() else { return DomainRecord::default() };
+    DomainRecord::after(&MoveContext { inputs, account, now }, victims(action))
+}
