@@ -323,6 +323,9 @@ spec:
               currentStepState:
                 description: The state of canaryStatus, for `kubectl get`.
                 type: string
+              domain:
+                description: The domain that is being updated, under the annotation sluice.dev/update-by.
+                type: string
               history:
                 description: The revisions that finished rolling out; `sluice undo` chooses among them.
                 properties:
@@ -771,6 +774,9 @@ spec:
                   - type
                   type: object
                 type: array
+              domain:
+                description: The domain that is being updated, under the annotation sluice.dev/update-by.
+                type: string
               history:
                 description: The revisions that finished rolling out; `sluice undo` chooses among them.
                 properties:

@@ -780,6 +780,42 @@ spec:
               deleted:
                 description: True when the StatefulSet under management was deleted.
                 type: boolean
+              domain:
+                description: The domain that is being updated, under the annotation sluice.dev/update-by.
+                nullable: true
+                type: string
+              domainRecord:
+                description: What the operator remembers for that annotation.
+                properties:
+                  label:
+                    description: The label whose values are the domains.
+                    type: string
+                  last:
+                    description: The domain in which a ready Pod was last evicted. A rollback starts there.
+                    nullable: true
+                    type: string
+                  pods:
+                    description: >-
+                      Where Pods were last ready. A large set lists only the last domain and the Pods
+                      that are down.
+                    items:
+                      description: The Pods of one domain.
+                      properties:
+                        domain:
+                          description: The value of the label.
+                          type: string
+                        ordinals:
+                          description: Their ordinals, separated by commas.
+                          type: string
+                      required:
+                      - domain
+                      - ordinals
+                      type: object
+                    type: array
+                  revision:
+                    description: The revision that this Pod was evicted for.
+                    type: string
+                type: object
               evicting:
                 description: UIDs of Pods that are about to be evicted, or were evicted and still exist.
                 items:
