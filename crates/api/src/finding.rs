@@ -32,8 +32,19 @@ pub enum FindingKind {
     UnknownField { nearest: Option<String> },
     /// A step or batch is no positive number or percentage.
     InvalidSize,
+    /// An annotation for pace or order has a value that cannot be used.
+    InvalidRule,
+    /// An annotation orders the Pods of a workload where Sluice does not choose them.
+    NoChoiceOfPods,
     #[default]
     Other,
+}
+
+impl FindingKind {
+    /// Whether it refuses an annotation for pace or order.
+    pub fn refuses_rule(&self) -> bool {
+        matches!(self, Self::InvalidRule | Self::NoChoiceOfPods)
+    }
 }
 
 impl Finding {

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::matches::matches;
 use super::statefulset::RawStatefulSet;
 use crate::finding::{Finding, Severity};
-use crate::structural;
+use crate::{structural, update_rules};
 
 /// The integrations that the operator has configured. The default assumes all, so it causes no
 /// warnings.
@@ -42,6 +42,7 @@ pub fn validate(rollout: &Value, capabilities: &Capabilities) -> Vec<Finding> {
     duplicates(rollout, &mut findings);
     selector(rollout, &mut findings);
     pace(rollout, &mut findings);
+    findings.extend(update_rules::validate::statefulset_rollout(rollout));
     outside(rollout, *capabilities, &mut findings);
     findings.sort_by_key(|finding| finding.severity);
     findings
@@ -173,7 +174,7 @@ fn strategy(rollout: &Value, out: &mut Vec<Finding>) {
             out.push(Finding::warning(
                 format!("{path}.rollingUpdate.{field}"),
                 "is not used: spec.percent sets the target, and the pace comes from the \
-                 PodDisruptionBudget",
+                 PodDisruptionBudget or the annotation sluice.dev/max-unavailable",
             ));
         }
     }

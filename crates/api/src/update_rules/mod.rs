@@ -6,22 +6,19 @@ mod label;
 mod selector;
 #[cfg(test)]
 mod tests;
+pub(crate) mod validate;
 
 use std::collections::BTreeMap;
 
+pub use engine::order::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 
 pub use self::selector::PodSelector;
+pub use self::validate::misplaced;
 use crate::batches::count;
 
-/// How many Pods of a StatefulSet may be down at once: a number or a percentage.
-pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
-/// The label of a Pod or its Node whose values are updated one after another.
-pub const UPDATE_BY: &str = "sluice.dev/update-by";
-/// A label selector for the Pods that go last.
-pub const UPDATE_LAST: &str = "sluice.dev/update-last";
-/// All three.
+/// The names of the annotations.
 pub const ANNOTATIONS: [&str; 3] = [MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST];
 
 /// What the annotations ask for.
@@ -36,7 +33,7 @@ pub struct UpdateRules {
 
 /// An annotation whose value cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{annotation}: {problem}; {}", self.remedy())]
+#[error("{annotation}: {problem}; write {}", self.expected())]
 pub struct InvalidRule {
     /// One of [`ANNOTATIONS`].
     pub annotation: &'static str,
@@ -46,13 +43,13 @@ pub struct InvalidRule {
 
 impl InvalidRule {
     /// What to write instead.
-    pub fn remedy(&self) -> &'static str {
+    pub fn expected(&self) -> &'static str {
         match self.annotation {
             MAX_UNAVAILABLE => {
-                "write a number of Pods such as \"3\", or a percentage from \"1%\" to \"100%\""
+                "a number of Pods such as \"3\", or a percentage from \"1%\" to \"100%\""
             }
-            UPDATE_BY => "write the key of one label, such as topology.kubernetes.io/zone",
-            _ => "write a label selector, such as role=primary or \"role in (primary,leader)\"",
+            UPDATE_BY => "the key of one label, such as topology.kubernetes.io/zone",
+            _ => "a label selector, such as role=primary or \"role in (primary,leader)\"",
         }
     }
 }
@@ -67,6 +64,24 @@ impl UpdateRules {
             update_last: read(annotations, UPDATE_LAST, PodSelector::parse, &mut invalid),
         };
         if invalid.is_empty() { Ok(rules) } else { Err(invalid) }
+    }
+
+    /// From a rollout as JSON. A value that is no string counts as absent: the API server stores none.
+    pub fn read(rollout: &Value) -> Result<Self, Vec<InvalidRule>> {
+        let annotations = &rollout["metadata"]["annotations"];
+        let entry = |name: &str| Some((name.to_owned(), annotations[name].as_str()?.to_owned()));
+        Self::parse(&ANNOTATIONS.into_iter().filter_map(entry).collect())
+    }
+}
+
+impl From<&UpdateRules> for engine::order::UpdateRules {
+    fn from(rules: &UpdateRules) -> Self {
+        Self {
+            max_unavailable: rules.max_unavailable,
+            update_by: rules.update_by.clone(),
+            update_last: rules.update_last.as_ref().map(ToString::to_string),
+            invalid: None,
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use crate::cached::replica_set::fingerprint;
 use crate::cached::{CachedReplicaSet, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::kind::Kind;
 use crate::subject::WorkloadKey;
 
 /// What the caches show around a workload.
@@ -88,6 +89,15 @@ pub fn claims(caches: &Caches, namespace: &str) -> Vec<WorkloadClaim> {
     stores.rollouts.in_namespace(namespace).filter_map(read).collect()
 }
 
+/// The cached metadata and spec of the workload that a claim names.
+pub fn claimed(caches: &Caches, claim: &WorkloadClaim) -> Option<Value> {
+    let kind = Kind::of(claim.workload.group(), &claim.workload.kind)?;
+    let key = Key::new(claim.namespace.as_str(), claim.workload.name.as_str());
+    let stores = caches.lock();
+    let workload = stores.workload(&WorkloadKey::new(kind, key))?;
+    Some(workload.spec.live(&workload.meta))
+}
+
 /// The Rollout that leads a workload: whose mark it bears, or whose release is under way; else the oldest
 /// that holds changes.
 pub(crate) fn leader<'a>(
@@ -138,7 +148,9 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
         Ok(rollout) => rollout,
         Err(why) => return Some(why.clone()),
     };
-    let errors = validate(&json!(**rollout), &ValidationContext::default());
+    let mut errors = validate(&json!(**rollout), &ValidationContext::default());
+    // These block the release instead. Refusing the workload's change would also refuse its rollback.
+    errors.retain(|it| !it.kind.refuses_rule());
     let first = errors.into_iter().find(|finding| finding.severity == api::Severity::Error)?;
     Some(format!("{}: {}", first.path, first.message))
 }

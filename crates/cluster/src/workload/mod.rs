@@ -32,7 +32,7 @@ mod template;
 mod units;
 
 pub(crate) use admission::leader;
-pub use admission::{AdmissionContext, admission_context, claims};
+pub use admission::{AdmissionContext, admission_context, claimed, claims};
 pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
 pub use draft::difference;

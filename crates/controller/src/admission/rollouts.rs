@@ -5,8 +5,10 @@
 
 use std::time::Duration;
 
-use api::batches::{ValidationContext, validate};
+use api::batches::{ValidationContext, WorkloadClaim, validate};
 use api::slack::CHANNEL;
+use api::update_rules::{UPDATE_BY, UPDATE_LAST};
+use api::{Finding, FindingKind, Severity};
 use serde_json::Value;
 
 use super::answer::{ReviewResult, denial, is_subresource, words};
@@ -14,7 +16,7 @@ use super::{Webhook, ending};
 
 /// Reviews a create or update.
 pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResult {
-    let (object, old) = (&request["object"], &request["oldObject"]);
+    let object = &request["object"];
     let deleting = object["metadata"]["deletionTimestamp"].is_string();
     if deleting || is_subresource(request) {
         // Removing a finalizer must work even on an invalid object.
@@ -24,13 +26,7 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         // OpenKruise Rollouts supports features that we would reject.
         return ReviewResult::default();
     }
-    let namespace = request["namespace"].as_str().unwrap_or_default();
-    let others = cluster::workload::claims(&admission.triggers.caches, namespace);
-    let before = old.is_object().then_some(old);
-    let steps_unused = !renumbers_steps_in_use(admission, request);
-    let context =
-        ValidationContext { before, others: &others, rules: admission.rules, steps_unused };
-    let findings = validate(object, &context);
+    let findings = findings(admission, request);
     let kind = object["kind"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     if let Some(message) = denial(kind, name, &findings) {
@@ -53,11 +49,26 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     ReviewResult::warned(warnings)
 }
 
-/// Waits up to a second before a new number of steps is refused. Helm writes the Rollout right after its
+fn findings(admission: &Webhook, request: &Value) -> Vec<Finding> {
+    let (object, old) = (&request["object"], &request["oldObject"]);
+    let caches = &admission.triggers.caches;
+    let namespace = request["namespace"].as_str().unwrap_or_default();
+    let workload = WorkloadClaim::of(object).and_then(|it| cluster::workload::claimed(caches, &it));
+    let context = ValidationContext {
+        before: old.is_object().then_some(old),
+        others: &cluster::workload::claims(caches, namespace),
+        workload: workload.as_ref(),
+        rules: admission.rules,
+        steps_unused: !renumbers_steps_in_use(admission, request),
+    };
+    validate(object, &context)
+}
+
+/// Waits up to a second before a refusal that depends on the workload. Helm writes the Rollout right after its
 /// workload, and the caches may not show that workload yet.
 pub(super) async fn await_workload(admission: &Webhook, request: &Value) {
     for _ in 0..20 {
-        if !renumbers_steps_in_use(admission, request) {
+        if !renumbers_steps_in_use(admission, request) && !orders_a_partition(admission, request) {
             return;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -71,4 +82,12 @@ fn renumbers_steps_in_use(admission: &Webhook, request: &Value) -> bool {
     object.is_object()
         && count(object) != count(old)
         && ending::rollout_world(admission, &ending::key(old)).is_some_and(in_use)
+}
+
+fn orders_a_partition(admission: &Webhook, request: &Value) -> bool {
+    let annotations = &request["object"]["metadata"]["annotations"];
+    let refuses =
+        |it: &Finding| it.kind == FindingKind::NoChoiceOfPods && it.severity == Severity::Error;
+    [UPDATE_BY, UPDATE_LAST].iter().any(|name| annotations[name].is_string())
+        && findings(admission, request).iter().any(refuses)
 }

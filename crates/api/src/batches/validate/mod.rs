@@ -27,6 +27,8 @@ pub struct ValidationContext<'a> {
     pub before: Option<&'a Value>,
     /// The other Rollouts, at least those of the same namespace.
     pub others: &'a [WorkloadClaim],
+    /// The workload that a Rollout names, if it is known.
+    pub workload: Option<&'a Value>,
     /// Validation options.
     pub rules: ValidationOptions,
     /// Whether the cluster shows that no release is going through the steps, whatever the phase says.

@@ -10,7 +10,7 @@ use crate::batches::convert::Version;
 use crate::batches::names::ROLLING_STYLE;
 use crate::batches::replicas::count;
 use crate::finding::Finding;
-use crate::slack;
+use crate::{slack, update_rules};
 
 pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
     workload(view.at(view.workload_path()), view.workload_path(), context.rules, out);
@@ -23,6 +23,11 @@ pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut 
     not_served(view, out);
     conflict(view, context, out);
     slack::check_annotations(view.annotation(slack::CHANNEL), view.annotation(slack::LEVEL), out);
+    out.extend(update_rules::validate::rollout(
+        view.root,
+        view.workload().as_ref(),
+        context.workload,
+    ));
 }
 
 fn style(view: &View<'_>, out: &mut Vec<Finding>) {

@@ -78,6 +78,7 @@ pub(in crate::command) fn workload_of<'a>(
 pub(super) fn workload(kind: Kind, object: &Value, objects: &[Value]) -> Vec<Finding> {
     let mut findings = fields::workload(kind, object);
     findings.extend(blocked(kind, object, "spec.selector", objects));
+    findings.extend(api::update_rules::misplaced(object, ""));
     findings
 }
 

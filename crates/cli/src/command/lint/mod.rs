@@ -216,8 +216,10 @@ pub(super) fn require_valid(files: &[(String, String)]) -> Result<(), Failure> {
 
 /// A Rollout or BatchRelease, beside the others of the files.
 fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
+    let stored = batches::to_stored(object).ok();
     let context = batches::ValidationContext {
         others: manifests.claims,
+        workload: stored.and_then(|it| cross::workload_of(&it, manifests.objects)),
         ..batches::ValidationContext::default()
     };
     let mut findings = batches::validate(object, &context);
@@ -383,6 +385,29 @@ spec: {replicas: 5}
             &["a.yaml:5:3: warning", r#""wbe" is not in the files, but "shop/web" is"#],
         );
         check(&ROLLOUT.replace("replicas: 1\n", "replicas: '1'\n"), &["without quotes"]);
+    }
+
+    #[test]
+    fn the_annotations_for_pace_and_order_are_checked_beside_the_workload() {
+        let example = include_str!("../../../../../examples/rollout-zones.yaml");
+        check(example, &["0 errors, 0 warnings"]);
+        for (from, to, expect) in [
+            (
+                "type: OnDelete",
+                "type: RollingUpdate",
+                "3:5: error: metadata.annotations.sluice.dev/update-by: needs",
+            ),
+            ("Policy: Parallel", "Policy: OrderedReady", "Pods always go one at a time"),
+            ("\"25%\"", "3", "put quotes around it"),
+            ("dev/update-last", "dev/update-lats", "did you mean"),
+            (
+                "  labels:",
+                "  annotations: {sluice.dev/update-by: a}\n  labels:",
+                "has no effect here",
+            ),
+        ] {
+            check(&example.replacen(from, to, 1), &[expect]);
+        }
     }
 
     #[test]
