@@ -13,6 +13,7 @@ use futures::future::BoxFuture;
 use kube::Client;
 
 use crate::cached::event::add_warnings;
+use crate::cached::labels::LabelPool;
 use crate::cached::meta::Meta;
 use crate::cached::{
     CachedBudget, CachedEvent, CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload,
@@ -20,7 +21,9 @@ use crate::cached::{
 };
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::nodes::Nodes;
 use crate::pending::PendingWrites;
+use crate::placement::PlacementChanges;
 use crate::readings::Readings;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::Table;
@@ -44,6 +47,8 @@ pub type WakeFn = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
 pub struct Caches {
     stores: Mutex<Stores>,
     wakes: WakeFn,
+    /// Whether any subject needs the labels of Nodes.
+    pub(crate) nodes_needed: tokio::sync::watch::Sender<bool>,
 }
 
 /// The data behind the lock of [`Caches`].
@@ -59,6 +64,10 @@ pub(crate) struct Stores {
     pub(crate) budgets: Table<CachedBudget>,
     /// Indexed by the object that they are about.
     pub(crate) events: Table<CachedEvent>,
+    pub(crate) nodes: Nodes,
+    /// The labels that Pods, and Nodes, have in common.
+    pub(crate) label_pool: LabelPool,
+    pub(crate) placement_changes: PlacementChanges,
     /// The subjects that refer to each workload.
     by_workload: BTreeMap<WorkloadKey, BTreeSet<Subject>>,
     /// Statuses that we wrote ourselves and that the watch has not yet shown, by front.
@@ -109,7 +118,11 @@ impl Caches {
     /// Creates empty caches. `wakes` is first called when all kinds have been listed, once for
     /// every subject, and then for each subject that a change affects.
     pub fn new(wakes: WakeFn) -> Arc<Self> {
-        Arc::new(Self { stores: Mutex::default(), wakes })
+        Arc::new(Self {
+            stores: Mutex::default(),
+            wakes,
+            nodes_needed: tokio::sync::watch::Sender::new(false),
+        })
     }
 
     /// The watches that feed the tables, in a fixed order; each runs until dropped. `namespace` is
@@ -152,10 +165,17 @@ impl Caches {
     }
 
     /// Stores a watch update and wakes the affected subjects.
-    fn apply<K: Cached>(&self, store_key: K::StoreKey, seen: WatchUpdate<K>) {
+    fn apply<K: Cached>(&self, store_key: K::StoreKey, mut seen: WatchUpdate<K>) {
         let woken = {
             let mut stores = self.lock();
             let all = matches!(seen, WatchUpdate::All(..));
+            match &mut seen {
+                WatchUpdate::All(rows, _) => {
+                    rows.iter_mut().for_each(|row| row.compact(&mut stores))
+                }
+                WatchUpdate::Applied(row) => row.compact(&mut stores),
+                _ => {}
+            }
             let table = K::table_mut(&mut stores, store_key);
             let served = table.served();
             let changes = table.apply(seen);

@@ -77,7 +77,7 @@ pub(crate) fn wait_until_served<'a>(
                 WatchUpdate::All(all, _) => read(source, all.first()),
                 WatchUpdate::Applied(one) => read(source, Some(&one)),
                 WatchUpdate::Deleted(_) => CrdState::Absent,
-                WatchUpdate::Broken(_) => CrdState::Unknown,
+                WatchUpdate::Broken { .. } => CrdState::Unknown,
                 WatchUpdate::Open | WatchUpdate::Served(_) => return,
             };
             *shared.lock().unwrap_or_else(PoisonError::into_inner) = state;

@@ -88,7 +88,7 @@ impl KruiseManager {
                 self.lock().retain(|key, _| leases.iter().any(|lease| lease.key == *key));
                 leases.into_iter().for_each(|lease| self.put(lease, now));
             }
-            WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => {}
+            WatchUpdate::Served(_) | WatchUpdate::Broken { .. } | WatchUpdate::Open => {}
         }
         match (before, self.running(now)) {
             (false, Some(Running { holder, .. })) => {

@@ -66,7 +66,7 @@ impl<K: Row> Table<K> {
     pub(crate) fn apply(&mut self, seen: WatchUpdate<K>) -> Vec<RowChange<K>> {
         self.broken = None;
         match seen {
-            WatchUpdate::Broken(why) => {
+            WatchUpdate::Broken { why, .. } => {
                 self.broken = Some(why);
                 Vec::new()
             }

@@ -42,6 +42,9 @@ pub(crate) trait Cached: Row {
         woken: &mut Woken,
     );
 
+    /// Called before the row is stored, to share what other rows have too.
+    fn compact(&mut self, _stores: &mut Stores) {}
+
     /// Called after a full list.
     fn listed(_stores: &mut Stores) {}
 
@@ -133,6 +136,11 @@ where
     };
     woken.insert(subject.clone(), if changed { Trigger::Changed } else { Trigger::Event });
     stores.forget_written::<T>(&change.key);
+    match (old, new) {
+        (_, None) => stores.placement_changes.forget(&subject),
+        (Some(old), Some(new)) if old.rules != new.rules => stores.note_rules_change(&subject),
+        _ => {}
+    }
     if !changed {
         return;
     }
@@ -283,11 +291,19 @@ impl Row for CachedPod {
 impl Cached for CachedPod {
     table!(pods, CachedPod::SOURCE);
 
+    fn compact(&mut self, stores: &mut Stores) {
+        stores.label_pool.share(&mut self.labels);
+    }
+
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         for pod in [&change.old, &change.new].into_iter().flatten() {
             if let Some(workload) = stores.workload_of(pod) {
                 stores.wake_for_pods(&workload, woken);
             }
+        }
+        let pod = change.new.as_ref().or(change.old.as_ref());
+        if let Some(workload) = pod.and_then(|pod| stores.workload_of(pod)) {
+            stores.note_pod_change(&workload, change);
         }
     }
 }

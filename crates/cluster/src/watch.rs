@@ -49,12 +49,22 @@ pub struct Source {
     pub name: Option<&'static str>,
     /// A field selector, for a source without a `name`.
     pub fields: Option<&'static str>,
+    /// Ask for the objects' metadata alone.
+    pub metadata_only: bool,
 }
 
 impl Source {
     /// A kind that must exist in the cluster.
     pub const fn of(plural: &'static str, served: &'static [&'static str]) -> Self {
-        Self { title: plural, plural, served, definition: None, name: None, fields: None }
+        Self {
+            title: plural,
+            plural,
+            served,
+            definition: None,
+            name: None,
+            fields: None,
+            metadata_only: false,
+        }
     }
 
     /// Makes the kind optional, given the name of its CRD.
@@ -100,8 +110,13 @@ pub enum WatchUpdate<K> {
     Applied(K),
     /// An object was deleted; this is its last state.
     Deleted(K),
-    /// The watch failed with this error and will be retried.
-    Broken(String),
+    /// The watch failed and will be retried.
+    Broken {
+        /// The error.
+        why: String,
+        /// Whether a permission is missing.
+        forbidden: bool,
+    },
     /// The watch that had failed is open again; nothing was missed.
     Open,
 }
@@ -127,6 +142,8 @@ enum End {
     Resume,
     /// Resume from the last version after a backoff.
     Failed(String, Option<u32>),
+    /// The same, after a 403.
+    Forbidden(String),
     /// The version is too old, or something cannot be read: list again, after a pause.
     Desynced(String),
     /// The server does not know the kind.
@@ -180,9 +197,11 @@ pub async fn watch<K: Watched>(
                 Err(end) => end,
             },
         };
+        let forbidden = matches!(end, End::Forbidden(_));
         let (why, asked) = match end {
             End::Resume => continue,
             End::Failed(why, asked) => (why, asked),
+            End::Forbidden(why) => (why, None),
             End::Desynced(why) => {
                 // The server is answering again, so relist soon. Until then we miss every change,
                 // including a pause.
@@ -217,7 +236,7 @@ pub async fn watch<K: Watched>(
         let pause = backoff.pause().max(Duration::from_secs(asked.unwrap_or(0).into()));
         warn!(kind, ?pause, why, "watch failed; retrying");
         broken = true;
-        on_update(WatchUpdate::Broken(why));
+        on_update(WatchUpdate::Broken { why, forbidden });
         tokio::time::sleep(pause).await;
     }
 }
@@ -277,7 +296,9 @@ async fn list<K: Watched>(at: &WatchTarget<'_>) -> Result<(Vec<K>, String), End>
             continue_token: next.take(),
             ..params::ListParams::default()
         };
-        let ask = request.list(&ask).map_err(|error| End::Desynced(error.to_string()))?;
+        let ask =
+            if at.source.metadata_only { request.list_metadata(&ask) } else { request.list(&ask) };
+        let ask = ask.map_err(|error| End::Desynced(error.to_string()))?;
         let page = tokio::time::timeout(PAGE_TIME_OUT, at.client.request::<List<K>>(ask)).await;
         let page = page
             .map_err(|_| End::Failed("no answer to a list".to_owned(), None))?
@@ -303,7 +324,11 @@ async fn open<K: Watched>(at: &WatchTarget<'_>, version: &str) -> Result<Events<
         bookmarks: true,
         ..params::WatchParams::default()
     };
-    let ask = request.watch(&ask, version).map_err(|error| End::Desynced(error.to_string()))?;
+    let ask = match at.source.metadata_only {
+        true => request.watch_metadata(&ask, version),
+        false => request.watch(&ask, version),
+    };
+    let ask = ask.map_err(|error| End::Desynced(error.to_string()))?;
     match tokio::time::timeout(wire::TIME_OUT, at.client.request_events::<K>(ask)).await {
         Ok(Ok(stream)) => Ok(stream.boxed()),
         Ok(Err(error)) => Err(failed(&error)),
@@ -361,6 +386,7 @@ fn failed(error: &kube::Error) -> End {
     match error {
         kube::Error::Api(status) if status.code == 410 => End::Desynced(status.message.clone()),
         kube::Error::Api(status) if status.code == 404 => End::Unknown(status.message.clone()),
+        kube::Error::Api(status) if status.code == 403 => End::Forbidden(status.message.clone()),
         // kube parses any line that is not an event as an empty Status.
         kube::Error::Api(status) if status.code == 0 => {
             End::Desynced("cannot read an event".to_owned())

@@ -71,6 +71,7 @@ impl Controller {
         triggers.set_kruise_manager(&kruise_manager);
         watches.push(kruise_manager.watch(client, namespace, seed));
         watches.push(triggers.caches.watch_events(client, namespace, seed));
+        watches.push(triggers.caches.watch_nodes(client, seed));
         Self {
             lease: Lease::of(&context),
             state: LoopState::new(Reconciler { context, api_client, outbox, kruise_manager }),

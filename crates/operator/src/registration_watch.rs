@@ -81,7 +81,9 @@ impl RegistrationWatch {
                     WatchUpdate::All(all, _) => all.into_iter().next().map(|it| it.mark),
                     WatchUpdate::Applied(one) => Some(one.mark),
                     WatchUpdate::Deleted(_) => None,
-                    WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => return,
+                    WatchUpdate::Served(_) | WatchUpdate::Broken { .. } | WatchUpdate::Open => {
+                        return;
+                    }
                 };
                 news.lock().unwrap_or_else(PoisonError::into_inner).insert(thing, stands);
                 heard.notify_one();

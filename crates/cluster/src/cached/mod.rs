@@ -4,6 +4,7 @@
 //! [`workload`] covers all workload kinds with one type.
 
 pub mod meta;
+pub mod labels;
 pub mod spec;
 pub mod resource;
 pub mod workload;
@@ -12,6 +13,7 @@ pub mod revision;
 pub mod pod;
 pub mod budget;
 pub mod event;
+pub(crate) mod node;
 
 pub use budget::CachedBudget;
 pub use event::CachedEvent;

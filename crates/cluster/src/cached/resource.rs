@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use api::batches::{BatchRelease, BatchReleaseStatus, Rollout, RolloutStatus};
 use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus};
+use api::update_rules::UpdateRules;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -13,6 +14,7 @@ use tracing::warn;
 use super::meta::{LAST_APPLIED, Meta};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::placement::ReadRules;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::watch::{Source, Watched};
 use crate::written::{PendingStatuses, Statuses};
@@ -46,6 +48,8 @@ pub struct Resource<T> {
     pub object: Result<Arc<T>, String>,
     /// The workload that it names.
     pub workload: Option<WorkloadKey>,
+    /// The update rules among its annotations.
+    pub(crate) rules: ReadRules,
 }
 
 impl<T: Served> Watched for Resource<T> {
@@ -84,7 +88,8 @@ warn!(kind, namespace, name, %error, "cannot read the whole object; leaving out 
             T::deserialize(&object).map_err(|error| error.to_string())
         });
         let workload = read.as_ref().ok().and_then(|read| read.workload(&meta));
-        Ok(Self { meta, object: read.map(Arc::new), workload })
+        let rules = UpdateRules::parse(&meta.annotations);
+        Ok(Self { meta, object: read.map(Arc::new), workload, rules })
     }
 }
 
@@ -94,14 +99,15 @@ impl<T: Served> Resource<T> {
         Subject::new(T::FRONT, self.meta.key())
     }
 
-    /// Whether the desired state differs: the UID, generation or deletion and, for Rollouts and
-    /// BatchReleases, the annotations.
+    /// Whether the desired state differs: the UID, generation, deletion or update rules and, for
+    /// Rollouts and BatchReleases, any annotation.
     pub fn desired_state_differs(&self, other: &Self) -> bool {
         let wishes = T::FRONT != Front::StatefulsetRollout
             && self.meta.annotations != other.meta.annotations;
         self.meta.uid != other.meta.uid
             || self.meta.generation != other.meta.generation
             || self.meta.deletion_timestamp != other.meta.deletion_timestamp
+            || self.rules != other.rules
             || wishes
     }
 }

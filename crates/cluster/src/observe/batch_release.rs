@@ -6,9 +6,8 @@ use std::sync::Arc;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{self, BatchRelease};
 use api::bedrock::OWNER_ANNOTATION;
-use engine::front::batch_release::{Control, PodMarks, Target, TargetWorkload, World};
+use engine::front::batch_release::{Control, Phase, PodMarks, Target, TargetWorkload, World};
 use engine::front::rollout::ConditionKind;
-use engine::order::{Placement, UpdateRules};
 use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::Value;
@@ -19,6 +18,7 @@ use crate::cached::{CachedPod, CachedReplicaSet, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::pending::PendingWrites;
+use crate::placement::{Basis, engine_rules};
 use crate::subject::WorkloadKey;
 use crate::workload::{Ownership, Snapshot, annotation, hand_back, min_ready_pace, replica_sets};
 
@@ -47,6 +47,8 @@ pub struct Observed {
     pub min_ready_gate: bool,
     /// The workload, if it exists.
     pub workload: Option<LiveWorkload>,
+    /// What the order of its Pods rests on.
+    pub basis: Basis,
     /// The engine's input.
     pub world: World,
 }
@@ -126,9 +128,13 @@ pub fn observe(
     if let Some(probation) = stores.owner_of(seen).and_then(batches::engine::rollout::probation) {
         asked.probation = probation;
     }
+    let status = release.status.as_ref().map(batches::engine_release_status).unwrap_or_default();
+    let rules = stores.rules_of(&seen.subject());
+    let (placement, basis) =
+        stores.place(rules, &pods, &status.domains, status.phase == Some(Phase::Completed));
     let world = World {
         release: asked,
-        status: release.status.as_ref().map(batches::engine_release_status).unwrap_or_default(),
+        status,
         target,
         revisions: live.as_ref().map(|live| live.revisions.clone()).unwrap_or_default(),
         marks: marked.map(|seen| (seen.pod.uid.clone(), seen.marks.clone())).collect(),
@@ -141,8 +147,8 @@ pub fn observe(
         inherited_replicas: stores
             .status_of_owner(seen)
             .and_then(|status| status.inherited_replicas?.try_into().ok()),
-        rules: UpdateRules::default(),
-        placement: Placement::default(),
+        rules: engine_rules(rules),
+        placement,
         history: stores.status_of_owner(seen).map(|it| (&it.history).into()).unwrap_or_default(),
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
@@ -158,6 +164,7 @@ pub fn observe(
         paused_by_rollout,
         min_ready_gate: release_settings.min_ready_gate && stores.owner_of(seen).is_some(),
         workload: live,
+        basis,
         world,
     })
 }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use api::batches;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
-use engine::front::statefulset_rollout::{PercentRollout, World};
-use engine::order::{Placement, UpdateRules};
+use engine::front::statefulset_rollout::{PercentRollout, Phase, World};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Pod, Settings, Uid};
 use jiff::Timestamp;
@@ -18,6 +17,7 @@ use crate::cached::{CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::placement::{Basis, engine_rules};
 use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
@@ -47,6 +47,8 @@ pub struct Observed {
     pub drift: Vec<String>,
     /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
     pub rollback_source: Option<String>,
+    /// What the order of its Pods rests on.
+    pub basis: Basis,
     /// The engine's input.
     pub world: World,
 }
@@ -88,7 +90,7 @@ pub fn observe(
     let workload_version = set.map(|set| set.seen.meta.resource_version.clone());
     let desired = related.desired.clone();
     let drift = related.drift.clone();
-    let mut world = related.world(rival(&stores, seen), settings, outcome);
+    let (mut world, basis) = related.world(rival(&stores, seen), settings, outcome);
     let rollback_source = rollback::source(
         &stores,
         seen.workload.as_ref(),
@@ -108,6 +110,7 @@ pub fn observe(
         desired,
         workload_version: workload_version.unwrap_or_default(),
         drift,
+        basis,
         world,
         rollout,
     })
@@ -156,7 +159,8 @@ pub fn candidate(
     let live = related.set.as_ref().map(|set| set.object.clone());
     let desired = related.desired.clone();
     let rival = others(&stores, &seen).min_by_key(|other| age(other)).map(title);
-    Ok(Candidate { live, desired, world: related.world(rival, settings, Outcome::default()) })
+    let (world, _) = related.world(rival, settings, Outcome::default());
+    Ok(Candidate { world, live, desired })
 }
 
 /// A rollout and its related objects.
@@ -187,7 +191,12 @@ fn related<'a>(
 }
 
 impl Related<'_> {
-    fn world(self, rival: Option<String>, settings: &Settings, mut outcome: Outcome) -> World {
+    fn world(
+        self,
+        rival: Option<String>,
+        settings: &Settings,
+        mut outcome: Outcome,
+    ) -> (World, Basis) {
         let Self { stores, seen, rollout, asked, desired, set, drift } = self;
         let pods = set.iter().flat_map(|set| &set.pods).map(|seen| stores.with_warning(&seen.pod));
         let pods: Vec<Pod> = pods.collect();
@@ -208,8 +217,13 @@ impl Related<'_> {
             set.map_or_else(|| seen.template_labels(), |set| set.seen.spec.template_labels());
         let budgets = stores.budgets.in_namespace(&seen.meta.namespace);
         let budgets = budgets.filter(|budget| budget.selects(labels));
-        World {
-            status: rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default(),
+        let status = rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default();
+        let finished = status.phase.is_some_and(Phase::is_final)
+            && status.observed_generation == seen.meta.generation;
+        let (rules, cached) = (Some(&seen.rules), set.map_or(&[][..], |set| &set.pods));
+        let (placement, basis) = stores.place(rules, cached, &status.domains, finished);
+        let world = World {
+            status,
             workload: set.map(|set| rolled_out(set, &drift, claim(stores, seen, set.seen))),
             revisions: set
                 .iter()
@@ -219,21 +233,22 @@ impl Related<'_> {
             checkpoint: api::checkpoint::read(&rollout.metadata),
             rival,
             namesake: namesake(stores, seen),
-            rules: UpdateRules::default(),
-            placement: Placement::default(),
+            rules: engine_rules(rules),
+            placement,
             budgets: budgets.map(|seen| seen.budget.clone()).collect(),
             discovery: if asked.services.is_empty() {
                 Discovery::NotAsked
             } else if settings.discovery_max_age.is_none() {
                 Discovery::NotConfigured
             } else {
-                stores.discovery(seen, set.map_or(&[], |set| &set.pods))
+                stores.discovery(seen, cached)
             },
             outcome,
             settings: *settings,
             rollout: asked,
             pods,
-        }
+        };
+        (world, basis)
     }
 }
 

@@ -13,6 +13,7 @@ mod fake_cluster;
 mod batch_release;
 mod rollout;
 mod events;
+mod placement;
 mod watch;
 mod status;
 

@@ -68,7 +68,7 @@ async fn watched(time: Duration, replies: Vec<Reply>) -> (Log, RequestLog) {
             }
             WatchUpdate::Applied(one) => format!("applied {}", one.meta.name),
             WatchUpdate::Deleted(one) => format!("deleted {}", one.meta.name),
-            WatchUpdate::Broken(why) => format!("broken {why}"),
+            WatchUpdate::Broken { why, .. } => format!("broken {why}"),
             WatchUpdate::Open => "open".to_owned(),
         };
         heard.0.lock().unwrap().push((start.elapsed(), words));

@@ -34,8 +34,10 @@ impl Resource for Observed {
             keep_paused: gates.keep_workload_paused_on_rollout_deletion,
         };
         let (key, outcome) = (&scope.subject.key, state.outcome.clone());
-        let Some(mut observed) = observe(scope.caches(), key, settings, outcome, &mut state.unseen)
-        else {
+        let observed = observe(scope.caches(), key, settings, outcome, &mut state.unseen);
+        let needs_nodes = observed.as_ref().is_some_and(|it| it.basis.needs_nodes);
+        scope.caches().need_nodes(scope.subject, needs_nodes);
+        let Some(mut observed) = observed else {
             return Observation::Gone;
         };
         state.outcome = observed.world.outcome.clone();
@@ -98,12 +100,14 @@ impl Resource for Observed {
         let (client, caches) = (scope.api_client(), scope.caches());
         self.resource_version =
             status::batch_release(client, caches, self, &decision.status, notices).await?;
+        self.basis.domain.clone_from(&decision.status.domains.last);
         Ok(())
     }
 
     fn is_current(&self, scope: &Scope<'_>) -> bool {
         scope.caches().is_unchanged_with_annotations(scope.subject, &self.meta)
             && scope.caches().is_paused_by_rollout(&self.key) == self.paused_by_rollout
+            && scope.caches().is_placement_current(scope.subject, &self.basis)
     }
 
     async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {

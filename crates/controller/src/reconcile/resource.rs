@@ -64,7 +64,7 @@ pub(super) trait Resource: Sized + Sync {
         Ok(())
     }
 
-    /// Whether the caches still show the spec that was observed. An action stops when they don't.
+    /// Whether the caches still show the spec, leaders and domains that were observed. An action stops when they don't.
     fn is_current(&self, scope: &Scope<'_>) -> bool;
 
     /// Carries out `action`.

@@ -39,7 +39,10 @@ impl Resource for Observed {
 
     fn observe(scope: &Scope<'_>, state: &mut ReconcileState) -> Observation<Self> {
         let (key, settings) = (&scope.subject.key, &scope.context().settings.engine);
-        let Some(observed) = observe(scope.caches(), key, settings, state.outcome.clone()) else {
+        let observed = observe(scope.caches(), key, settings, state.outcome.clone());
+        let needs_nodes = observed.as_ref().is_some_and(|it| it.basis.needs_nodes);
+        scope.caches().need_nodes(scope.subject, needs_nodes);
+        let Some(observed) = observed else {
             return Observation::Gone;
         };
         if !state.unseen.is_empty() {
@@ -116,11 +119,13 @@ impl Resource for Observed {
         let (client, caches) = (scope.api_client(), scope.caches());
         self.resource_version =
             status::statefulset_rollout(client, caches, self, &decision.status, notices).await?;
+        self.basis.domain.clone_from(&decision.status.domains.last);
         Ok(())
     }
 
     fn is_current(&self, scope: &Scope<'_>) -> bool {
         scope.caches().is_unchanged(scope.subject, &self.uid, self.world.rollout.generation)
+            && scope.caches().is_placement_current(scope.subject, &self.basis)
     }
 
     async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {

@@ -100,7 +100,7 @@ impl ClusterWatcher {
             let entry = |WatchedObject::<T> { object, .. }| {
                 (object.metadata().name.to_string(), Box::new(object))
             };
-            changes.objects |= !matches!(update, WatchUpdate::Broken(_));
+            changes.objects |= !matches!(update, WatchUpdate::Broken { .. });
             match update {
                 WatchUpdate::All(objects, _) => {
                     *index(cache) = Some(objects.into_iter().map(entry).collect());
@@ -112,8 +112,8 @@ impl ClusterWatcher {
                 WatchUpdate::Deleted(WatchedObject { object, .. }) => {
                     index(cache).get_or_insert_default().remove(&*object.metadata().name);
                 }
-                WatchUpdate::Broken(error) => {
-                    cache.errors.insert(source.title, error);
+                WatchUpdate::Broken { why, .. } => {
+                    cache.errors.insert(source.title, why);
                 }
                 WatchUpdate::Open => {
                     cache.errors.remove(source.title);
@@ -172,7 +172,7 @@ fn update_pods(
         }
         WatchUpdate::Applied(pod) => (vec![pod], false),
         WatchUpdate::Deleted(pod) => (vec![pod], true),
-        WatchUpdate::Served(_) | WatchUpdate::Broken(_) | WatchUpdate::Open => return,
+        WatchUpdate::Served(_) | WatchUpdate::Broken { .. } | WatchUpdate::Open => return,
     };
     let index = cache.pods.get_or_insert_default();
     for cached in pods {

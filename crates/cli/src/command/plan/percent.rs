@@ -8,6 +8,7 @@ use cluster::cached::CachedBudget;
 use cluster::{Caches, Clock, Front, Key, Kind};
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan};
+use engine::order::NodeAccess;
 use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
@@ -110,12 +111,19 @@ pub(super) async fn planned(
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
     let title = format!("statefulsetrollout {}/{}", session.namespace, text("name"));
     let unclear = |why: &str| Failure::Failed(format!("{title}: {why}"));
-    let mut candidate =
+    let key = Key::new(session.namespace.as_str(), text("name"));
+    let observe = || {
         cluster::observe::statefulset_rollout::candidate(&caches, object, &settings)
-            .map_err(|why| unclear(&why))?;
+            .map_err(|why| unclear(&why))
+    };
+    let mut candidate = observe()?;
+    if candidate.world.placement.nodes == NodeAccess::Loading {
+        // If the list does not come, the plan says what it waits for.
+        let _ = tokio::time::timeout(TIMEOUT, caches.list_nodes(session.client())).await;
+        candidate = observe()?;
+    }
     let desired = candidate.desired.as_ref().map_err(|why| unclear(why))?;
     let live = candidate.live.as_ref();
-    let key = Key::new(session.namespace.as_str(), text("name"));
     for it in budgets {
         assume(&mut candidate.world, &it.budget);
     }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use super::CachedPod;
 use crate::cached::event::one_line;
+use crate::cached::labels::Labels;
 use crate::cached::meta::{Owner, null_is_empty};
 use crate::key::Key;
 
@@ -32,29 +33,11 @@ struct RawMeta {
     deletion_timestamp: Option<Timestamp>,
     #[serde(deserialize_with = "null_is_empty")]
     finalizers: Vec<String>,
-    #[serde(deserialize_with = "null_is_empty")]
-    labels: RawLabels,
+    labels: Labels,
     #[serde(deserialize_with = "null_is_empty")]
     annotations: RawAnnotations,
     #[serde(deserialize_with = "null_is_empty")]
     owner_references: Vec<Owner>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct RawLabels {
-    #[serde(rename = "controller-revision-hash")]
-    revision: String,
-    #[serde(rename = "pod-template-hash")]
-    template_hash: String,
-    #[serde(rename = "app.kubernetes.io/version")]
-    version: String,
-    #[serde(rename = "rollouts.kruise.io/rollout-id")]
-    rollout_id: String,
-    #[serde(rename = "rollouts.kruise.io/rollout-batch-id")]
-    batch: String,
-    #[serde(rename = "rollouts.kruise.io/no-need-update")]
-    no_need_update: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -183,19 +166,18 @@ impl From<Raw> for CachedPod {
         let owner = metadata.owner_references.into_iter().find(|owner| owner.controller);
         let of_deployment = owner.as_ref().is_some_and(|owner| owner.kind == "ReplicaSet");
         let labels = metadata.labels;
+        let label = |key| labels.get(key).unwrap_or_default().to_owned();
         let (revision, aliases) = match of_deployment {
-            true => (labels.template_hash, labels.revision),
-            false => (labels.revision, String::new()),
+            true => (label("pod-template-hash"), label("controller-revision-hash")),
+            false => (label("controller-revision-hash"), String::new()),
         };
         let image = spec.containers.first().map_or("", |container| container.image.as_str());
-        let version = match labels.version.is_empty() {
-            true => image_version(image).to_owned(),
-            false => labels.version,
-        };
+        let version = labels.get("app.kubernetes.io/version").filter(|it| !it.is_empty());
+        let version = version.unwrap_or_else(|| image_version(image)).to_owned();
         let marks = PodMarks {
-            rollout_id: labels.rollout_id,
-            batch: labels.batch.parse().ok(),
-            no_need_update: labels.no_need_update,
+            rollout_id: label("rollouts.kruise.io/rollout-id"),
+            batch: label("rollouts.kruise.io/rollout-batch-id").parse().ok(),
+            no_need_update: label("rollouts.kruise.io/no-need-update"),
         };
         let pod = Pod {
             ordinal: ordinal(&metadata.name),
@@ -226,6 +208,7 @@ impl From<Raw> for CachedPod {
             key: Key::new(metadata.namespace, metadata.name),
             owner,
             pod,
+            labels,
             marks,
             cost: metadata.annotations.cost.parse().ok(),
             aliases,

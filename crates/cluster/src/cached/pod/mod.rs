@@ -8,6 +8,7 @@ use engine::front::batch_release::PodMarks;
 use engine::world::Pod;
 use serde::Deserialize;
 
+use super::labels::Labels;
 use super::meta::Owner;
 use crate::key::Key;
 use crate::watch::{Source, Watched};
@@ -22,6 +23,8 @@ pub struct CachedPod {
     pub owner: Option<Owner>,
     /// The Pod as the engine sees it.
     pub pod: Pod,
+    /// All its labels.
+    pub labels: Labels,
     /// Its batch release labels.
     pub marks: PodMarks,
     /// Its annotation `controller.kubernetes.io/pod-deletion-cost`.
@@ -54,6 +57,7 @@ impl CachedPod {
         (&self.owner, &self.marks, self.cost, &self.aliases)
             == (&other.owner, &other.marks, other.cost, &other.aliases)
             && (&self.second_ip, &self.host_ip) == (&other.second_ip, &other.host_ip)
+            && self.labels == other.labels
             && same_version == other.pod
     }
 }

@@ -1,0 +1,187 @@
+//! Which domain each Pod is in and which Pods lead, and whether that still holds while an action runs.
+//!
+//! An action asks before each request, so changes are noted as they arrive instead of searched for.
+
+use std::collections::BTreeMap;
+
+use api::update_rules::{InvalidRule, UpdateRules};
+use engine::order::{self, DomainRecord, NodeAccess, Placement};
+
+use crate::cached::CachedPod;
+use crate::cached::labels::Labels;
+use crate::caches::{Caches, Stores};
+use crate::subject::{Front, Subject, WorkloadKey};
+use crate::table::RowChange;
+
+/// The annotations of a rollout, as they were read.
+pub(crate) type ReadRules = Result<UpdateRules, Vec<InvalidRule>>;
+
+/// What a decision about the order of Pods rests on.
+#[derive(Clone, Debug)]
+pub struct Basis {
+    /// How many changes had been noted when the Pods were observed.
+    changes: u64,
+    /// The domain in which the status has last announced the eviction of a ready Pod.
+    pub domain: Option<String>,
+    /// Whether the rollout is unfinished, and has a Pod whose domain only its Node can tell.
+    pub needs_nodes: bool,
+}
+
+/// The changes that outdate a decision, numbered as they arrive.
+#[derive(Default)]
+pub(crate) struct PlacementChanges {
+    count: u64,
+    by_subject: BTreeMap<Subject, Latest>,
+}
+
+/// The numbers of a subject's latest changes.
+#[derive(Default)]
+struct Latest {
+    /// Of its rules, its leaders, or a Pod's domain.
+    order: u64,
+    /// By domain, of a ready Pod that went down.
+    down: BTreeMap<String, u64>,
+}
+
+impl PlacementChanges {
+    fn reordered(&mut self, subject: Subject) {
+        self.count += 1;
+        self.by_subject.entry(subject).or_default().order = self.count;
+    }
+
+    fn went_down(&mut self, subject: Subject, domain: String) {
+        self.count += 1;
+        self.by_subject.entry(subject).or_default().down.insert(domain, self.count);
+    }
+
+    /// Drops what is noted of a subject that is gone.
+    pub(crate) fn forget(&mut self, subject: &Subject) {
+        self.by_subject.remove(subject);
+    }
+}
+
+impl Caches {
+    /// Whether the rules, leaders and domains are as they were observed, and no Pod of another domain has gone
+    /// down since.
+    pub fn is_placement_current(&self, subject: &Subject, basis: &Basis) -> bool {
+        self.lock().placement_changes.by_subject.get(subject).is_none_or(|latest| {
+            let elsewhere = |domain| basis.domain.as_ref().is_some_and(|ours| ours != domain);
+            latest.order <= basis.changes
+                && !latest.down.iter().any(|(domain, at)| *at > basis.changes && elsewhere(domain))
+        })
+    }
+}
+
+/// The rules for the engine.
+pub(crate) fn engine_rules(rules: Option<&ReadRules>) -> order::UpdateRules {
+    match rules {
+        None => order::UpdateRules::default(),
+        Some(Ok(rules)) => rules.into(),
+        Some(Err(invalid)) => order::UpdateRules {
+            invalid: invalid.first().map(ToString::to_string),
+            ..order::UpdateRules::default()
+        },
+    }
+}
+
+impl Stores {
+    /// Places the Pods of a rollout.
+    pub(crate) fn place(
+        &self,
+        rules: Option<&ReadRules>,
+        pods: &[&CachedPod],
+        record: &DomainRecord,
+        finished: bool,
+    ) -> (Placement, Basis) {
+        let mut placement = Placement::default();
+        let mut basis = Basis {
+            changes: self.placement_changes.count,
+            domain: record.last.clone(),
+            needs_nodes: false,
+        };
+        let Some(Ok(rules)) = rules else { return (placement, basis) };
+        let leaders = pods.iter().filter(|it| leads(rules, it));
+        placement.leaders = leaders.map(|it| it.pod.uid.clone()).collect();
+        if let Some(key) = &rules.update_by {
+            let placed = |it: &&CachedPod| Some((it.pod.uid.clone(), self.domain(it, key)?.into()));
+            placement.domains = pods.iter().filter_map(placed).collect();
+            // A Pod may get the label when it is scheduled.
+            let by_node =
+                pods.iter().any(|it| it.pod.node.is_some() && it.labels.get(key).is_none());
+            placement.nodes = if by_node { self.nodes.access() } else { NodeAccess::Known };
+            basis.needs_nodes = by_node && !finished;
+        }
+        (placement, basis)
+    }
+
+    fn domain<'a>(&'a self, pod: &'a CachedPod, key: &str) -> Option<&'a str> {
+        pod.labels.get(key).or_else(|| self.nodes.label(pod.pod.node.as_deref()?, key))
+    }
+
+    /// The rules under which a subject moves Pods. A BatchRelease has those of the Rollout with its name and
+    /// workload, even while a restore has left it without an owner.
+    pub(crate) fn rules_of(&self, subject: &Subject) -> Option<&ReadRules> {
+        match subject.front {
+            Front::StatefulsetRollout => Some(&self.statefulset_rollouts.get(&subject.key)?.rules),
+            Front::Rollout => None,
+            Front::BatchRelease => {
+                let rollout = self.rollouts.get(&subject.key)?;
+                (Some(&rollout.workload) == self.releases.get(&subject.key).map(|it| &it.workload))
+                    .then_some(&rollout.rules)
+            }
+        }
+    }
+
+    /// Notes that the annotations of a rollout ask for something else.
+    pub(crate) fn note_rules_change(&mut self, subject: &Subject) {
+        let front =
+            if subject.front == Front::Rollout { Front::BatchRelease } else { subject.front };
+        let mover = Subject::new(front, subject.key.clone());
+        if self.rules_of(&mover).is_some() {
+            self.placement_changes.reordered(mover);
+        }
+    }
+
+    /// Notes what the change of a Pod means for the rollouts of its workload.
+    pub(crate) fn note_pod_change(
+        &mut self,
+        workload: &WorkloadKey,
+        change: &RowChange<CachedPod>,
+    ) {
+        let (old, new) = (change.old.as_deref(), change.new.as_deref());
+        for subject in self.subjects_for_workload(workload).cloned().collect::<Vec<_>>() {
+            let Some(Ok(rules)) = self.rules_of(&subject) else { continue };
+            let leader = |pod: Option<_>| {
+                pod.filter(|it: &&CachedPod| leads(rules, it)).map(|it| it.pod.uid.clone())
+            };
+            let domain = |pod| self.domain(pod, rules.update_by.as_deref()?);
+            let before = old.and_then(domain);
+            let same = new.filter(|new| old.is_some_and(|old| old.pod.uid == new.pod.uid));
+            if leader(old) != leader(new)
+                || (before.is_some() && same.is_some_and(|it| domain(it) != before))
+            {
+                self.placement_changes.reordered(subject);
+            } else if let Some(domain) = before.filter(|_| is_up(old) && !is_up(same)) {
+                let domain = domain.to_owned();
+                self.placement_changes.went_down(subject, domain);
+            }
+        }
+    }
+
+    /// Notes that a Node's labels have changed. That is too rare to ask whether the subject has a Pod there.
+    pub(crate) fn note_node_change(&mut self, subject: Subject, old: &Labels, new: &Labels) {
+        if let Some(Ok(UpdateRules { update_by: Some(key), .. })) = self.rules_of(&subject)
+            && old.get(key) != new.get(key)
+        {
+            self.placement_changes.reordered(subject);
+        }
+    }
+}
+
+fn leads(rules: &UpdateRules, pod: &CachedPod) -> bool {
+    rules.update_last.as_ref().is_some_and(|selector| selector.matches(&pod.labels.to_map()))
+}
+
+fn is_up(pod: Option<&CachedPod>) -> bool {
+    pod.is_some_and(|it| it.pod.ready_since.is_some() && it.pod.deletion.is_none())
+}
