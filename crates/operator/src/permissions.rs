@@ -229,6 +229,16 @@ pub const SERVED: &[Rule] = &[
     },
 ];
 
+/// The cluster-scoped rule for `sluice.dev/update-by`. An installation for one namespace goes without it.
+pub const NODES: &[Rule] = &[Rule {
+    group: "",
+    resource: "nodes",
+    verbs: &["list", "watch"],
+    name: None,
+    why: "read their labels, only while a rollout with `sluice.dev/update-by` has a Pod that lacks \
+          that label itself",
+}];
+
 /// Rules for leader election, in the operator's own namespace.
 pub const ELECTION: &[Rule] = &[
     Rule {
@@ -364,7 +374,7 @@ mod tests {
 
     #[test]
     fn no_rule_has_a_wildcard() {
-        for rule in [SERVED, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
+        for rule in [SERVED, NODES, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");
             assert!(!rule.verbs.iter().any(|verb| all(verb)), "{rule:?}");

@@ -1,6 +1,6 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
-use operator::permissions::{AUTHORITY, ELECTION, OWNERSHIP, REGISTRATION, Rule, SERVED};
+use operator::permissions::{AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED};
 
 const INTRODUCTION: &str = "\
 # Permissions
@@ -9,8 +9,14 @@ Everything that the operator's ServiceAccount `sluice` may do, and why. A test r
 exactly these roles, and fails on a forbidden request or an unused permission.";
 
 /// Heading, role and rules.
-const SECTIONS: [(&str, &str, &[Rule]); 5] = [
+const SECTIONS: [(&str, &str, &[Rule]); 6] = [
     ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
+    (
+        "Nodes",
+        "ClusterRole `sluice`. With `--namespace-only` it is left out, and a rollout that needs it waits \
+         until an administrator grants it.",
+        NODES,
+    ),
     ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
     ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
     ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),

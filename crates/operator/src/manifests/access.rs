@@ -1,7 +1,7 @@
 //! The ServiceAccount, its roles and their bindings.
 
 use super::{Install, NAME, labels};
-use crate::permissions::{AUTHORITY, ELECTION, REGISTRATION, Rule, SERVED};
+use crate::permissions::{AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED};
 use serde_json::{Value, json};
 
 /// The Role in the operator's own namespace. It needs its own name because the served namespace may
@@ -13,7 +13,7 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
     let home = Some(install.namespace.as_str());
     match &install.only {
         None => {
-            all.extend(role(install, NAME, None, &[SERVED, REGISTRATION].concat()));
+            all.extend(role(install, NAME, None, &[SERVED, NODES, REGISTRATION].concat()));
             all.extend(role(install, OWN, home, &[ELECTION, AUTHORITY].concat()));
         }
         Some(only) => {

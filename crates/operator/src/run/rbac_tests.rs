@@ -246,7 +246,11 @@ impl Stage {
         self.send("POST", BUDGETS, &budget()).await;
         self.until("RolloutDone").await;
 
-        // Pods are evicted.
+        // Pods are evicted, Node by Node where the roles are the cluster's.
+        if self.install.only.is_none() {
+            let by_node = json!({"sluice.dev/update-by": "kubernetes.io/hostname"});
+            self.send("PATCH", ROLLOUT, &json!({"metadata": {"annotations": by_node}})).await;
+        }
         self.image("app:v2").await;
         self.until("RolloutDone").await;
 

@@ -7,7 +7,7 @@ mod values;
 
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
-use crate::permissions::{AUTHORITY, ELECTION, OWNERSHIP, REGISTRATION, Rule, SERVED};
+use crate::permissions::{AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED};
 use serde_json::{Value, json};
 use values::Setting;
 
@@ -17,7 +17,7 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
     let rules = |lists: &[&[Rule]]| lists.concat().iter().map(Rule::written).collect::<Vec<_>>();
     let operator = json!({
         "gates": gates::accepted().collect::<Vec<_>>(),
-        "clusterRules": rules(&[SERVED, REGISTRATION, OWNERSHIP]),
+        "clusterRules": rules(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
         "ownRules": rules(&[ELECTION, AUTHORITY]),
     });
     let crds = api::crd_manifests(api::crds::WEBHOOK);
