@@ -1,5 +1,6 @@
-//! Developer tasks: test, floors, generate, simulate, cluster, image, dist.
+//! Developer tasks: test, floors, generate, simulate, bench, cluster, image, dist.
 
+mod bench;
 mod binaries;
 mod check;
 mod command;
@@ -13,6 +14,7 @@ mod interrupt;
 mod lint;
 mod node;
 mod package;
+mod processes;
 mod real;
 mod run;
 mod stage;
@@ -35,6 +37,12 @@ const USAGE: &str = "usage: cargo xtask TASK
   floors [--write]     which crate may use which; --write draws the picture in ARCHITECTURE.md
   generate             write the files that are made from code (CRDs, manifests, reference pages)
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags
+  bench                Sluice beside Kubernetes' own controllers on a real control plane; needs Linux
+       --only WORD     only the rows whose name contains it; can be repeated
+       --runs N        the median of so many runs instead of 3
+       --verbose       also each row's requests by verb and resource, and its timeline
+       --binary FILE   this `sluice` instead of a release build
+       --controlplane FILE   this control plane instead of a build of tests/controlplane
   cluster up [ARGS...] a real control plane in target/controlplane/dev, for kubectl; ARGS as in `up -h` of
                        tests/controlplane
   cluster down         ends it
@@ -48,6 +56,7 @@ fn main() -> ExitCode {
         // Internal: xtask runs these as its own subprocesses.
         [task, words @ ..] if task == guard::TASK => guard::run(words),
         [task, words @ ..] if task == real::TASK => real::task(words).map(|()| ExitCode::SUCCESS),
+        [task, words @ ..] if task == bench::TASK => bench::task(words).map(|()| ExitCode::SUCCESS),
         all => run(all),
     };
     match outcome {
@@ -65,6 +74,7 @@ fn run(arguments: &[OsString]) -> anyhow::Result<ExitCode> {
     match words.as_slice() {
         ["test", flags @ ..] => return check::run(flags),
         ["simulate", rest @ ..] => return command::forward(&["simulation"], rest),
+        ["bench", flags @ ..] => bench::run(flags)?,
         ["cluster", "up", flags @ ..] => controlplane::up(flags)?,
         ["cluster", "down"] => controlplane::down()?,
         [task @ ("image" | "dist"), flags @ ..] => package::run(task, flags)?,

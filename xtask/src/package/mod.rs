@@ -34,7 +34,7 @@ pub(crate) fn run(task: &str, flags: &[&str]) -> anyhow::Result<()> {
         }
     }
     if targets.is_empty() {
-        targets.push(format!("{}-unknown-linux-gnu", std::env::consts::ARCH));
+        targets.push(this_target());
     }
     ensure!(
         task == "image" || url.is_some(),
@@ -68,8 +68,13 @@ impl Binary {
     }
 }
 
+/// Linux on this machine's architecture.
+pub(crate) fn this_target() -> String {
+    format!("{}-unknown-linux-gnu", std::env::consts::ARCH)
+}
+
 /// Builds a static binary, which needs no base image.
-fn build(target: &str) -> anyhow::Result<PathBuf> {
+pub(crate) fn build(target: &str) -> anyhow::Result<PathBuf> {
     let status = command::cargo()
         .args(["build", "--release", "--locked", "--package", "sluice", "--target", target])
         .env("RUSTFLAGS", "-C target-feature=+crt-static")

@@ -1,8 +1,9 @@
 //! Runs some scenarios under `sluice install --namespace-only`, each with its own namespace and operator.
 
-use super::processes::{Operator, Plane, Scope, tail};
-use super::{Paths, suite};
+use super::suite;
+use crate::processes::{Operator, Paths, Plane, Scope, tail};
 use anyhow::Context;
+use std::path::Path;
 
 /// Together they use each of an operator's permissions. Those of `discovery` need an operator without services.
 const SCENARIOS: [&str; 10] = [
@@ -33,7 +34,7 @@ pub(super) fn accounts() -> impl Iterator<Item = String> {
     namespaces().map(|name| Scope::one_namespace(&name).account())
 }
 
-pub(super) fn run(paths: &Paths, plane: &Plane) -> anyhow::Result<()> {
+pub(super) fn run(paths: &Paths, scenarios: &Path, plane: &Plane) -> anyhow::Result<()> {
     let mut operators = Vec::new();
     for namespace in namespaces() {
         let scope = Scope::one_namespace(&namespace);
@@ -47,7 +48,7 @@ pub(super) fn run(paths: &Paths, plane: &Plane) -> anyhow::Result<()> {
         ("SLUICE_SCENARIOS_ONLY", SCENARIOS.join(",")),
     ];
     let settings = settings.each_ref().map(|(name, value)| (*name, value.as_str()));
-    let outcome = suite(paths, plane, &settings);
+    let outcome = suite(scenarios, plane, &settings);
     for operator in &mut operators {
         operator
             .still_runs()

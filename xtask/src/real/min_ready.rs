@@ -1,16 +1,17 @@
 //! The scenarios that need an operator with the gate `MinReadySecondsStrategy`.
 
-use super::processes::{Operator, Plane, Scope, tail};
-use super::{Paths, suite};
+use super::suite;
+use crate::processes::{Operator, Paths, Plane, Scope, tail};
 use anyhow::Context;
+use std::path::Path;
 
 /// Runs them, and returns how many passed.
-pub(super) fn run(paths: &Paths, plane: &Plane) -> anyhow::Result<u32> {
+pub(super) fn run(paths: &Paths, scenarios: &Path, plane: &Plane) -> anyhow::Result<u32> {
     // The previous operator was killed, so an election would wait for its Lease to expire.
     let flags = ["--feature-gates=MinReadySecondsStrategy=true", "--leader-elect=false"];
     let mut operator = Operator::start_with(paths, plane, &Scope::cluster(), &flags)?;
     let settings = [("SLUICE_SCENARIOS_ADMISSION", "true"), ("SLUICE_SCENARIOS_MIN_READY", "true")];
-    suite(paths, plane, &settings)
+    suite(scenarios, plane, &settings)
         .and_then(|passed| operator.still_runs().map(|()| passed))
         .with_context(|| format!("the end of the operator's log:\n{}", tail(&operator.log)))
 }

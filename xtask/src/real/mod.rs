@@ -4,21 +4,19 @@
 //! The stage runs as a separate task under a guard, which cleans up however the run ends.
 
 mod confined;
-mod processes;
 mod min_ready;
 mod permissions;
-mod services;
 
 use crate::command::{self, Output};
 use crate::guard;
 use crate::ignored::Group;
+use crate::processes::{Operator, Paths, Plane, Scope, tail};
 use crate::run::{Run, Skipped};
 use anyhow::{Context, bail};
-use processes::{Operator, Plane, Scope, tail};
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Defaults for the scenario runner. Scenarios mostly wait, and two busy cores make each a few times slower.
@@ -54,28 +52,14 @@ fn on_release(run: &Run, name: &str, assets: Option<OsString>) -> anyhow::Result
     })
 }
 
-/// The task's arguments.
-struct Paths {
-    /// The control plane's program.
-    program: PathBuf,
-    /// For logs and state.
-    directory: PathBuf,
-    sluice: PathBuf,
-    scenarios: PathBuf,
-}
-
 /// The task itself.
 pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
     let [program, directory, sluice, scenarios] = words else {
         bail!("{TASK} takes a control plane's program, a directory, `sluice` and the scenarios");
     };
     let path = |word: &OsString| PathBuf::from(word);
-    let paths = Paths {
-        program: path(program),
-        directory: path(directory),
-        sluice: path(sluice),
-        scenarios: path(scenarios),
-    };
+    let paths = Paths { program: path(program), directory: path(directory), sluice: path(sluice) };
+    let scenarios = Path::new(scenarios);
     let whole = Scope::cluster();
     let unfiltered = std::env::var_os("SLUICE_SCENARIOS_ONLY").is_none();
     let mut accounts = vec![whole.account()];
@@ -86,16 +70,16 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
     let services = operator.services.to_string();
     let settings =
         [("SLUICE_SCENARIOS_ADMISSION", "true"), ("SLUICE_SCENARIOS_SERVICES", &services)];
-    let outcome = suite(&paths, &plane, &settings);
+    let outcome = suite(scenarios, &plane, &settings);
     let passed = outcome
         .and_then(|passed| operator.still_runs().map(|()| passed))
         .with_context(|| format!("the end of the operator's log:\n{}", tail(&operator.log)))?;
     // Otherwise there would be two for one rollout.
     drop(operator);
-    anyhow::ensure!(passed + min_ready::run(&paths, &plane)? > 0, "no scenario ran");
+    anyhow::ensure!(passed + min_ready::run(&paths, scenarios, &plane)? > 0, "no scenario ran");
     if unfiltered {
         plane.uninstall(&paths.sluice)?;
-        confined::run(&paths, &plane)?;
+        confined::run(&paths, scenarios, &plane)?;
     }
     let audit = plane.directory.join("audit.jsonl");
     let log = File::open(&audit).with_context(|| audit.display().to_string())?;
@@ -103,8 +87,8 @@ pub(crate) fn task(words: &[OsString]) -> anyhow::Result<()> {
 }
 
 /// Runs scenarios and returns how many passed; their result line is passed on for the total.
-fn suite(paths: &Paths, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<u32> {
-    let mut command = Command::new(&paths.scenarios);
+fn suite(scenarios: &Path, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Result<u32> {
+    let mut command = Command::new(scenarios);
     for (name, value) in SETTINGS {
         if std::env::var_os(name).is_none() {
             command.env(name, value);
@@ -116,7 +100,7 @@ fn suite(paths: &Paths, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::Res
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .spawn()
-        .with_context(|| paths.scenarios.display().to_string())?;
+        .with_context(|| scenarios.display().to_string())?;
     let begun = command::now();
     let mut spoke = begun;
     let (mut passed, mut said) = (0, Vec::new());

@@ -1,24 +1,13 @@
 //! Checks in the audit log that RBAC denied none of the operators' requests.
 
 use anyhow::{Context, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::BufRead;
 
 /// Where the API server notes what RBAC said. Other refusals are none of the roles' business, as of an
 /// Event in a namespace that is being deleted.
 const DECISION: &str = "authorization.k8s.io/decision";
-
-/// Logs only these accounts. Other clients send most of the requests, and logging those slows the API server.
-pub(super) fn audit_policy(accounts: &[String]) -> String {
-    let policy = json!({
-        "apiVersion": "audit.k8s.io/v1",
-        "kind": "Policy",
-        "omitStages": ["RequestReceived"],
-        "rules": [{"level": "Metadata", "users": accounts}],
-    });
-    policy.to_string()
-}
 
 /// Fails if one of the accounts was denied a request, or sent none.
 pub(super) fn verify(log: impl BufRead, accounts: &[String]) -> anyhow::Result<()> {

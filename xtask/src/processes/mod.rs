@@ -1,9 +1,10 @@
-//! The processes that the scenarios run against: a control plane and its operators.
+//! The processes that the scenarios and the benchmark run against: a control plane and its operators.
 
-use super::Paths;
+mod services;
+
 use crate::{command, controlplane};
 use anyhow::{Context, bail};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -18,30 +19,46 @@ const START: Duration = Duration::from_secs(180);
 /// How often a starting process is polled.
 const POLL: Duration = Duration::from_millis(100);
 
+/// What the processes are started from.
+pub(crate) struct Paths {
+    /// The control plane's program.
+    pub(crate) program: PathBuf,
+    /// For logs and state.
+    pub(crate) directory: PathBuf,
+    pub(crate) sluice: PathBuf,
+}
+
 /// The namespaces that an operator serves.
-pub(super) struct Scope {
+pub(crate) struct Scope {
     /// Its own namespace.
     home: String,
     /// The only namespace that it serves; `None` for all.
     only: Option<String>,
     /// Its kubeconfig among the control plane's users.
     user: String,
+    /// Whether it is set up for the fakes of Consul and Slack.
+    has_services: bool,
 }
 
 impl Scope {
     /// As installed by `sluice install`.
-    pub(super) fn cluster() -> Self {
-        Self { home: HOME.to_owned(), only: None, user: "operator".to_owned() }
+    pub(crate) fn cluster() -> Self {
+        Self { home: HOME.to_owned(), only: None, user: "operator".to_owned(), has_services: true }
+    }
+
+    /// The same scope, for an operator that knows of neither Consul nor Slack.
+    pub(crate) fn without_services(self) -> Self {
+        Self { has_services: false, ..self }
     }
 
     /// As installed by `sluice install --namespace-only`.
-    pub(super) fn one_namespace(namespace: &str) -> Self {
+    pub(crate) fn one_namespace(namespace: &str) -> Self {
         let name = namespace.to_owned();
-        Self { home: name.clone(), only: Some(name.clone()), user: name }
+        Self { home: name.clone(), only: Some(name.clone()), user: name, has_services: false }
     }
 
     /// Its identity to the API server.
-    pub(super) fn account(&self) -> String {
+    pub(crate) fn account(&self) -> String {
         format!("system:serviceaccount:{}:sluice", self.home)
     }
 
@@ -62,15 +79,15 @@ impl Scope {
 }
 
 /// A control plane. It stops when dropped or when this process dies, since both close its standard input.
-pub(super) struct Plane {
+pub(crate) struct Plane {
     process: Child,
     program: PathBuf,
-    pub(super) directory: PathBuf,
+    pub(crate) directory: PathBuf,
 }
 
 impl Plane {
     /// Starts one in `directory/run` that audits `accounts`, and waits until it is ready.
-    pub(super) fn up(
+    pub(crate) fn up(
         paths: &Paths,
         accounts: &[String],
         flags: Vec<String>,
@@ -79,7 +96,7 @@ impl Plane {
         let run = directory.join("run");
         let log = directory.join("up.log");
         let policy = directory.join("audit-policy.yaml");
-        std::fs::write(&policy, super::permissions::audit_policy(accounts))?;
+        std::fs::write(&policy, audit_policy(accounts))?;
         let process = controlplane::command(program, "up", &run)
             .args(["--until-eof", "--audit"])
             // One file, so that the check of the roles sees every request.
@@ -101,7 +118,7 @@ impl Plane {
     }
 
     /// Applies what `sluice install` prints.
-    pub(super) fn install(&self, sluice: &Path, scope: &Scope) -> anyhow::Result<()> {
+    pub(crate) fn install(&self, sluice: &Path, scope: &Scope) -> anyhow::Result<()> {
         let manifests = lines(&scope.manifests(sluice)?);
         output(self.kubectl().args(["apply", "--filename", "-"]), &manifests)?;
         let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"];
@@ -110,7 +127,7 @@ impl Plane {
     }
 
     /// Removes the cluster-wide installation, except for the CRDs.
-    pub(super) fn uninstall(&self, sluice: &Path) -> anyhow::Result<()> {
+    pub(crate) fn uninstall(&self, sluice: &Path) -> anyhow::Result<()> {
         let mut manifests = Scope::cluster().manifests(sluice)?;
         manifests.retain(|manifest| manifest["kind"] != "CustomResourceDefinition");
         let delete = ["delete", "--filename", "-", "--ignore-not-found", "--wait=false"];
@@ -118,11 +135,17 @@ impl Plane {
         Ok(())
     }
 
-    pub(super) fn create_namespace(&self, name: &str) -> anyhow::Result<()> {
+    pub(crate) fn create_namespace(&self, name: &str) -> anyhow::Result<()> {
         output(self.kubectl().args(["create", "namespace", name]), "").map(drop)
     }
 
-    fn kubectl(&self) -> Command {
+    /// Removes what a killed operator of all namespaces has left behind: its Lease and its webhooks.
+    pub(crate) fn forget_operator(&self) -> anyhow::Result<()> {
+        let kinds = "leases,mutatingwebhookconfigurations,validatingwebhookconfigurations";
+        output(self.kubectl().args(["delete", kinds, "--all", "--namespace", HOME]), "").map(drop)
+    }
+
+    pub(crate) fn kubectl(&self) -> Command {
         controlplane::kubectl(&self.program, &self.directory)
     }
 }
@@ -142,21 +165,21 @@ impl Drop for Plane {
 
 /// An operator with only its installed permissions, killed when dropped. A cluster-wide one serves its webhook
 /// on loopback.
-pub(super) struct Operator {
+pub(crate) struct Operator {
     process: Child,
-    pub(super) log: PathBuf,
+    pub(crate) log: PathBuf,
     /// Where an operator of all namespaces expects the fake services.
-    pub(super) services: SocketAddr,
+    pub(crate) services: SocketAddr,
 }
 
 impl Operator {
     /// Starts it and returns when it is ready.
-    pub(super) fn start(paths: &Paths, plane: &Plane, scope: &Scope) -> anyhow::Result<Self> {
+    pub(crate) fn start(paths: &Paths, plane: &Plane, scope: &Scope) -> anyhow::Result<Self> {
         Self::start_with(paths, plane, scope, &[])
     }
 
     /// The same, with more flags.
-    pub(super) fn start_with(
+    pub(crate) fn start_with(
         paths: &Paths,
         plane: &Plane,
         scope: &Scope,
@@ -185,7 +208,7 @@ impl Operator {
                 .args(["--webhook-bind-address", &webhook.to_string()])
                 .args(["--webhook-url", &format!("https://{webhook}")]),
         };
-        super::services::connect(&mut command, scope.only.is_none().then_some(services));
+        services::connect(&mut command, scope.has_services.then_some(services));
         let process = command
             .stdin(Stdio::null())
             .stdout(File::create(&log)?)
@@ -198,8 +221,12 @@ impl Operator {
         Ok(operator)
     }
 
+    pub(crate) fn pid(&self) -> u32 {
+        self.process.id()
+    }
+
     /// An error if it has ended by itself.
-    pub(super) fn still_runs(&mut self) -> anyhow::Result<()> {
+    pub(crate) fn still_runs(&mut self) -> anyhow::Result<()> {
         match self.process.try_wait().context("the operator")? {
             None => Ok(()),
             Some(status) => bail!("the operator ended by itself: {status}"),
@@ -212,6 +239,17 @@ impl Drop for Operator {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+/// Logs only these accounts. Other clients send most of the requests, and logging those slows the API server.
+fn audit_policy(accounts: &[String]) -> String {
+    let policy = json!({
+        "apiVersion": "audit.k8s.io/v1",
+        "kind": "Policy",
+        "omitStages": ["RequestReceived"],
+        "rules": [{"level": "Metadata", "users": accounts}],
+    });
+    policy.to_string()
 }
 
 /// Ports of loopback that nobody listens on; held together, so that they differ.
@@ -260,12 +298,12 @@ fn wait(
 }
 
 /// As a list of manifests that kubectl reads.
-fn lines(manifests: &[Value]) -> String {
+pub(crate) fn lines(manifests: &[Value]) -> String {
     manifests.iter().map(|manifest| format!("{manifest}\n")).collect()
 }
 
 /// The last lines of a log.
-pub(super) fn tail(log: &Path) -> String {
+pub(crate) fn tail(log: &Path) -> String {
     let text = std::fs::read(log).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let lines: Vec<&str> = text.lines().collect();
@@ -273,7 +311,7 @@ pub(super) fn tail(log: &Path) -> String {
 }
 
 /// Standard output of a command that is given `input`; its standard error when it fails.
-fn output(command: &mut Command, input: &str) -> anyhow::Result<String> {
+pub(crate) fn output(command: &mut Command, input: &str) -> anyhow::Result<String> {
     let words = format!("{command:?}");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().with_context(|| words.clone())?;
