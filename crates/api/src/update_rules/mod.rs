@@ -85,17 +85,6 @@ impl From<&UpdateRules> for engine::order::UpdateRules {
     }
 }
 
-impl From<&UpdateRules> for engine::order::UpdateRules {
-    fn from(rules: &UpdateRules) -> Self {
-        Self {
-            max_unavailable: rules.max_unavailable,
-            update_by: rules.update_by.clone(),
-            update_last: rules.update_last.as_ref().map(ToString::to_string),
-            invalid: None,
-        }
-    }
-}
-
 fn read<T>(
     annotations: &BTreeMap<String, String>,
     annotation: &'static str,
