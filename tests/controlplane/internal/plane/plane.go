@@ -3,6 +3,7 @@
 package plane
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -282,11 +283,17 @@ func (p *Plane) changed(name string) {
 	p.record()
 }
 
-// tail is the last of a log, for an error.
+// tail is the last of a log, for an error. A panic says its cause first, and then prints pages of stack.
 func tail(file string) []byte {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return []byte(err.Error())
 	}
-	return text[max(0, len(text)-2000):]
+	const most = 2000
+	if at := bytes.LastIndex(text, []byte("\npanic: ")); at >= 0 {
+		// The line before it has the error that etcd logs.
+		text = text[bytes.LastIndexByte(text[:at], '\n')+1:]
+		return text[:min(most, len(text))]
+	}
+	return text[max(0, len(text)-most):]
 }

@@ -179,3 +179,14 @@ func TestAReadyMadeBinaryGoesBeforeOurOwn(t *testing.T) {
 	check(APIServer, assets, self, ChildCommand, APIServer)
 	check(Etcd, "", self, ChildCommand, Etcd)
 }
+
+func TestTheTailOfALogKeepsTheCauseOfAPanic(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "etcd.log")
+	cause := "no space left on device\npanic: failed to create WAL\n"
+	if err := os.WriteFile(file, []byte("starting\n"+cause+strings.Repeat("stack\n", 1000)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(tail(file)); !strings.HasPrefix(got, cause) {
+		t.Fatalf("begins with %.60q", got)
+	}
+}
