@@ -86,6 +86,10 @@ impl Instances {
         by_address.or_else(|| first(&self.by_uid, "with the Pod UID")).unwrap_or_default()
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.by_uid.values().chain(self.by_address.values()).map(Vec::len).sum()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.by_uid.is_empty() && self.by_address.is_empty()
     }

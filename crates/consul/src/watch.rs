@@ -19,7 +19,9 @@ const WAIT: &str = "30s";
 const TIMEOUT: Duration = Duration::from_secs(12);
 /// The wait, Consul's jitter of a sixteenth, and [`TIMEOUT`].
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(44);
-/// The minimum time between two queries. Each change of an instance returns the whole list.
+/// The minimum time between two queries. Each change of an instance returns the whole list, so blocking queries
+/// are a millisecond apart for each instance, between these bounds.
+const LEAST_SPACING: Duration = Duration::from_millis(250);
 const SPACING: Duration = Duration::from_secs(1);
 /// The time between two queries that cannot block.
 const POLL: Duration = Duration::from_secs(5);
@@ -44,6 +46,8 @@ pub struct HealthWatch {
     /// From the last look at the catalog.
     similar: Vec<String>,
     asked_at: Option<Instant>,
+    /// The minimum time before the next blocking query.
+    spacing: Duration,
 }
 
 /// The last answer, with its index.
@@ -57,7 +61,14 @@ enum Last {
 impl HealthWatch {
     /// A watch that has not made any request yet.
     pub fn new(consul: Consul, service: ServiceKey) -> Self {
-        Self { consul, service, last: Last::Unknown, similar: Vec::new(), asked_at: None }
+        Self {
+            consul,
+            service,
+            last: Last::Unknown,
+            similar: Vec::new(),
+            asked_at: None,
+            spacing: SPACING,
+        }
     }
 
     /// The current health: at once the first time, then after a change or about 30 s.
@@ -73,7 +84,7 @@ impl HealthWatch {
             Last::Missing(_) => (None, POLL),
             Last::Registered(index) => {
                 match Arc::clone(&self.consul.blocking_queries).try_acquire_owned() {
-                    Ok(permit) => (Some((index, permit)), SPACING),
+                    Ok(permit) => (Some((index, permit)), self.spacing),
                     Err(_) => (None, POLL),
                 }
             }
@@ -99,6 +110,8 @@ impl HealthWatch {
         if !matches!(last, Last::Registered(before) if index.max(1) < before) {
             self.last = Last::Registered(index.max(1));
         }
+        let count = u64::try_from(instances.len()).unwrap_or(u64::MAX);
+        self.spacing = Duration::from_millis(count).clamp(LEAST_SPACING, SPACING);
         Ok(ServiceHealth::Registered(instances))
     }
 
