@@ -96,8 +96,11 @@ pub(super) fn lacks_replicas(cx: &Reconcile<'_>) -> bool {
 pub(super) fn read(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let Some(release) = cx.release() else { return };
     let Some(canary) = &mut cx.status.canary else { return };
-    canary.canary_replicas = release.updated;
-    canary.canary_ready_replicas = release.updated_ready;
+    // After a change of the template, the BatchRelease counts the Pods of the new one.
+    if workload.is_at(&canary.canary_revision) {
+        canary.canary_replicas = release.updated;
+        canary.canary_ready_replicas = release.updated_ready;
+    }
     canary.message = message(release);
     // Before the first batch no Pod has the label.
     let begun = canary.state != StepState::BeforeStepUpgrade || canary.current_step > 1;
