@@ -112,13 +112,14 @@ fn address(observed: &Observed) -> (String, String) {
     (format!("StatefulSet {namespace}/{name}"), path)
 }
 
-/// Patches only the strategy, provided that the set is unchanged since it was observed.
+/// Patches only the strategy, provided that the set is still at `version`.
 pub(crate) async fn set_strategy(
     client: &Client,
     observed: &Observed,
+    version: &str,
     strategy: Strategy,
 ) -> ApplyResult {
-    let mut metadata = json!({ "resourceVersion": observed.workload_version });
+    let mut metadata = json!({ "resourceVersion": version });
     if let Some(workload) = &observed.world.workload {
         metadata["uid"] = json!(workload.uid.0);
     }

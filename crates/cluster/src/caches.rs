@@ -7,7 +7,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
-use engine::world::{Pod, Uid};
+use engine::action::Victim;
+use engine::world::{Pod, Uid, Workload};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
@@ -36,7 +37,7 @@ use crate::written::PendingStatuses;
 pub enum Trigger {
     /// A related object or its own status has changed.
     Event,
-    /// Its desired state has changed, so the reconcile interval does not apply.
+    /// Its desired state has changed, so it is reconciled at once.
     Changed,
 }
 
@@ -251,6 +252,27 @@ impl Caches {
     pub fn is_paused_by_rollout(&self, key: &Key) -> bool {
         let stores = self.lock();
         stores.releases.get(key).is_some_and(|release| stores.is_paused_by_rollout(release))
+    }
+
+    /// Whether this Pod is terminating, or another has taken its name.
+    pub(crate) fn has_left(&self, namespace: &str, pod: &Victim) -> bool {
+        let stores = self.lock();
+        let seen = stores.pods.get(&Key::new(namespace, pod.name.as_str()));
+        seen.is_some_and(|seen| seen.pod.uid != pod.uid || seen.pod.deletion.is_some())
+    }
+
+    /// Whether the workload's controller has seen this generation.
+    pub(crate) fn is_observed(&self, workload: &WorkloadKey, generation: i64) -> bool {
+        self.lock().workload(workload).is_some_and(|it| it.status.observed_generation >= generation)
+    }
+
+    /// The workload's latest resourceVersion, if its spec is still that of `seen`. While Pods move, the status
+    /// changes so often that a patch at the observed version would mostly conflict.
+    pub(crate) fn latest_version(&self, workload: &WorkloadKey, seen: &Workload) -> Option<String> {
+        let stores = self.lock();
+        let meta = &stores.workload(workload)?.meta;
+        (meta.uid == seen.uid.0 && meta.generation == seen.generation)
+            .then(|| meta.resource_version.clone())
     }
 
     /// Remembers a status that we wrote until the watch shows it. Deciding on the older one would

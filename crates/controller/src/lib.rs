@@ -7,6 +7,7 @@
 //!
 //! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
 
+mod pace;
 pub mod queue;
 mod state;
 mod backoff;

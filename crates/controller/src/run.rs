@@ -19,12 +19,13 @@ use thiserror::Error;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
+use crate::backoff::after;
 use crate::context::{Context, ControllerSettings, Reconciler};
 use crate::inbox::{self, Inbox, InboxSender};
 use crate::metrics::Gauges;
 use crate::outbox::Outbox;
 use crate::queue::Queue;
-use crate::reconcile::{Reconciled, reconcile};
+use crate::reconcile::{Finished, Reconciled, reconcile};
 use crate::state::ReconcileState;
 
 /// The lease was lost. Another replica may be acting, so this one must stop.
@@ -32,9 +33,8 @@ use crate::state::ReconcileState;
 #[error("the lease was lost")]
 pub struct LeaseLost;
 
-/// Rollouts and BatchReleases have no reconcile interval; their events are coalesced over this
-/// period.
-const DEBOUNCE: SignedDuration = SignedDuration::from_millis(200);
+/// A Rollout moves no Pod itself, so it follows events no sooner than this after its last write.
+const ROLLOUT_DEBOUNCE: SignedDuration = SignedDuration::from_millis(200);
 
 /// The delay between a Rollout's deletion and the search for orphans. Watches of different kinds
 /// can lag behind each other.
@@ -49,6 +49,8 @@ pub struct Controller {
     state: LoopState,
     lease: Lease,
     reconciles: Reconciles,
+    /// Requests that reconciles have left running.
+    detached: FuturesUnordered<BoxFuture<'static, (Subject, Finished)>>,
     /// Run until they are dropped.
     watches: FuturesUnordered<BoxFuture<'static, ()>>,
     /// End by themselves once `state` is dropped and their queues are empty.
@@ -76,6 +78,7 @@ impl Controller {
             lease: Lease::of(&context),
             state: LoopState::new(Reconciler { context, api_client, outbox, kruise_manager }),
             reconciles: Reconciles::new(),
+            detached: FuturesUnordered::new(),
             watches,
             tasks: [worker.boxed()].into_iter().collect(),
         }
@@ -132,8 +135,13 @@ impl Controller {
             tokio::select! {
                 biased;
                 lost = self.lease.change() => lost?,
-                Some(done) = self.reconciles.next() => {
+                Some((subject, finished)) = self.detached.next() => self.state.deliver(subject, finished),
+                Some(mut done) = self.reconciles.next() => {
                     let subject = done.subject.clone();
+                    for request in done.state.iter_mut().flat_map(|it| it.detached.drain(..)) {
+                        let subject = subject.clone();
+                        self.detached.push(request.map(|finished| (subject, finished)).boxed());
+                    }
                     self.state.finish(done);
                     return Ok(subject);
                 }
@@ -149,6 +157,8 @@ impl Controller {
         while !self.reconciles.is_empty() {
             self.next(0).await?;
         }
+        // They hold on to the outbox. The next leader sees how far they got.
+        self.detached.clear();
         // This closes the outbox and every inbox.
         drop(self.state);
         while !self.tasks.is_empty() {
@@ -173,6 +183,8 @@ struct LoopState {
     states: BTreeMap<Subject, ReconcileState>,
     /// Subjects that received an event while they were being reconciled.
     overtaken: BTreeSet<Subject>,
+    /// Results of detached requests that no reconcile has seen yet.
+    finished: BTreeMap<Subject, Vec<Finished>>,
     rollouts: BTreeMap<Subject, Gauges>,
     /// Workloads that are still marked for a release whose Rollout and BatchRelease are gone.
     orphans: BTreeSet<Orphan>,
@@ -188,18 +200,33 @@ impl LoopState {
             inboxes: Vec::new(),
             states: BTreeMap::new(),
             overtaken: BTreeSet::new(),
+            finished: BTreeMap::new(),
             rollouts: BTreeMap::new(),
             orphans: BTreeSet::new(),
             sweep: Some(Timestamp::MIN),
         }
     }
 
-    /// The minimum time between two reconciles triggered by watch events.
-    fn interval(&self, subject: &Subject) -> SignedDuration {
-        match subject.front {
-            Front::StatefulsetRollout => self.reconciler.context.settings.engine.interval,
-            Front::Rollout | Front::BatchRelease => DEBOUNCE,
+    /// Asks for the reconcile that an event needs, at the subject's pace.
+    fn schedule_event(&mut self, subject: Subject) {
+        if self.queue.is_running(&subject) {
+            // The running reconcile has the state needed for pacing, so `finish` queues this one.
+            self.overtaken.insert(subject);
+            return;
         }
+        let now = self.reconciler.context.clock.now();
+        let at = self.states.get(&subject).map_or(now, |state| {
+            let wrote = state.wrote_at.max(state.outcome.acted_at);
+            let debounced = wrote.filter(|_| subject.front == Front::Rollout);
+            state.pace.next_look(debounced.map_or(now, |at| after(at, ROLLOUT_DEBOUNCE).max(now)))
+        });
+        self.queue.schedule(&subject, at);
+    }
+
+    /// Keeps the result of a detached request for its subject's next reconcile.
+    fn deliver(&mut self, subject: Subject, finished: Finished) {
+        self.finished.entry(subject.clone()).or_default().push(finished);
+        self.schedule_event(subject);
     }
 
     fn may_reconcile(&self) -> bool {
@@ -211,17 +238,10 @@ impl LoopState {
         let now = self.reconciler.context.clock.now();
         let ControllerSettings { seed, .. } = self.reconciler.context.settings;
         for (subject, why) in self.reconciler.context.triggers.take() {
-            if why == Trigger::Event && self.queue.is_running(&subject) {
-                // The running reconcile has the state needed for pacing, so `finish` queues this
-                // one.
-                self.overtaken.insert(subject);
-                continue;
+            match why {
+                Trigger::Event => self.schedule_event(subject),
+                Trigger::Changed => self.queue.schedule(&subject, now),
             }
-            let at = match (why, self.states.get(&subject)) {
-                (Trigger::Event, Some(state)) => state.settled_at(now, self.interval(&subject)),
-                _ => now,
-            };
-            self.queue.schedule(&subject, at);
         }
         self.reconciler.context.metrics.leading(self.reconciler.context.is_leader());
         self.reconciler.context.metrics.queue_length(self.queue.len());
@@ -230,7 +250,9 @@ impl LoopState {
         }
         while self.may_reconcile() && reconciles.len() < concurrency {
             let Some(subject) = self.queue.take(now) else { break };
-            let state = self.states.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
+            let mut state =
+                self.states.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
+            state.finished = self.finished.remove(&subject).unwrap_or_default();
             let reconciler = Arc::clone(&self.reconciler);
             reconciles.push(async move { reconcile(&reconciler, subject, state).await }.boxed());
         }
@@ -276,14 +298,11 @@ impl LoopState {
         if let Some(wake) = done.wake {
             self.queue.schedule(&done.subject, wake);
         }
-        if self.overtaken.remove(&done.subject) {
-            let now = self.reconciler.context.clock.now();
-            let interval = self.interval(&done.subject);
-            let at = done.state.as_ref().map_or(now, |state| state.settled_at(now, interval));
-            self.queue.schedule(&done.subject, at);
-        }
         if let Some(state) = done.state {
-            self.states.insert(done.subject, state);
+            self.states.insert(done.subject.clone(), state);
+        }
+        if self.overtaken.remove(&done.subject) {
+            self.schedule_event(done.subject);
         }
     }
 

@@ -2,14 +2,15 @@
 
 use cluster::ownership::Borrowed;
 use cluster::{ActReport, PendingWrites};
-use engine::world::Outcome;
-use jiff::{SignedDuration, Timestamp};
+use engine::world::{Labelling, Outcome};
+use jiff::Timestamp;
 
 use crate::backoff::Backoff;
 use crate::notices::Notices;
+use crate::pace::Pace;
+use crate::reconcile::{Detached, Finished};
 
 /// The in-memory state of one rollout.
-#[derive(Debug)]
 pub(crate) struct ReconcileState {
     /// Results of our actions that the caches do not show yet.
     pub(crate) outcome: Outcome,
@@ -17,7 +18,7 @@ pub(crate) struct ReconcileState {
     pub(crate) unseen: PendingWrites,
     /// Paces the status writes and actions.
     pub(crate) backoff: Backoff,
-    /// Paces the writes of the webhook's label.
+    /// Paces the writes of labels: the webhook's, or those of a batch.
     pub(crate) label_backoff: Backoff,
     /// Fields in which the StatefulSet differed from the spec right after our own apply.
     pub(crate) accepted_drift: Vec<String>,
@@ -29,8 +30,16 @@ pub(crate) struct ReconcileState {
     pub(crate) notices: Notices,
     /// When the status was last written.
     pub(crate) wrote_at: Option<Timestamp>,
+    /// Paces the reconciles and the groups of Pods.
+    pub(crate) pace: Pace,
+    /// Requests that the last reconcile left running. The loop takes them over.
+    pub(crate) detached: Vec<Detached>,
+    /// The results of such requests, for the next reconcile.
+    pub(crate) finished: Vec<Finished>,
     /// How many writes to the StatefulSet failed in a row.
     failed_applies: u32,
+    /// How many writes of batch labels failed in a row.
+    failed_labels: u32,
 }
 
 /// Tracks which RolloutHistory writes are done. After a restart they are repeated, which is
@@ -68,7 +77,11 @@ impl ReconcileState {
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },
             notices: Notices::default(),
             wrote_at: None,
+            pace: Pace::default(),
+            detached: Vec::new(),
+            finished: Vec::new(),
             failed_applies: 0,
+            failed_labels: 0,
         }
     }
 
@@ -85,14 +98,16 @@ impl ReconcileState {
         }
     }
 
-    /// The earliest time to reconcile for a watch event; changes of the rollout itself don't wait.
-    ///
-    /// Status writes and actions are limited to one per interval, so an earlier reconcile would
-    /// only announce an action that it cannot take.
-    pub(crate) fn settled_at(&self, now: Timestamp, interval: SignedDuration) -> Timestamp {
-        let last = self.wrote_at.max(self.outcome.acted_at);
-        let next = last.and_then(|at| at.checked_add(interval).ok());
-        next.map_or(now, |next| next.max(now))
+    /// Records the end of a batch's labelling. It leaves the results of other actions as they are.
+    pub(crate) fn record_labels(&mut self, report: ActReport, now: Timestamp) {
+        self.unseen.add(&report.unseen);
+        self.failed_labels = report.apply_failed.as_ref().map_or(0, |_| self.failed_labels + 1);
+        let failed = report.apply_failed.filter(|_| self.failed_labels >= REPORT_AFTER);
+        self.outcome.hold_until = self.outcome.hold_until.max(report.hold_until);
+        self.outcome.labelling = match report.apply_refused.or(failed) {
+            Some(refused) => Labelling::Refused { at: now, message: refused.message },
+            None => Labelling::Idle,
+        };
     }
 }
 
@@ -110,20 +125,6 @@ mod tests {
         let message = "failed calling webhook".to_owned();
         let failed = ApplyRefused { hash: "hash".to_owned(), invalid: false, message };
         ActReport { requests: 1, apply_failed: Some(failed), ..ActReport::default() }
-    }
-
-    #[test]
-    fn an_event_waits_for_an_interval_after_the_last_write_and_the_last_action() {
-        let at = |second| Timestamp::from_second(second).expect("a time");
-        let settled = |wrote, acted| {
-            let mut state = ReconcileState::new(1);
-            (state.wrote_at, state.outcome.acted_at) = (wrote, acted);
-            state.settled_at(at(10), SignedDuration::from_secs(2))
-        };
-        assert_eq!(settled(None, None), at(10));
-        assert_eq!(settled(Some(at(9)), None), at(11));
-        assert_eq!(settled(Some(at(8)), Some(at(10))), at(12));
-        assert_eq!(settled(Some(at(1)), Some(at(2))), at(10));
     }
 
     #[test]

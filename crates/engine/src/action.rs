@@ -16,14 +16,16 @@ pub enum Action {
         /// The strategy.
         strategy: Strategy,
     },
-    /// Lower the partition, so that Pods at or above it are recreated at the update revision. A later
-    /// reconcile evicts them: a StatefulSet controller that has not seen the partition would recreate them at
+    /// Lower the partition, so that Pods at or above it are recreated at the update revision. Then evict
+    /// `pods`, once the workload's controller has seen the partition: before that it would recreate them at
     /// the old revision, only to replace them again.
     Open {
         /// The new partition.
         partition: u32,
         /// The same as a percentage, where the workload takes one: it keeps its share when scaled.
         percent: Option<u32>,
+        /// In this order; none where the workload's controller replaces them.
+        pods: Vec<Victim>,
     },
     /// Point the workload's `status.currentRevision` at the stable revision again, so that its controller
     /// creates old Pods below the partition.
@@ -31,8 +33,7 @@ pub enum Action {
         /// Name of the ControllerRevision.
         revision: String,
     },
-    /// Evict Pods one after another through the Eviction API, each with its UID as precondition;
-    /// stop at the first refusal for want of budget.
+    /// Evict Pods through the Eviction API, each with its UID as precondition; stop at the first refusal.
     Evict {
         /// In this order.
         pods: Vec<Victim>,
@@ -61,11 +62,8 @@ impl Action {
     /// The Pods that the action disturbs.
     pub fn victims(&self) -> &[Victim] {
         match self {
-            Self::Evict { pods } | Self::Delete { pods } => pods,
-            Self::Apply { .. }
-            | Self::SetStrategy { .. }
-            | Self::Open { .. }
-            | Self::RestoreRevision { .. } => &[],
+            Self::Open { pods, .. } | Self::Evict { pods } | Self::Delete { pods } => pods,
+            Self::Apply { .. } | Self::SetStrategy { .. } | Self::RestoreRevision { .. } => &[],
         }
     }
 }

@@ -133,7 +133,9 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Al
         return Allowance::none(hold);
     }
     let own = by_our_own_count(budget, facts.workload.replicas, account);
-    let pods = budget.allowed.min(own).saturating_sub(soaking(account));
+    // The budget may not have been charged yet for an eviction whose Pod still stands.
+    let uncharged = account.count(|slot| slot.state == PodState::Evicting && slot.ready());
+    let pods = budget.allowed.saturating_sub(uncharged).min(own).saturating_sub(soaking(account));
     let hold = (pods == 0).then(|| {
         if account.awaited() > 0 {
             waiting(account)

@@ -9,7 +9,7 @@
 use api::batches::names::{
     BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
 };
-use engine::action::Action as PodAction;
+use engine::action::{Action as PodAction, Victim};
 use engine::front::batch_release::{
     Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,
 };
@@ -26,6 +26,7 @@ use tracing::warn;
 use super::work::{ActionRun, Object, managed, patch};
 use super::{ActReport, ApiClient, Proceed};
 use crate::cached::{CachedPod, CachedReplicaSet};
+use crate::caches::Caches;
 use crate::disrupt::Removal;
 use crate::error::Error;
 use crate::observe::batch_release::{LiveWorkload, Observed};
@@ -43,6 +44,7 @@ const AT_ONCE: usize = 8;
 /// the action.
 pub async fn act(
     api_client: &ApiClient,
+    caches: &Caches,
     observed: &Observed,
     action: &Action,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
@@ -55,15 +57,16 @@ pub async fn act(
         Action::Take { keep, held } => writer.take(*keep, *held).await,
         Action::HandBack { restore } => writer.hand_back(*restore).await,
         Action::Move(PodAction::SetStrategy { strategy } | PodAction::Apply { strategy }) => {
-            writer.strategy(*strategy, None).await;
+            writer.strategy(*strategy).await;
         }
-        Action::Move(PodAction::Open { partition, percent }) => {
-            let strategy = Strategy::RollingUpdate { partition: *partition };
-            writer.strategy(strategy, *percent).await;
+        Action::Move(PodAction::Open { partition, percent, pods }) => {
+            writer.open(caches, *partition, *percent, pods).await;
         }
-        Action::Move(PodAction::Evict { pods }) => writer.work.disrupt(pods, Removal::Evict).await,
+        Action::Move(PodAction::Evict { pods }) => {
+            writer.work.disrupt(caches, pods, Removal::Evict).await
+        }
         Action::Move(PodAction::Delete { pods }) => {
-            writer.work.disrupt(pods, Removal::Delete).await;
+            writer.work.disrupt(caches, pods, Removal::Delete).await;
         }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
         Action::Window(to) => writer.window(*to).await,
@@ -129,11 +132,39 @@ impl Writer<'_> {
         self.patch(&object(live), patch).await;
     }
 
-    async fn strategy(&mut self, strategy: Strategy, percent: Option<u32>) {
+    async fn strategy(&mut self, strategy: Strategy) {
         let Some(live) = &self.observed.workload else { return };
         let patcher = live.workload.kind.adapter(&live.object).patcher;
-        let Some(patch) = patcher.set_strategy(&live.object, strategy, percent) else { return };
+        let Some(patch) = patcher.set_strategy(&live.object, strategy, None) else { return };
         self.patch(&object(live), patch).await;
+    }
+
+    async fn open(
+        &mut self,
+        caches: &Caches,
+        partition: u32,
+        percent: Option<u32>,
+        pods: &[Victim],
+    ) {
+        let observed = self.observed;
+        let (Some(live), Target::Found(body)) = (&observed.workload, &observed.world.target) else {
+            return;
+        };
+        let patcher = live.workload.kind.adapter(&live.object).patcher;
+        let strategy = Strategy::RollingUpdate { partition };
+        let Some(opening) = patcher.set_strategy(&live.object, strategy, percent) else { return };
+        // Where the workload's controller picks the Pods, the partition was computed from the status.
+        let latest =
+            caches.latest_version(&live.workload, &body.workload).filter(|_| !pods.is_empty());
+        let resource_version = latest.as_ref().unwrap_or(&live.resource_version);
+        let mut generation = None;
+        if self.work.may() {
+            let object = Object { resource_version, ..object(live) };
+            let written = patch(&self.work.api_client.client, &object, opening).await;
+            generation = written.as_ref().ok().and_then(|it| it["metadata"]["generation"].as_i64());
+            self.note(object.title, written);
+        }
+        self.work.evict_opened(caches, &live.workload, generation, pods).await;
     }
 
     async fn window(&mut self, to: IntOrPercent) {

@@ -12,10 +12,13 @@ use crate::pending::PendingWrites;
 
 pub mod batch_release;
 pub mod checkpoint;
+mod evictions;
 pub mod history;
 pub mod rollout;
 pub mod statefulset_rollout;
 mod work;
+
+pub use evictions::LateAnswers;
 
 /// How long to back off from an overloaded server that sends no `Retry-After`.
 pub(crate) const BUSY: SignedDuration = SignedDuration::from_secs(5);
@@ -57,6 +60,12 @@ pub struct ActReport {
     pub accepted: BTreeSet<Uid>,
     /// Pods that were not removed, with the reason.
     pub refused: BTreeMap<Uid, Refusal>,
+    /// Pods whose request had no answer yet when the action ended.
+    pub unanswered: BTreeSet<Uid>,
+    /// Those requests. They only go on while they are polled.
+    pub late: LateAnswers,
+    /// In the report of such a request, its Pod.
+    pub answered: Option<Uid>,
     /// Until when to back off from the API server.
     pub hold_until: Option<Timestamp>,
     /// The result of `proceed` that stopped the action.
@@ -72,17 +81,34 @@ pub struct ActReport {
 }
 
 impl ActReport {
-    /// Merges this report into the outcome of earlier actions. A report without requests changes
-    /// nothing.
+    /// Merges this report into the outcome of earlier actions. A late answer only concerns its own Pod,
+    /// and an action without requests changes nothing.
     pub fn add_to(self, outcome: &mut Outcome) {
+        if let Some(uid) = &self.answered {
+            outcome.unanswered.remove(uid);
+            if !self.accepted.contains(uid) {
+                outcome.accepted.remove(uid);
+            }
+            outcome.acted_at = self.acted_at.max(outcome.acted_at);
+            outcome.refused.extend(self.refused);
+            outcome.hold_until = self.hold_until.max(outcome.hold_until);
+            return;
+        }
         if self.requests == 0 {
             return;
         }
         outcome.acted_at = self.acted_at.or(outcome.acted_at);
         outcome.applied = self.applied.or(outcome.applied.take());
         outcome.apply_refused = self.apply_refused;
-        outcome.accepted.extend(self.accepted);
+        outcome.accepted.extend(self.accepted.into_iter().chain(self.unanswered.iter().cloned()));
+        outcome.unanswered.extend(self.unanswered);
         outcome.refused = self.refused;
         outcome.hold_until = self.hold_until.or(outcome.hold_until);
+    }
+
+    /// Backs off from an overloaded server.
+    fn hold(&mut self, seconds: Option<u32>, now: Timestamp) {
+        let pause = seconds.map_or(BUSY, |seconds| SignedDuration::from_secs(seconds.into()));
+        self.hold_until = now.checked_add(pause).ok();
     }
 }

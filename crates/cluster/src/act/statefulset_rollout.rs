@@ -2,7 +2,7 @@
 //!
 //! Stopping partway is normal: the next reconcile starts from the actual state.
 
-use engine::action::Action;
+use engine::action::{Action, Victim};
 use engine::world::{Applied, ApplyRefused, Strategy};
 use serde_json::Value;
 use tracing::warn;
@@ -10,16 +10,20 @@ use tracing::warn;
 use super::work::{ActionRun, Object};
 use super::{ActReport, ApiClient, Proceed};
 use crate::apply::{self, ApplyResult};
+use crate::caches::Caches;
 use crate::disrupt::Removal;
+use crate::key::Key;
+use crate::kind::Kind;
 use crate::observe::statefulset_rollout::Observed;
 use crate::pending::PendingWrites;
 use crate::rollback;
-use crate::subject::{Front, Subject};
+use crate::subject::{Front, Subject, WorkloadKey};
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
 pub async fn act(
     api_client: &ApiClient,
+    caches: &Caches,
     observed: &Observed,
     action: &Action,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
@@ -31,15 +35,14 @@ pub async fn act(
             writer.write(Part::Whole(*strategy)).await;
         }
         Action::SetStrategy { strategy } => {
-            writer.write(Part::Strategy(*strategy)).await;
+            writer.write(Part::Strategy(*strategy, &observed.workload_version)).await;
         }
-        Action::Open { partition, .. } => {
-            let strategy = Strategy::RollingUpdate { partition: *partition };
-            writer.write(Part::Strategy(strategy)).await;
+        Action::Open { partition, pods, .. } => writer.open(caches, *partition, pods).await,
+        Action::RestoreRevision { revision } => {
+            writer.write(Part::CurrentRevision(revision)).await;
         }
-        Action::RestoreRevision { revision } => writer.write(Part::CurrentRevision(revision)).await,
-        Action::Evict { pods } => writer.work.disrupt(pods, Removal::Evict).await,
-        Action::Delete { pods } => writer.work.disrupt(pods, Removal::Delete).await,
+        Action::Evict { pods } => writer.work.disrupt(caches, pods, Removal::Evict).await,
+        Action::Delete { pods } => writer.work.disrupt(caches, pods, Removal::Delete).await,
     }
     writer.work.report
 }
@@ -87,7 +90,8 @@ pub async fn clear_rollback(
 #[derive(Clone, Copy)]
 enum Part<'a> {
     Whole(Strategy),
-    Strategy(Strategy),
+    /// With the resourceVersion that the StatefulSet must have.
+    Strategy(Strategy, &'a str),
     CurrentRevision(&'a str),
 }
 
@@ -97,15 +101,28 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// One write to the StatefulSet.
-    async fn write(&mut self, part: Part<'_>) {
+    async fn open(&mut self, caches: &Caches, partition: u32, pods: &[Victim]) {
+        let Observed { key, world, workload_version, .. } = self.observed;
+        let set = Key::new(key.namespace.as_str(), world.rollout.workload_name.as_str());
+        let set = WorkloadKey::new(Kind::StatefulSet, set);
+        let latest = world.workload.as_ref().and_then(|seen| caches.latest_version(&set, seen));
+        let version = latest.as_ref().unwrap_or(workload_version);
+        let generation =
+            self.write(Part::Strategy(Strategy::RollingUpdate { partition }, version)).await;
+        self.work.evict_opened(caches, &set, generation, pods).await;
+    }
+
+    /// One write to the StatefulSet. Returns the generation that came of it.
+    async fn write(&mut self, part: Part<'_>) -> Option<i64> {
         if !self.work.may() {
-            return;
+            return None;
         }
         let client = &self.work.api_client.client;
         let write = match part {
             Part::Whole(strategy) => apply::apply(client, self.observed, strategy).await,
-            Part::Strategy(strategy) => apply::set_strategy(client, self.observed, strategy).await,
+            Part::Strategy(strategy, version) => {
+                apply::set_strategy(client, self.observed, version, strategy).await
+            }
             Part::CurrentRevision(name) => {
                 apply::restore_revision(client, self.observed, name).await
             }
@@ -114,9 +131,10 @@ impl Writer<'_> {
             ApplyResult::Done { uid, generation } => {
                 let hash = match part {
                     Part::Whole(_) => Some(self.observed.world.rollout.desired_hash.clone()),
-                    Part::Strategy(_) | Part::CurrentRevision(_) => self.applied_hash(),
+                    Part::Strategy(..) | Part::CurrentRevision(_) => self.applied_hash(),
                 };
                 self.work.report.applied = hash.map(|hash| Applied { uid, hash, generation });
+                return Some(generation);
             }
             ApplyResult::Refused(refused) => {
                 warn!(error = refused.message, "cannot write the StatefulSet");
@@ -136,6 +154,7 @@ impl Writer<'_> {
                 self.work.report.failed = Some(error);
             }
         }
+        None
     }
 
     /// The last applied hash, if the set still matches it. A strategy patch carries it over to the

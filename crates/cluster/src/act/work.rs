@@ -1,17 +1,13 @@
 //! The parts of an action that all fronts share: the check before each request, conditional
-//! patches, evictions and the report.
+//! patches and the report.
 
-use engine::action::Victim;
-use engine::world::Refusal;
 use http::Method;
-use jiff::SignedDuration;
 use kube::Client;
 use serde_json::{Value, json};
 use tracing::{debug, info};
 
-use super::{ActReport, ApiClient, BUSY, Proceed};
+use super::{ActReport, ApiClient, Proceed};
 use crate::cached::CachedReplicaSet;
-use crate::disrupt::{Disruption, Removal, disrupt};
 use crate::error::Error;
 use crate::ownership;
 use crate::subject::{Subject, WorkloadKey};
@@ -177,48 +173,8 @@ impl<'a> ActionRun<'a> {
         }
     }
 
-    /// Removes Pods one by one, and stops at a refusal that would apply to the next Pod too.
-    pub(super) async fn disrupt(&mut self, pods: &[Victim], way: Removal) {
-        for (done, pod) in pods.iter().enumerate() {
-            if !self.may() {
-                self.leave(&pods[done..]);
-                return;
-            }
-            let (client, namespace) = (&self.api_client.client, &self.subject.key.namespace);
-            let disruption = disrupt(client, namespace, pod, way).await;
-            debug!(pod = pod.name, ?disruption, "requested a Pod's removal");
-            match disruption {
-                Ok(Disruption::Accepted) => {
-                    self.report.accepted.insert(pod.uid.clone());
-                }
-                Ok(Disruption::Refused { refusal: Refusal::Gone, .. }) => {
-                    self.report.refused.insert(pod.uid.clone(), Refusal::Gone);
-                }
-                Ok(Disruption::Refused { refusal, retry_after }) => {
-                    if refusal == Refusal::Overloaded {
-                        self.hold(retry_after);
-                    }
-                    self.report.refused.insert(pod.uid.clone(), refusal);
-                    self.leave(&pods[done + 1..]);
-                    return;
-                }
-                Err(error) => {
-                    self.report.failed = Some(error);
-                    self.leave(&pods[done + 1..]);
-                    return;
-                }
-            }
-        }
-    }
-
-    fn leave(&mut self, pods: &[Victim]) {
-        let left = pods.iter().map(|pod| (pod.uid.clone(), Refusal::NotTried));
-        self.report.refused.extend(left);
-    }
-
     /// Backs off from an overloaded server.
     pub(super) fn hold(&mut self, seconds: Option<u32>) {
-        let pause = seconds.map_or(BUSY, |seconds| SignedDuration::from_secs(seconds.into()));
-        self.report.hold_until = self.api_client.clock.now().checked_add(pause).ok();
+        self.report.hold(seconds, self.api_client.clock.now());
     }
 }

@@ -67,7 +67,8 @@ impl Embedded {
     }
 
     async fn act(&self, action: &Action) -> cluster::ActReport {
-        let report = act(&self.api_client, &self.look(), action, &|| Proceed::Yes).await;
+        let report =
+            act(&self.api_client, &self.caches, &self.look(), action, &|| Proceed::Yes).await;
         assert!(report.failed.is_none() && report.apply_refused.is_none(), "{report:?}");
         report
     }

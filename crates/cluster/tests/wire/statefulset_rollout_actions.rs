@@ -7,9 +7,10 @@ use cluster::act::statefulset_rollout::act;
 use cluster::{ActReport, Proceed};
 use engine::action::{Action, Victim};
 use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
+use futures::StreamExt;
 use serde_json::json;
 
-use super::fake_cluster::{FakeCluster, usual};
+use super::fake_cluster::{FakeCluster, pod, set, usual};
 use super::fake_server::{Reply, SentRequest, failure};
 use crate::failure_of;
 
@@ -56,7 +57,7 @@ async fn acted(
         *asked += 1;
         if *asked > stop_at { Proceed::Changed } else { Proceed::Yes }
     };
-    let report = act(&fake.api_client, &seen, action, &proceed).await;
+    let report = act(&fake.api_client, &fake.caches, &seen, action, &proceed).await;
     (fake.log.take(), report)
 }
 
@@ -65,7 +66,7 @@ async fn all(action: &Action, replies: Vec<Reply>) -> (Vec<SentRequest>, ActRepo
 }
 
 #[tokio::test(start_paused = true)]
-async fn evictions_are_sequential_and_stop_at_the_first_budget_refusal() {
+async fn evictions_keep_their_order_and_stop_at_the_first_budget_refusal() {
     let (asked, report) = all(&evict(&[3, 2, 1]), vec![accepted(), no_room()]).await;
     let lines: Vec<&str> = asked.iter().map(|asked| asked.line.as_str()).collect();
     assert_eq!(
@@ -107,11 +108,74 @@ async fn no_request_is_sent_after_the_lease_is_lost() {
 
 #[tokio::test(start_paused = true)]
 async fn an_eviction_with_an_unknown_result_ends_the_batch() {
-    for reply in [Reply::Silence, Reply::failure(503, "down")] {
-        let (asked, report) = all(&evict(&[3, 2]), vec![reply]).await;
-        assert_eq!(asked.len(), 1);
-        assert!(report.failed.is_some() && report.accepted.is_empty());
-        assert_eq!(report.refused, [(uid(2), Refusal::NotTried)].into());
+    let (asked, report) = all(&evict(&[3, 2]), vec![Reply::failure(503, "down")]).await;
+    assert_eq!(asked.len(), 1);
+    assert!(report.failed.is_some() && report.accepted.is_empty());
+    assert_eq!(report.refused, [(uid(2), Refusal::NotTried)].into());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_eviction_holds_up_no_other_and_counts_until_it_is_answered() {
+    let began = tokio::time::Instant::now();
+    let (asked, mut report) =
+        all(&evict(&[3, 2, 1]), vec![Reply::Silence, accepted(), accepted()]).await;
+    assert_eq!((asked.len(), began.elapsed().as_millis() / 10), (3, 4));
+    let (mut late, mut outcome) = (std::mem::take(&mut report.late), Outcome::default());
+    report.add_to(&mut outcome);
+    assert_eq!(outcome.accepted, [1, 2, 3].map(uid).into());
+    assert_eq!(outcome.unanswered, [uid(3)].into());
+
+    let answer = late.next().await.unwrap();
+    assert!(answer.failed.is_some(), "it times out");
+    answer.add_to(&mut outcome);
+    assert_eq!((outcome.accepted, outcome.unanswered), ([1, 2].map(uid).into(), [].into()));
+    assert_eq!(outcome.refused, [].into(), "it may have taken effect");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_that_answers_nothing_gets_sixteen_evictions() {
+    let (asked, report) = all(&evict(&Vec::from_iter(10..40)), Vec::new()).await;
+    assert_eq!((asked.len(), report.refused.len()), (16, 14));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pod_that_has_left_since_the_decision_is_not_charged_to_the_budget() {
+    let fake = FakeCluster::start(usual(), |_| accepted()).await;
+    let seen = fake.look("web").unwrap();
+    let (mut replaced, mut terminating) = (pod(3, 101), pod(2, 102));
+    replaced["metadata"]["uid"] = json!("another");
+    terminating["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:01:00Z");
+    fake.push("pods", "MODIFIED", replaced).await;
+    fake.push("pods", "MODIFIED", terminating).await;
+    act(&fake.api_client, &fake.caches, &seen, &evict(&[3, 2, 1]), &|| Proceed::Yes).await;
+    assert_eq!(fake.log.lines(), ["POST /api/v1/namespaces/exch/pods/web-1/eviction"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn opened_pods_are_evicted_only_once_their_controller_has_seen_the_partition() {
+    for (observed_generation, evictions) in [(3, 0), (4, 1)] {
+        let answer = |_: &_| Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}}));
+        let fake = FakeCluster::start(usual(), answer).await;
+        let seen = fake.look("web").unwrap();
+        let mut set = set("web");
+        // A change of the status alone is no reason for a conflict.
+        set["metadata"]["resourceVersion"] = json!("101");
+        fake.push("statefulsets", "MODIFIED", set.clone()).await;
+        let open = Action::Open { partition: 3, percent: None, pods: victims(&[3]) };
+        let controller = async {
+            tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+            let asked = fake.log.take();
+            assert_eq!(
+                (asked.len(), &asked[0].body["metadata"]["resourceVersion"]),
+                (1, &json!("101"))
+            );
+            set["metadata"]["resourceVersion"] = json!("102");
+            set["status"]["observedGeneration"] = json!(observed_generation);
+            fake.push("statefulsets", "MODIFIED", set).await;
+        };
+        let acting = act(&fake.api_client, &fake.caches, &seen, &open, &|| Proceed::Yes);
+        let (report, ()) = tokio::join!(acting, controller);
+        assert_eq!((fake.log.take().len(), report.refused.len()), (evictions, 1 - evictions));
     }
 }
 
@@ -126,7 +190,8 @@ async fn retry_after_from_a_busy_server_is_honoured() {
 #[tokio::test(start_paused = true)]
 async fn lowering_a_partition_patches_only_the_strategy_of_the_observed_set() {
     let done = Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}}));
-    let (asked, report) = all(&Action::Open { partition: 3, percent: None }, vec![done]).await;
+    let (asked, report) =
+        all(&Action::Open { partition: 3, percent: None, pods: Vec::new() }, vec![done]).await;
     assert_eq!(asked.len(), 1);
     assert_eq!(
         asked[0].line,
@@ -184,7 +249,7 @@ async fn a_strategy_patch_keeps_the_applied_hash_unless_another_client_edited_th
             |generation| Applied { uid: "uid-of-set".into(), hash: "h".into(), generation };
         seen.world.status.applied = applied_at.map(applied);
         let action = Action::SetStrategy { strategy: Strategy::OnDelete };
-        let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
+        let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(
             fake.log.take()[0].body["spec"],
             json!({"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}})
@@ -240,7 +305,7 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
         FakeCluster::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
     let seen = fake.look("web").unwrap();
     let action = Action::Apply { strategy: Strategy::OnDelete };
-    let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
+    let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
     let message = report.apply_refused.unwrap().message;
     assert!(message.contains("spec.statefulset.spec.serviceName differs"), "{message}");
 }
@@ -265,7 +330,7 @@ async fn replicas_dropped_from_the_spec_change_owner_before_the_apply() {
         .await;
         let seen = fake.look("web").unwrap();
         let action = Action::Apply { strategy: Strategy::OnDelete };
-        let report = act(&fake.api_client, &seen, &action, &|| Proceed::Yes).await;
+        let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(report.applied.unwrap().generation, 9);
         let asked = fake.log.take();
         let path = "/apis/apps/v1/namespaces/exch/statefulsets/web";

@@ -6,6 +6,7 @@ use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Error, status};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, BatchState, Phase, Status, decide, notices_between};
+use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 
@@ -84,6 +85,8 @@ impl Resource for Observed {
         };
         let role = match action {
             Action::RemoveFinalizer => Role::RemoveFinalizer,
+            _ if action.labels_batch() => Role::BatchLabels,
+            _ if removes_pods(self, action) => Role::Group,
             _ => Role::Ordinary,
         };
         let attempt =
@@ -111,11 +114,24 @@ impl Resource for Observed {
     }
 
     async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {
-        let report = act(scope.api_client(), self, action, proceed).await;
+        let report = act(scope.api_client(), scope.caches(), self, action, proceed).await;
         if report.apply_refused.is_some() {
             scope.context().metrics.error("refused");
         }
         report
+    }
+}
+
+fn removes_pods(observed: &Observed, action: &Action) -> bool {
+    match action {
+        Action::Move(action) => {
+            matches!(action, PodAction::Open { .. }) || !action.victims().is_empty()
+        }
+        Action::Size(ReplicaSetWrite::Size { name, size }) => {
+            let set = observed.workload.as_ref().and_then(|live| live.sets.get(name));
+            set.is_some_and(|set| *size < set.size)
+        }
+        _ => false,
     }
 }
 

@@ -1,8 +1,10 @@
 //! One reconcile. [`sequence`] has its order, and each resource's file what differs, as a
 //! [`Resource`](resource::Resource).
 
+use std::sync::Arc;
+
 use cluster::kruise_manager::Running;
-use cluster::{ApiClient, Caches, Error, Front, Proceed, Subject, observe};
+use cluster::{ActReport, ApiClient, Caches, Error, Front, Proceed, Subject, observe};
 use jiff::Timestamp;
 use tracing::{Instrument, debug, error_span, warn};
 
@@ -13,6 +15,7 @@ use crate::state::ReconcileState;
 
 mod batch_release;
 mod borrowed;
+mod detached;
 mod history;
 mod resource;
 mod rollout;
@@ -20,6 +23,8 @@ mod sequence;
 mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use detached::{Detached, Finished};
 
 /// The result of a reconcile.
 pub(crate) struct Reconciled {
@@ -40,7 +45,7 @@ struct Next {
 
 /// Reconciles `subject` once, in a span that names it.
 pub(crate) async fn reconcile(
-    reconciler: &Reconciler,
+    reconciler: &Arc<Reconciler>,
     subject: Subject,
     mut state: ReconcileState,
 ) -> Reconciled {
@@ -87,14 +92,14 @@ async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next>
 
 /// What one reconcile works with.
 struct Scope<'a> {
-    reconciler: &'a Reconciler,
+    reconciler: &'a Arc<Reconciler>,
     subject: &'a Subject,
     /// The manager of OpenKruise Rollouts, if it ran when the reconcile began.
     kruise_manager: Option<Running>,
 }
 
 impl<'a> Scope<'a> {
-    fn new(reconciler: &'a Reconciler, subject: &'a Subject) -> Self {
+    fn new(reconciler: &'a Arc<Reconciler>, subject: &'a Subject) -> Self {
         let kruise_manager = reconciler.kruise_manager.running(reconciler.context.clock.now());
         Self { reconciler, subject, kruise_manager }
     }
@@ -128,6 +133,11 @@ impl<'a> Scope<'a> {
         } else {
             Proceed::Changed
         }
+    }
+
+    /// Carries out `action` for as long as we lead and the resource is as it was observed.
+    async fn act<R: resource::Resource>(&self, resource: &R, action: &R::Action) -> ActReport {
+        resource.act(self, action, &|| self.proceed(|| resource.is_current(self))).await
     }
 
     /// Counts and logs a failed request. Conflicts and deletions are routine.

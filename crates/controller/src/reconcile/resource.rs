@@ -10,6 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::Scope;
 use crate::backoff::Attempt;
 use crate::metrics::Gauges;
+use crate::pace::GROUP_PERIOD;
 use crate::state::ReconcileState;
 
 /// Why Deployments are left alone.
@@ -20,11 +21,11 @@ pub(super) const NO_DEPLOYMENTS: &str =
 pub(super) type MayProceed<'a> = &'a (dyn Fn() -> Proceed + Send + Sync);
 
 /// One observed object of a resource. The methods are listed in the order in which they are called.
-pub(super) trait Resource: Sized + Sync {
+pub(super) trait Resource: Clone + Send + Sync + 'static {
     /// The engine's decision.
     type Decision;
     /// The write that a decision asks for.
-    type Action;
+    type Action: Clone + Send + Sync;
 
     /// The minimum time between status writes that only change counts.
     const COUNTS_INTERVAL: SignedDuration;
@@ -68,12 +69,12 @@ pub(super) trait Resource: Sized + Sync {
     fn is_current(&self, scope: &Scope<'_>) -> bool;
 
     /// Carries out `action`.
-    async fn act(
+    fn act(
         &self,
         scope: &Scope<'_>,
         action: &Self::Action,
         proceed: MayProceed<'_>,
-    ) -> ActReport;
+    ) -> impl Future<Output = ActReport> + Send;
 
     /// When to reconcile after an action that ended at `now`, given the decision's `wake`.
     fn wake_after_action(
@@ -82,6 +83,11 @@ pub(super) trait Resource: Sized + Sync {
         _now: Timestamp,
     ) -> Option<Timestamp> {
         wake
+    }
+
+    /// The least time between the starts of two groups of Pods.
+    fn group_period(&self) -> SignedDuration {
+        GROUP_PERIOD
     }
 
     /// Updates the object's own annotations, such as its checkpoint.
@@ -138,6 +144,7 @@ pub(super) struct Position {
 }
 
 /// How an action is logged and paced.
+#[derive(Clone)]
 pub(super) struct ActionInfo {
     /// Its name in logs and metrics.
     pub(super) name: &'static str,
@@ -152,6 +159,11 @@ pub(super) struct ActionInfo {
 pub(super) enum Role {
     /// None of the others.
     Ordinary,
+    /// Takes a group of Pods out of service.
+    Group,
+    /// Says which batch Pods belong to. It runs beside the next reconciles with its own backoff, so that it
+    /// never delays a group.
+    BatchLabels,
     /// Stops Pods that are moving and disrupts none, so it goes ahead even if the status cannot be written.
     LateHold,
     /// Restores the webhook's label. It has its own backoff, so that other writes neither wait for it nor

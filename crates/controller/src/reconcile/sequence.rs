@@ -5,9 +5,11 @@
 
 use cluster::{ActReport, Error};
 use engine::front::batch_release::Change;
+use engine::world::Labelling;
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
+use super::detached::{self, Finished};
 use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role};
 use super::{Next, Scope, earlier};
 use crate::backoff::{Backoff, after};
@@ -21,6 +23,11 @@ pub(super) async fn run<R: Resource>(
     scope: &Scope<'_>,
     state: &mut ReconcileState,
 ) -> Option<Next> {
+    let began = scope.now();
+    for Finished { info, report } in std::mem::take(&mut state.finished) {
+        // The decision that follows meets the backoff, and sets the timer.
+        conclude(scope, state, &info, report);
+    }
     scope.caches().prune_pending(&mut state.unseen);
     let resource = match R::observe(scope, state) {
         Observation::Found(resource) => resource,
@@ -36,6 +43,7 @@ pub(super) async fn run<R: Resource>(
     state.notices.send(scope.outbox(), scope.subject, resource.uid(), resource.stored_notices());
     let now = scope.now();
     let plan = resource.decide(scope, state, now);
+    state.pace.decided(began, scope.now());
     let wake = Sequence { scope, state, resource, now }.carry_out(&plan).await;
     Some(Next { wake, gauges: Some(plan.gauges) })
 }
@@ -54,8 +62,14 @@ impl<R: Resource> Sequence<'_, R> {
     async fn carry_out(mut self, plan: &Plan<R>) -> Option<Timestamp> {
         let (scope, now) = (self.scope, self.now);
         let action = plan.action.as_ref().map(|action| (action, self.resource.describe(action)));
-        let backoff_until =
-            action.as_ref().and_then(|(_, info)| self.backoff(info).until(&info.attempt, now));
+        let backoff_until = action
+            .as_ref()
+            .and_then(|(_, info)| backoff(self.state, info).until(&info.attempt, now));
+        let is_group = action.as_ref().is_some_and(|(_, info)| info.role == Role::Group);
+        if let Some(until) = self.state.pace.group_waits(now).filter(|_| is_group) {
+            self.state.pace.rest(until);
+            return Some(until);
+        }
         if backoff_until.is_some() && R::ANNOUNCES_ACTIONS {
             return backoff_until;
         }
@@ -136,41 +150,24 @@ impl<R: Resource> Sequence<'_, R> {
 
     /// Carries out `action`. Returns when to try again, if it failed or was postponed.
     async fn act(&mut self, action: &R::Action, info: &ActionInfo) -> Option<Timestamp> {
-        let (scope, resource) = (self.scope, &self.resource);
+        let scope = self.scope;
         if info.role == Role::RemoveFinalizer {
             self.state.notices.flush().await;
         }
         scope.context().metrics.action(info.name);
         info!(action = info.name, pods = info.pods, "acting");
-        let report =
-            resource.act(scope, action, &|| scope.proceed(|| resource.is_current(scope))).await;
-        scope.context().metrics.disruptions("accepted", report.accepted.len());
-        scope.context().metrics.disruptions("refused", report.refused.len());
-        let retry = self.back_off(info, &report);
-        self.state.record(report);
-        retry
-    }
-
-    fn back_off(&mut self, info: &ActionInfo, report: &ActReport) -> Option<Timestamp> {
-        let (scope, backoff) = (self.scope, self.backoff(info));
-        if let Some(error) = &report.failed {
-            scope.log_failure(error, "the action did not complete");
-            let retry = backoff.action_failed(&info.attempt, error, scope.now());
-            // The engine withholds a throttled action itself, and says so in the next status.
-            return Some(if report.hold_until.is_some() {
-                after(scope.now(), THROTTLING_REPORT_DELAY)
-            } else {
-                retry
-            });
+        if info.role == Role::BatchLabels {
+            self.state.outcome.labelling = Labelling::Running;
+            self.state.detached.push(detached::action(scope, &self.resource, action, info));
+            return None;
         }
-        if let Some(why) = &report.postponed {
-            info!(why, "action postponed");
-            return Some(backoff.postponed(scope.now()));
+        let mut report = scope.act(&self.resource, action).await;
+        // After a conflict no Pod was touched, and the group is decided again at once.
+        if info.role == Role::Group && !report.failed.as_ref().is_some_and(Error::is_conflict) {
+            self.state.pace.group_started(self.now, self.resource.group_period());
         }
-        if report.requests > 0 {
-            backoff.action_succeeded(&info.attempt, scope.now());
-        }
-        None
+        self.state.detached.extend(detached::answers(std::mem::take(&mut report.late), info));
+        conclude(scope, self.state, info, report)
     }
 
     /// Handles a failed write other than the action, and returns when to try again.
@@ -178,11 +175,54 @@ impl<R: Resource> Sequence<'_, R> {
         self.scope.log_failure(error, what);
         Some(self.state.backoff.write_failed(error, self.scope.now()))
     }
+}
 
-    fn backoff(&mut self, info: &ActionInfo) -> &mut Backoff {
-        match info.role {
-            Role::WebhookLabel => &mut self.state.label_backoff,
-            Role::Ordinary | Role::LateHold | Role::RemoveFinalizer => &mut self.state.backoff,
-        }
+/// Records how far an action got. Returns when to try again, if it failed or was postponed.
+fn conclude(
+    scope: &Scope<'_>,
+    state: &mut ReconcileState,
+    info: &ActionInfo,
+    report: ActReport,
+) -> Option<Timestamp> {
+    scope.context().metrics.disruptions("accepted", report.accepted.len());
+    scope.context().metrics.disruptions("refused", report.refused.len());
+    let retry = back_off(scope, backoff(state, info), info, &report);
+    match info.role {
+        Role::BatchLabels => state.record_labels(report, scope.now()),
+        _ => state.record(report),
+    }
+    retry
+}
+
+fn back_off(
+    scope: &Scope<'_>,
+    backoff: &mut Backoff,
+    info: &ActionInfo,
+    report: &ActReport,
+) -> Option<Timestamp> {
+    if let Some(error) = &report.failed {
+        scope.log_failure(error, "the action did not complete");
+        let retry = backoff.action_failed(&info.attempt, error, scope.now());
+        // The engine withholds a throttled action itself, and says so in the next status.
+        return Some(if report.hold_until.is_some() {
+            after(scope.now(), THROTTLING_REPORT_DELAY)
+        } else {
+            retry
+        });
+    }
+    if let Some(why) = &report.postponed {
+        info!(why, "action postponed");
+        return Some(backoff.postponed(scope.now()));
+    }
+    if report.requests > 0 {
+        backoff.action_succeeded(&info.attempt, scope.now());
+    }
+    None
+}
+
+fn backoff<'a>(state: &'a mut ReconcileState, info: &ActionInfo) -> &'a mut Backoff {
+    match info.role {
+        Role::WebhookLabel | Role::BatchLabels => &mut state.label_backoff,
+        Role::Ordinary | Role::Group | Role::LateHold | Role::RemoveFinalizer => &mut state.backoff,
     }
 }

@@ -6,10 +6,9 @@ use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Error, Event, PendingWrites, status};
 use engine::action::Action as PodAction;
-use engine::front::batch_release::Change;
 use engine::front::statefulset_rollout::notice::{Topic, TopicNotice, notices_between};
 use engine::front::statefulset_rollout::{Decision, Phase, Status, decide, manual_edit};
-use engine::world::Uid;
+use engine::world::{Settings, Uid};
 use jiff::{SignedDuration, Timestamp};
 
 use super::Scope;
@@ -18,10 +17,11 @@ use super::resource::{
 };
 use crate::backoff::{Attempt, after};
 use crate::metrics::Gauges;
+use crate::pace::GROUP_PERIOD;
 use crate::state::ReconcileState;
 
 /// The write that a decision asks for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Action {
     /// A write to the StatefulSet or its Pods.
     Move(PodAction),
@@ -33,8 +33,7 @@ impl Resource for Observed {
     type Decision = Decision;
     type Action = Action;
 
-    /// Its reconciles are an interval apart already.
-    const COUNTS_INTERVAL: SignedDuration = SignedDuration::ZERO;
+    const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
     const ANNOUNCES_ACTIONS: bool = true;
 
     fn observe(scope: &Scope<'_>, state: &mut ReconcileState) -> Observation<Self> {
@@ -48,7 +47,7 @@ impl Resource for Observed {
         if !state.unseen.is_empty() {
             // Until the cache shows the checkpoint, a status write would conflict with it.
             let gauges = Gauges::of(&observed.world.status);
-            return Observation::Stale { retry_in: settings.interval, gauges };
+            return Observation::Stale { retry_in: Settings::RECHECK, gauges };
         }
         state.outcome = observed.world.outcome.clone();
         Observation::Found(observed)
@@ -74,7 +73,7 @@ impl Resource for Observed {
             false => (decision.action.clone().map(Action::Move), decision.wake),
         };
         Plan {
-            change: if new.says_more_than(old) { Change::State } else { Change::None },
+            change: new.change(old),
             new_receipts: self.new_receipts || self.slack.as_ref().is_some_and(|it| !it.stored),
             events: events.collect(),
             action,
@@ -104,10 +103,11 @@ impl Resource for Observed {
                             | PodAction::RestoreRevision { .. }
                     )
             ),
-            // The engine already limits writes to one per interval.
+            // The engine already spaces out writes to the StatefulSet.
             revertible: false,
         };
-        ActionInfo { name, pods, role: Role::Ordinary, attempt }
+        let role = if pods > 0 { Role::Group } else { Role::Ordinary };
+        ActionInfo { name, pods, role, attempt }
     }
 
     async fn write_status(
@@ -130,7 +130,9 @@ impl Resource for Observed {
 
     async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {
         match action {
-            Action::Move(action) => act(scope.api_client(), self, action, proceed).await,
+            Action::Move(action) => {
+                act(scope.api_client(), scope.caches(), self, action, proceed).await
+            }
             // It moves no Pod, so it does not count as a request in the engine's pacing.
             Action::RollBack => ActReport {
                 failed: roll_back(scope.api_client(), self, proceed).await.err(),
@@ -145,7 +147,14 @@ impl Resource for Observed {
         wake: Option<Timestamp>,
         now: Timestamp,
     ) -> Option<Timestamp> {
-        wake.max(Some(after(now, scope.context().settings.engine.interval)))
+        let interval = scope.context().settings.engine.interval;
+        wake.max(Some(after(now, interval.max(Settings::RECHECK))))
+    }
+
+    /// Each group rewrites a status with a row for every Pod, and etcd keeps all versions for minutes.
+    fn group_period(&self) -> SignedDuration {
+        let rows = i64::try_from(self.world.pods.len()).unwrap_or(i64::MAX);
+        SignedDuration::from_millis(rows).clamp(GROUP_PERIOD, Self::COUNTS_INTERVAL)
     }
 
     async fn annotate(

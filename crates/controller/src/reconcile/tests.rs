@@ -42,6 +42,7 @@ fn write(what: &'static str) -> Result<(), Error> {
     Err(Error::Unknown { verb: "write", object, message, retry_after: Some(RETRY_AFTER) })
 }
 
+#[derive(Clone)]
 struct Fake<const ANNOUNCES: bool>(Uid);
 
 impl<const ANNOUNCES: bool> Resource for Fake<ANNOUNCES> {
@@ -117,7 +118,7 @@ impl<const ANNOUNCES: bool> Resource for Fake<ANNOUNCES> {
 }
 
 struct Fixture {
-    reconciler: Reconciler,
+    reconciler: Arc<Reconciler>,
     state: ReconcileState,
 }
 
@@ -137,7 +138,7 @@ impl Fixture {
             metrics: Metrics::default(),
             triggers: Triggers::new(),
         };
-        let reconciler = Reconciler { context, api_client, outbox, kruise_manager };
+        let reconciler = Arc::new(Reconciler { context, api_client, outbox, kruise_manager });
         Self { reconciler, state: ReconcileState::new(1) }
     }
 

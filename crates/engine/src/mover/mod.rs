@@ -145,14 +145,14 @@ impl MoveContext<'_> {
     /// Whether the last eviction recorded in the status did not happen. If so, the interval has already
     /// passed, or the eviction would not have been tried.
     fn refused_last(&self) -> bool {
-        let Facts { outcome, pods, settings, .. } = self.inputs.facts;
+        let Facts { outcome, pods, .. } = self.inputs.facts;
         let (Some(acted), Some(last)) = (outcome.acted_at, self.inputs.recorded.last_eviction)
         else {
             return false;
         };
         let refused =
             |pod: &Pod| pod.ready_since.is_some() && outcome.refused.contains_key(&pod.uid);
-        acted.duration_since(last) <= settings.interval && pods.iter().any(refused)
+        acted.duration_since(last) <= Settings::RECHECK && pods.iter().any(refused)
     }
 
     /// How many ready Pods may go now, at most `left`.
@@ -165,6 +165,10 @@ impl MoveContext<'_> {
             return (0, Some(hold));
         }
         let spaced = self.inputs.limits.interval > SignedDuration::ZERO;
+        if spaced && !self.inputs.facts.outcome.unanswered.is_empty() {
+            // That eviction may yet take effect at the same moment as the next one.
+            return (0, Some(budget::waiting(self.account)));
+        }
         (room.pods.min(left).min(if spaced { 1 } else { u32::MAX }), None)
     }
 
@@ -263,7 +267,7 @@ fn batch(
     account: &Account<'_>,
 ) -> Move {
     if let Some(partition) = partition {
-        return Move::Act(Action::Open { partition, percent: None });
+        return Move::Act(Action::Open { partition, percent: None, pods: evict });
     }
     if !evict.is_empty() {
         return Move::Act(Action::Evict { pods: evict });

@@ -237,7 +237,7 @@ fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) ->
     // Mirror how the percentage is read: round up, but leave one of several Pods to move.
     let comes_to = |percent: u32| IntOrPercent::Percent(percent).of_deployment(replicas);
     let percent = left.filter(|percent| comes_to(*percent) == partition);
-    Action::Open { partition, percent }
+    Action::Open { partition, percent, pods: Vec::new() }
 }
 
 /// Closes what is open and has not moved.
@@ -261,7 +261,7 @@ fn open_for_missing(context: &MoveContext<'_>) -> Option<Action> {
     let old = workload.replicas.saturating_sub(account.updated() + missing);
     // Nodes that the user's own partition left empty are filled step by step.
     let partition = old.max(own.min(workload.replicas.saturating_sub(account.target)));
-    (partition < stands).then_some(Action::Open { partition, percent: None })
+    (partition < stands).then_some(Action::Open { partition, percent: None, pods: Vec::new() })
 }
 
 /// Closes as much as is open beyond the target.

@@ -12,7 +12,7 @@ use jiff::SignedDuration;
 
 pub use around::{Budget, BudgetLimit};
 pub use discovery::{Discovery, Listing, ServiceCheck};
-pub use outcome::{Applied, ApplyRefused, Outcome, Refusal};
+pub use outcome::{Applied, ApplyRefused, Labelling, Outcome, Refusal};
 pub use workload::{
     Claim, CreateFailure, Pod, PodManagement, PodPhase, Restart, Strategy, Trouble, Workload,
 };
@@ -36,7 +36,7 @@ impl std::fmt::Display for Uid {
 /// Operator settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// Minimum time between two actions of one rollout.
+    /// Minimum time between two actions of one StatefulsetRollout; zero for none.
     pub interval: SignedDuration,
     /// Maximum time between two reconciles of an unfinished rollout.
     pub slow: SignedDuration,
@@ -48,10 +48,16 @@ pub struct Settings {
     pub discovery_max_age: Option<SignedDuration>,
 }
 
+impl Settings {
+    /// How long the cluster normally takes, at most, to react to a write. If no event has come by then, the
+    /// rollout is reconciled anyway.
+    pub const RECHECK: SignedDuration = SignedDuration::from_secs(2);
+}
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
-            interval: SignedDuration::from_secs(2),
+            interval: SignedDuration::ZERO,
             slow: SignedDuration::from_secs(30),
             channel_configured: false,
             callback_configured: false,

@@ -14,14 +14,35 @@ pub struct Outcome {
     pub acted_at: Option<Timestamp>,
     /// The last successful apply.
     pub applied: Option<Applied>,
-    /// Pods whose eviction or deletion was accepted but is not in the cache yet.
+    /// Pods whose eviction or deletion was accepted, or is about to be, but is not in the cache yet.
     pub accepted: BTreeSet<Uid>,
+    /// Those of them whose request has no answer yet.
+    pub unanswered: BTreeSet<Uid>,
     /// Pods whose eviction was refused in the last action.
     pub refused: BTreeMap<Uid, Refusal>,
     /// The last write to the StatefulSet was refused.
     pub apply_refused: Option<ApplyRefused>,
     /// The end of the backoff that the API server requested.
     pub hold_until: Option<Timestamp>,
+    /// The batch labels, which are written beside the other actions.
+    pub labelling: Labelling,
+}
+
+/// How the writing of batch labels stands.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Labelling {
+    /// None are being written.
+    #[default]
+    Idle,
+    /// Some are being written.
+    Running,
+    /// The API server refused one, or keeps failing.
+    Refused {
+        /// When.
+        at: Timestamp,
+        /// The server's message.
+        message: String,
+    },
 }
 
 /// A StatefulSet as it was applied.

@@ -62,7 +62,7 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         Some(Action::Label { pods }) => {
             format!("label{}", pods.iter().map(label).collect::<String>())
         }
-        Some(Action::Move(PodAction::Open { partition, percent })) => {
+        Some(Action::Move(PodAction::Open { partition, percent, .. })) => {
             let percent = percent.map(|percent| format!(" as {percent}%")).unwrap_or_default();
             format!("open {partition}{percent}")
         }

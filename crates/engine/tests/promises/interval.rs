@@ -1,6 +1,10 @@
 //! `minPodEvictionIntervalSeconds`, and the operator's own pace.
 
-use crate::fixture::{Fixture, ago, ahead, check, names, seconds, world};
+use engine::front::batch_release::Change;
+use engine::front::statefulset_rollout::World;
+use engine::world::Budget;
+
+use crate::fixture::{Fixture, ago, ahead, budget_over, check, names, seconds, world};
 
 fn spaced(last: i64) -> Fixture {
     world().budget(3).with(|world| {
@@ -38,8 +42,12 @@ fn the_interval_survives_in_the_status_alone() {
 
 #[test]
 fn the_next_action_comes_no_earlier_than_one_interval_of_the_operator_after_the_last() {
-    let acted =
-        |seconds| world().budget(4).with(move |world| world.outcome.acted_at = Some(ago(seconds)));
+    let acted = |since| {
+        world().budget(4).with(move |world| {
+            world.settings.interval = seconds(2);
+            world.outcome.acted_at = Some(ago(since));
+        })
+    };
     let decision = acted(1).decide();
     assert_eq!((decision.action, decision.wake), (None, Some(ahead(1))));
     check(&acted(2), "InProgress Evicting: evict 3 2 1 0");
@@ -48,6 +56,7 @@ fn the_next_action_comes_no_earlier_than_one_interval_of_the_operator_after_the_
 #[test]
 fn a_change_of_the_rollout_is_acted_on_at_once() {
     let fixture = world().budget(4).with(|world| {
+        world.settings.interval = seconds(2);
         world.outcome.acted_at = Some(ago(1));
         world.rollout.generation = 3;
     });
@@ -65,4 +74,36 @@ fn an_eviction_that_was_refused_does_not_start_the_interval() {
     check(&refused(9, budget()), "InProgress BudgetExhausted: -");
     check(&refused(10, budget()), "InProgress Evicting: evict 3");
     check(&refused(3, Refusal::NotTried), "InProgress Evicting: evict 3");
+}
+
+#[test]
+fn without_an_interval_pods_go_as_soon_as_there_is_room() {
+    let fixture = world().budget(4).with(|world| world.outcome.acted_at = Some(ago(0)));
+    check(&fixture, "InProgress Evicting: evict 3 2 1 0");
+}
+
+#[test]
+fn an_unanswered_eviction_keeps_the_next_one_waiting_beyond_the_interval() {
+    let unanswered = |world: &mut World| world.outcome.unanswered = world.outcome.accepted.clone();
+    check(&spaced(31).accepted(3), "InProgress Evicting: evict 2");
+    check(&spaced(31).accepted(3).with(unanswered), "InProgress WaitingForPods: -");
+}
+
+#[test]
+fn an_eviction_that_a_shared_budget_does_not_show_yet_uses_its_room() {
+    let shared = world().with(|world| {
+        world.budgets = vec![Budget { expected: 9, ..budget_over(&world.pods, 4, 2) }];
+    });
+    check(&shared.accepted(3), "InProgress Evicting: evict 2");
+}
+
+#[test]
+fn pods_that_come_and_go_as_planned_need_no_status_write_of_their_own() {
+    let before = world().budget(1).gone(3).again();
+    let change = |fixture: Fixture| fixture.decide().status.change(&before.build().status);
+    let status = before.build().status;
+    let later = |fixture: Fixture| fixture.with(|world| world.status = status.clone());
+    assert_eq!(change(later(world().budget(1).starting(3))), Change::Numbers);
+    assert_eq!(change(later(world().budget(1).updated(3))), Change::State, "an announcement");
+    assert_eq!(change(later(world().budget(1).starting(3).paused())), Change::State);
 }

@@ -32,15 +32,14 @@ pub struct Flags {
     #[arg(long, env = "SLUICE_OPERATOR_NAMESPACE", value_name = "NAME")]
     pub operator_namespace: Option<String>,
 
-    /// Minimum time between two actions on one rollout
+    /// Minimum time between two actions on one StatefulsetRollout; without it, Pods go as soon as there is room
     #[arg(
         long,
         env = "SLUICE_RECONCILE_INTERVAL",
         value_name = "DURATION",
-        default_value = "2s",
         value_parser = go::period,
     )]
-    pub reconcile_interval: Duration,
+    pub reconcile_interval: Option<Duration>,
 
     /// Act only while holding the Lease, so that several replicas can stand by
     #[arg(

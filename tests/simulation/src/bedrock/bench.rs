@@ -22,8 +22,7 @@ const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 pub struct Cost {
     /// Virtual time from the new template to `RolloutDone`.
     pub took: Duration,
-    /// The least that it could take: waves of what the budget allows, each a start-up and one
-    /// interval.
+    /// The least that it could take: waves of what the budget allows, each a start-up.
     pub least: Duration,
     /// The operator's requests by kind.
     pub requests: BTreeMap<String, u64>,
@@ -43,7 +42,6 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64, connected: bool) -> Co
     let server = std::sync::Arc::clone(harness.cluster.server());
     let recorder = RequestRecorder::new(server, harness.clock.clone(), None);
     let settings = ControllerSettings::default();
-    let interval = settings.engine.interval;
     let (router, services) = (recorder.wrap(harness.router()), Services::default());
     let operator = harness.operator_integrated(router, "bench", settings, integrations(&services));
     let take_requests = || {
@@ -87,8 +85,7 @@ pub async fn roll(pods: u32, at_once: u32, start_up: i64, connected: bool) -> Co
     let after = take_requests();
     operator.stop().await.expect("the lease is still held");
     let waves = pods.div_ceil(at_once);
-    let least =
-        Duration::try_from((start_up + interval) * i32::try_from(waves).unwrap_or(i32::MAX));
+    let least = Duration::try_from(start_up * i32::try_from(waves).unwrap_or(i32::MAX));
     let least = least.expect("not negative");
     Cost { took, least, requests, after }
 }

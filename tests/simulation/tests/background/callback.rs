@@ -1,8 +1,11 @@
 //! Callbacks to a receiver that fails, from an operator that crashes.
 
+use std::time::Duration;
+
 use fakeservices::{Outage, Service, Services};
 use serde_json::{Value, json};
 use simulation::{Harness, Operator, in_virtual_time};
+use tokio::time::{sleep, timeout};
 
 use crate::consul::{operator, patch};
 use crate::outside::{status, until_done};
@@ -10,12 +13,17 @@ use crate::{PERCENT, by_percent, request, wait};
 
 /// A rollout for stage `one` that has just finished.
 async fn finished(services: &Services, url: &str) -> (Harness, Operator) {
+    let (harness, operator) = started(services, url).await;
+    until_done(&harness).await;
+    (harness, operator)
+}
+
+async fn started(services: &Services, url: &str) -> (Harness, Operator) {
     let harness = Harness::start(1).await;
     let operator = operator(&harness, services);
     let mut rollout = by_percent("app:v1");
     rollout["spec"]["bapi"] = json!({"bapiUrl": url, "stageId": "one"});
     request(&harness, "POST", PERCENT, rollout).await;
-    until_done(&harness).await;
     (harness, operator)
 }
 
@@ -30,7 +38,13 @@ async fn problem(harness: &Harness) -> String {
 fn a_crash_between_sending_and_recording_repeats_the_same_request_once() {
     in_virtual_time(async {
         let services = Services::default();
-        let (harness, first) = finished(&services, &services.url).await;
+        let (harness, first) = started(&services, &services.url).await;
+        let sent = async {
+            while services.releases.received("one").is_empty() {
+                sleep(Duration::from_millis(1)).await;
+            }
+        };
+        timeout(Duration::from_secs(60), sent).await.expect("the callback is sent");
         first.kill().await;
         assert_eq!(status(&harness).await["lastCallbackStageId"], Value::Null);
         let sent = services.releases.received("one").remove(0);

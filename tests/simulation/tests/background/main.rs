@@ -4,6 +4,7 @@ mod callback;
 mod consul;
 mod notices;
 mod outside;
+mod pace;
 mod slack;
 mod outages;
 

@@ -47,7 +47,8 @@ async fn a_write_is_pending_until_the_watch_of_its_kind_shows_it() {
     let fake = FakeCluster::start(of_deployment(deployment()), |_| done(190)).await;
     let observed = look(&fake);
     let action = Action::Size(Size::Size { name: "web-old".into(), size: 3 });
-    let mut report = act(&fake.api_client, &observed, &action, &|| Proceed::Yes).await;
+    let mut report =
+        act(&fake.api_client, &fake.caches, &observed, &action, &|| Proceed::Yes).await;
     let unseen = &mut report.unseen;
     let key = Key::new("exch", "rel");
     let sees = |unseen: &mut PendingWrites| {

@@ -82,6 +82,7 @@ async fn check(course: Course) {
     let open = Action::Move(PodAction::Open {
         partition: 2,
         percent: Some(50).filter(|_| traits.percent),
+        pods: Vec::new(),
     });
     let patch = patched(objects.clone(), &open, &path).await;
     objects[1].1 = with(&objects[1].1, &patch);

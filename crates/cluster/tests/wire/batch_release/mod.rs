@@ -156,7 +156,7 @@ async fn acted(
     let mut replies: VecDeque<Reply> = replies.into();
     let fake = FakeCluster::start(objects, move |_| replies.pop_front().unwrap()).await;
     let observed = look(&fake);
-    let report = act(&fake.api_client, &observed, action, &|| Proceed::Yes).await;
+    let report = act(&fake.api_client, &fake.caches, &observed, action, &|| Proceed::Yes).await;
     (fake.log.take(), report)
 }
 

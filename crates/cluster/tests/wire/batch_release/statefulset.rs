@@ -39,7 +39,7 @@ async fn a_statefulset_is_held_by_its_partition_and_fully_restored() {
         held.mechanism,
         Mechanism::Pods { traits: KindTraits::STATEFUL_SET, saved: Some(partition(1)) }
     );
-    let open = Action::Move(PodAction::Open { partition: 3, percent: None });
+    let open = Action::Move(PodAction::Open { partition: 3, percent: None, pods: Vec::new() });
     let opened = patched(objects.clone(), &open, STATEFULSET).await;
     assert_eq!(opened["metadata"]["annotations"], json!({HELD: "3"}));
     assert_eq!(

@@ -15,6 +15,7 @@ use super::status::{BatchState, Status};
 use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
 use super::{rules, take, verified};
 use crate::explain::{Hold, PodProblem};
+use crate::world::Labelling;
 
 /// The next write of the batch, or what it waits for.
 pub(super) fn advance(
@@ -67,7 +68,7 @@ pub(super) fn advance(
         hold.remedy(remedy)
     });
     let labels = labels(world, &seen, body);
-    if !labels.missing.is_empty() {
+    if !labels.missing.is_empty() && world.outcome.labelling != Labelling::Running {
         begun(status);
         let remark = world.explain(ReleaseCause::Labelling { count: labels.missing.len() });
         let action = Action::Label { pods: labels.missing };

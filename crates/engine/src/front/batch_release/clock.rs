@@ -12,6 +12,7 @@ use super::world::{Target, World};
 use crate::action::Action as PodAction;
 use crate::health::{is_unproven, old_pods_stop_by};
 use crate::reason::Reason;
+use crate::world::{Labelling, Settings};
 use crate::{budget, mover};
 
 /// Holds an action back that comes too early, and says until when.
@@ -20,10 +21,9 @@ pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Op
     let until = if let Some((until, cause)) = budget::busy(&world.outcome, now) {
         progress.remark = world.explain(ReleaseCause::Held { cause });
         Some(until)
-    } else if let Some(refused) = world.outcome.apply_refused.as_ref().filter(|_| writes(action)) {
-        progress.remark =
-            world.explain(ReleaseCause::WriteRefused { error: refused.message.clone() });
-        after(world.outcome.acted_at, world.settings.slow, now)
+    } else if let Some((at, error)) = refusal(world, action) {
+        progress.remark = world.explain(ReleaseCause::WriteRefused { error: error.to_owned() });
+        after(at, world.settings.slow, now)
     } else {
         unseen(world, now)
     };
@@ -33,9 +33,17 @@ pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Op
     until
 }
 
-/// Whether the write could be rejected for its content. Evictions are refused per Pod instead.
-fn writes(action: &Action) -> bool {
-    !matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }))
+/// When and why a write like this one was last refused. Evictions are refused per Pod instead.
+fn refusal<'a>(world: &'a World, action: &Action) -> Option<(Option<Timestamp>, &'a str)> {
+    let outcome = &world.outcome;
+    match (action, &outcome.labelling) {
+        (Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }), _) => None,
+        (_, Labelling::Refused { at, message }) if action.labels_batch() => {
+            Some((Some(*at), message))
+        }
+        _ if action.labels_batch() => None,
+        _ => Some((outcome.acted_at, &outcome.apply_refused.as_ref()?.message)),
+    }
 }
 
 /// The end of a delay after `at`, if it is in the future.
@@ -100,7 +108,7 @@ pub(super) fn wake(
     early: Option<Timestamp>,
     now: Timestamp,
 ) -> Option<Timestamp> {
-    let soon = now.checked_add(world.settings.interval).ok();
+    let soon = now.checked_add(Settings::RECHECK).ok();
     let slow = now.checked_add(world.settings.slow).ok();
     if progress.action.is_some() || progress.again {
         return soon;

@@ -69,6 +69,11 @@ pub enum Action {
 }
 
 impl Action {
+    /// Whether it only says which batch Pods belong to. No other action depends on that.
+    pub fn labels_batch(&self) -> bool {
+        matches!(self, Self::Label { pods } if pods.iter().all(|pod| matches!(pod.mark, Mark::Batch { .. })))
+    }
+
     /// The name in logs and metrics. Dashboards match on it, so it stays when a variant is renamed.
     pub fn name(&self) -> &'static str {
         match self {

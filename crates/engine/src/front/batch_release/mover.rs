@@ -227,7 +227,7 @@ fn slide(window: &Window, object: ObjectName) -> BatchMove {
 fn moving(account: &Account<'_>, action: &PodAction) -> Remark {
     let (updated, target) = (account.moved(), account.target);
     let cause = match *action {
-        PodAction::Open { partition, percent } => {
+        PodAction::Open { partition, percent, ref pods } if pods.is_empty() => {
             let to = percent.map_or(IntOrPercent::Int(partition), IntOrPercent::Percent);
             ReleaseCause::LoweringPartition { to, updated, target }
         }

@@ -107,7 +107,7 @@ pub(super) fn revert(
 /// The StatefulSet controller answers the new label with a status write, and retries it on a conflict with
 /// the `currentRevision` that it read before ours. Evicted then, the Pod would come back updated.
 fn controller_may_overwrite(world: &World, now: Timestamp) -> bool {
-    let recent = |at| now.duration_since(at) < world.settings.interval;
+    let recent = |at| now.duration_since(at) < crate::world::Settings::RECHECK;
     world.outcome.acted_at.is_some_and(recent)
         && world.pods.iter().any(|pod| pod.revision == SURPLUS_REVISION && pod.deletion.is_none())
 }

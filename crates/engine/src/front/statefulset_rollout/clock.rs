@@ -6,10 +6,15 @@ use super::cause::PhaseCause;
 use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
 use crate::account::{Account, PodState, Slot};
+use crate::action::Action;
 use crate::explain::Remedy;
 use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
+use crate::world::Settings;
+
+/// The least time before a write that moves no Pod, should the StatefulSet keep asking for one.
+const WRITE_PAUSE: SignedDuration = SignedDuration::from_millis(250);
 
 /// The deadline's clock runs only while the rollout waits for Pods that it moved itself, and not while those
 /// shut down within their grace period.
@@ -100,13 +105,23 @@ pub(super) fn deadline(
 }
 
 /// The next action comes no earlier than one interval after the last; a change of the rollout at once.
-pub(super) fn too_early(world: &World, now: Timestamp) -> Option<Timestamp> {
+pub(super) fn too_early(world: &World, action: &Action, now: Timestamp) -> Option<Timestamp> {
     if world.rollout.generation != world.status.observed_generation {
         return None;
     }
-    let pause = match apply_refused(world) {
-        Some(_) => world.settings.slow,
-        None => world.settings.interval,
+    let applied = world.outcome.applied.as_ref();
+    let pause = match action {
+        _ if apply_refused(world).is_some() => world.settings.slow,
+        // Another client may keep reverting it.
+        Action::Apply { .. } if applied.is_some_and(|it| it.hash == world.rollout.desired_hash) => {
+            world.settings.interval.max(Settings::RECHECK)
+        }
+        Action::Apply { .. } | Action::SetStrategy { .. } | Action::RestoreRevision { .. } => {
+            world.settings.interval.max(WRITE_PAUSE)
+        }
+        Action::Open { .. } | Action::Evict { .. } | Action::Delete { .. } => {
+            world.settings.interval
+        }
     };
     let next = world.outcome.acted_at?.checked_add(pause).ok()?;
     (next > now).then_some(next)
@@ -121,7 +136,7 @@ pub(super) fn wake(
     now: Timestamp,
 ) -> Option<Timestamp> {
     if assessment.action.is_some() {
-        return now.checked_add(world.settings.interval).ok();
+        return now.checked_add(world.settings.interval.max(Settings::RECHECK)).ok();
     }
     if early.is_some() {
         return early;

@@ -97,7 +97,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     if let Some(given_up) = deadline(world, &status, context.as_ref(), &assessment, now) {
         assessment = given_up;
     }
-    let mut early = too_early(world, now).filter(|_| assessment.action.is_some());
+    let mut early = assessment.action.as_ref().and_then(|action| too_early(world, action, now));
     let busy = budget::busy(&world.outcome, now).filter(|_| assessment.action.is_some());
     if let Some((until, cause)) = busy {
         early = Some(until);

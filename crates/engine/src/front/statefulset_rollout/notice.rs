@@ -3,8 +3,12 @@
 //! Each sender (Events, Slack, callbacks) compares the notices that are due with those already sent. A
 //! restart may repeat a notice but never loses the last one.
 
+use std::collections::BTreeSet;
+
 use super::{ConditionKind, Phase, Status};
+use crate::account::PodState;
 use crate::reason::Reason;
+use crate::world::{Settings, Uid};
 
 /// A current fact to report to users.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,7 +119,25 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
     let already_sent = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
-    levels(new).into_iter().filter(|notice| !already_sent(notice)).collect()
+    let minor = |notice: &TopicNotice| notice.topic == Topic::Group && follows_closely(old, new);
+    levels(new).into_iter().filter(|notice| !already_sent(notice) && !minor(notice)).collect()
+}
+
+/// Whether a group comes right after the last, and within the same tenth of the Pods. A notice for each of
+/// those would bury all others.
+fn follows_closely(old: &Status, new: &Status) -> bool {
+    let tenth = |status: &Status| {
+        let announced: BTreeSet<&Uid> = status.evicting.iter().collect();
+        let waiting = status.pods.iter().filter(|row| {
+            matches!(row.state, PodState::Old | PodState::OldUnready)
+                && !announced.contains(&row.uid)
+        });
+        (waiting.count() * 10).div_ceil(status.pods.len().max(1))
+    };
+    let times = old.last_eviction.zip(new.last_eviction);
+    times.is_some_and(|(old, new)| new.duration_since(old) <= Settings::RECHECK)
+        && old.update_revision == new.update_revision
+        && tenth(old) == tenth(new)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::Build;
 use crate::account::PodRow;
+use crate::front::batch_release::Change;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::order::DomainRecord;
@@ -128,6 +129,46 @@ impl Status {
             ..self.clone()
         };
         stamped != *old
+    }
+
+    /// Classifies the difference between `old` and `self`. Pods that come and go as planned are only numbers.
+    pub fn change(&self, old: &Self) -> Change {
+        if !self.says_more_than(old) {
+            return Change::None;
+        }
+        let moving = |status: &Self| {
+            use Reason::{Evicting, WaitingForController, WaitingForInterval, WaitingForPods};
+            let planned = [Evicting, WaitingForController, WaitingForInterval, WaitingForPods];
+            status.phase == Some(Phase::InProgress)
+                && status.reason_code.is_some_and(|reason| planned.contains(&reason))
+        };
+        let rest = Self {
+            reason: old.reason.clone(),
+            reason_code: old.reason_code,
+            conditions: old.conditions.clone(),
+            pods: old.pods.clone(),
+            evicting: old.evicting.clone(),
+            updated_replicas: old.updated_replicas,
+            ready_replicas: old.ready_replicas,
+            available_replicas: old.available_replicas,
+            discovery_ready: old.discovery_ready,
+            last_progress: old.last_progress,
+            progressed: old.progressed,
+            paused_seconds: old.paused_seconds,
+            stopped_since: old.stopped_since,
+            ..self.clone()
+        };
+        let holding = |status: &Self| -> Vec<ConditionKind> {
+            let holds = status.conditions.iter().filter(|it| it.holds).map(|it| it.kind);
+            holds.filter(|kind| *kind != ConditionKind::Available).collect()
+        };
+        let announces = self.evicting.iter().any(|uid| !old.evicting.contains(uid));
+        let same = moving(self) && moving(old) && holding(self) == holding(old);
+        if same && !announces && !rest.says_more_than(old) {
+            Change::Numbers
+        } else {
+            Change::State
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use engine::action::Action as PodAction;
 use engine::front::batch_release::{
     Action, Control, HoldBy, Label, Mark, Mechanism, Original, SURPLUS_REVISION,
 };
+use engine::world::Refusal;
 
 use super::{Cluster, share};
 use crate::fixture::partition;
@@ -29,7 +30,9 @@ impl Cluster {
             Action::Move(PodAction::SetStrategy { strategy }) => {
                 self.write(|body| body.workload.strategy = *strategy);
             }
-            Action::Move(PodAction::Open { partition: it, percent }) => {
+            Action::Move(PodAction::Open { partition: it, percent, pods }) => {
+                // The model's controller only sees the partition in a later tick.
+                outcome.refused.extend(pods.iter().map(|pod| (pod.uid.clone(), Refusal::NotTried)));
                 let replicas = self.view.body.workload.replicas;
                 self.write(|body| body.workload.strategy = partition(*it));
                 self.percent = *percent;

@@ -1,7 +1,7 @@
 //! What an action does to the API server.
 
 use engine::action::Action;
-use engine::world::{Applied, ApplyRefused, Strategy, Workload};
+use engine::world::{Applied, ApplyRefused, Refusal, Strategy, Workload};
 
 use super::{Cluster, Set};
 use crate::fixture::workload;
@@ -16,8 +16,11 @@ impl Cluster {
         match action {
             Action::Apply { strategy } => self.apply(*strategy),
             Action::SetStrategy { strategy } => self.set_strategy(*strategy),
-            Action::Open { partition, .. } => {
+            Action::Open { partition, pods, .. } => {
                 self.set_strategy(Strategy::RollingUpdate { partition: *partition });
+                // The model's controller only sees the partition in a later tick.
+                let left = pods.iter().map(|pod| (pod.uid.clone(), Refusal::NotTried));
+                self.operator.outcome.refused.extend(left);
             }
             Action::RestoreRevision { .. } => unreachable!("the model keeps no list of revisions"),
             Action::Evict { pods } => self.kubernetes.evict(pods, part, outcome),
