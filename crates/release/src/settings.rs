@@ -160,8 +160,6 @@ pub struct ReleaseTimings {
     pub retry: Duration,
     /// How long a replica's right to write to the clusters lasts without renewal.
     pub lease: Duration,
-    /// The operators' reconcile interval, for estimates.
-    pub reconcile_interval: Duration,
 }
 
 impl Default for ReleaseTimings {
@@ -173,7 +171,6 @@ impl Default for ReleaseTimings {
             no_operator_after: Duration::from_secs(60),
             retry: Duration::from_secs(5),
             lease: Duration::from_secs(15),
-            reconcile_interval: Duration::from_secs(2),
         }
     }
 }

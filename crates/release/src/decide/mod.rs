@@ -28,10 +28,11 @@ use std::collections::BTreeMap;
 use engine::quantity::Percent;
 
 use crate::record::TargetRecord;
-use crate::settings::ReleaseTimings;
 
 /// The start-up time in estimates, until a release has measured it.
 const ASSUMED_STARTUP_SECONDS: u32 = 10;
+/// What estimates add to each start-up, for the eviction and for the old Pod to stop.
+const REPLACEMENT_SECONDS: u32 = 1;
 
 /// How many Pods a phase updates.
 fn pods_at(percent: u8, replicas: u32) -> u32 {
@@ -39,9 +40,9 @@ fn pods_at(percent: u8, replicas: u32) -> u32 {
 }
 
 /// The seconds that it takes to move some of a target's Pods.
-fn estimate(target: &TargetRecord, pods: u32, timings: &ReleaseTimings) -> u32 {
+fn estimate(target: &TargetRecord, pods: u32) -> u32 {
     let startup = target.observed.startup_seconds.unwrap_or(ASSUMED_STARTUP_SECONDS);
-    let group = startup.saturating_add(narrow(timings.reconcile_interval.as_secs()));
+    let group = startup.saturating_add(REPLACEMENT_SECONDS);
     let by_groups = pods.div_ceil(target.setup.at_once.max(1)).saturating_mul(group);
     by_groups.max(pods.saturating_mul(target.setup.eviction_interval))
 }

@@ -126,9 +126,7 @@ impl Viewer<'_> {
             now: clusters(TakesEffect::Now),
             later: clusters(TakesEffect::Later),
             pods: Some(total(moving.clone().map(|(it, _)| it.pods))),
-            seconds: moving
-                .map(|(it, target)| estimate(target, it.pods, &self.settings.timings))
-                .max(),
+            seconds: moving.map(|(it, target)| estimate(target, it.pods)).max(),
             ..allowed
         }
     }

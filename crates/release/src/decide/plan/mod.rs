@@ -158,7 +158,7 @@ impl Planner<'_> {
             from: target.from_version.clone(),
             replicas,
             at_once,
-            seconds: estimate(&target, replicas, &viewer.settings.timings),
+            seconds: estimate(&target, replicas),
             goes_first: target.setup.goes_first,
             reason,
         });
