@@ -15,8 +15,8 @@ use serde::Serialize;
 use serde_json::Value;
 
 pub use render::{
-    ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, Objects, RenderError, RenderInput, Stamp,
-    VERSION_ANNOTATIONS, VERSION_LABEL, render, workload_name,
+    ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, Objects, RenderError, RenderInput,
+    Stamp, VERSION_ANNOTATIONS, VERSION_LABEL, render, workload_name,
 };
 pub use rules::{DNS_LABEL_REMEDY, check_phases, is_dns_label};
 pub use shape::schema;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::bedrock::{GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, VersionLeakPolicy};
 use api::slack;
+use api::update_rules::{UPDATE_BY, UPDATE_LAST};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -17,8 +18,10 @@ pub const ATTEMPT_ANNOTATION: &str = "sluice.dev/attempt";
 pub const IDENTITY_ANNOTATION: &str = "sluice.dev/release-identity";
 
 /// Annotations that describe one version. One that the next version lacks has to be removed.
-pub const VERSION_ANNOTATIONS: [&str; 5] =
-    [GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, slack::CHANNEL, slack::LEVEL];
+pub const VERSION_ANNOTATIONS: [&str; 7] =
+    [GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, slack::CHANNEL, slack::LEVEL, UPDATE_BY, UPDATE_LAST];
+/// Those of them that change how Pods are updated. A launch treats them as part of the spec.
+pub const ORDER_ANNOTATIONS: [&str; 2] = [UPDATE_BY, UPDATE_LAST];
 
 /// What a launch and a cluster add to the file.
 #[derive(Debug, Clone)]
@@ -232,20 +235,23 @@ impl Renderer<'_> {
     fn statefulset_rollout(&self) -> Value {
         let orchestration = &self.stage.orchestration;
         // The operator uses RollingUpdate exactly when it prevents leaks.
-        let (strategy, leak) = match (self.stage.strategy, orchestration.version_leak) {
-            (Some(StageStrategy::RollingUpdate), _) | (_, Some(VersionLeakPolicy::Prevent)) => {
-                (StageStrategy::RollingUpdate, Some(VersionLeakPolicy::Prevent))
-            }
-            (_, leak) => (StageStrategy::OnDelete, leak),
+        let (strategy, leak) = if self.stage.prevents_leaks() {
+            (StageStrategy::RollingUpdate, Some(VersionLeakPolicy::Prevent))
+        } else {
+            (StageStrategy::OnDelete, orchestration.version_leak)
         };
         // Under the default, OrderedReady, Pods move one at a time whatever the budget allows.
         let policy = self.input.live_pod_management_policy.unwrap_or("Parallel");
         let mut metadata = self.metadata();
         annotate(&mut metadata, GIT_ORIGIN, self.input.origin);
+        let mut own_metadata = self.versioned_metadata();
+        for (_, annotation, value) in orchestration.order() {
+            annotate(&mut own_metadata, annotation, Some(value));
+        }
         json!({
             "apiVersion": "bedrock.operator.slack.com/v1",
             "kind": "StatefulsetRollout",
-            "metadata": self.versioned_metadata(),
+            "metadata": own_metadata,
             "spec": {
                 "channel": self.service.channel(),
                 "notifyLevel": self.service.notify_settings.launch.level,

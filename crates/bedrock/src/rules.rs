@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::bedrock::VersionLeakPolicy;
+use api::update_rules::UpdateRules;
 use engine::quantity::IntOrPercent;
 
 use super::spec::{DisruptionPolicy, StageStrategy};
@@ -48,6 +49,7 @@ pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
             clusters(stage, &path, out);
             strategy(service.kind, stage, &path, out);
             consul_services(service.kind, stage, &path, out);
+            order(service.kind, stage, &format!("{path}.orchestration"), out);
             if let Err(message) = check_phases(&stage.orchestration.phases) {
                 let remedy = "Write rising percentages, such as [1, 50, 100].";
                 out.add(format!("{path}.orchestration.phases"), message, remedy);
@@ -198,6 +200,30 @@ fn consul_services(kind: ServiceKind, stage: &StageSpec, path: &str, out: &mut M
         stateful_only("consul_services", path, out);
     } else if names.contains("") {
         out.add(format!("{path}.consul_services"), "a name is empty", "Remove it.");
+    }
+}
+
+fn order(kind: ServiceKind, stage: &StageSpec, path: &str, out: &mut Mistakes) {
+    for (key, annotation, value) in stage.orchestration.order() {
+        let at = format!("{path}.{key}");
+        if kind == ServiceKind::Deployment {
+            stateful_only(key, path, out);
+        } else if stage.prevents_leaks() {
+            let cause = match stage.orchestration.version_leak {
+                Some(VersionLeakPolicy::Prevent) => "version_leak: Prevent",
+                _ => "strategy: RollingUpdate",
+            };
+            out.add(
+                at,
+                format!("{key} does not work with {cause:?}, which updates Pods by ordinal"),
+                format!("Remove {cause:?} or {key:?}."),
+            );
+        } else if let Err(invalid) = UpdateRules::parse(&[(annotation.into(), value.into())].into())
+        {
+            for it in invalid {
+                out.add(&at, format!("{key}: {}", it.problem), format!("Write {}.", it.expected()));
+            }
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::batches::IntOrString;
 use api::bedrock::{NotifyLevel, VersionLeakPolicy};
+use api::update_rules::{UPDATE_BY, UPDATE_LAST};
 use engine::quantity::IntOrPercent;
 use k8s_openapi::api::core::v1 as core;
 use schemars::JsonSchema;
@@ -154,6 +155,11 @@ pub struct Orchestration {
     pub(crate) progress_deadline_seconds: Option<u32>,
     /// What to do about a StatefulSet's Pods that come back on the new version too early.
     pub(crate) version_leak: Option<VersionLeakPolicy>,
+    /// A label of a StatefulSet's Pods or their Nodes, such as topology.kubernetes.io/zone. Its values are
+    /// updated one after another.
+    pub(crate) update_by: Option<String>,
+    /// A label selector, such as role=primary. A StatefulSet's matching Pods go last, one at a time.
+    pub(crate) update_last: Option<String>,
 }
 
 impl Default for Orchestration {
@@ -164,7 +170,26 @@ impl Default for Orchestration {
             min_pod_eviction_interval_seconds: None,
             progress_deadline_seconds: None,
             version_leak: None,
+            update_by: None,
+            update_last: None,
         }
+    }
+}
+
+impl Orchestration {
+    /// The keys that order the Pods and are set: each with the annotation that it becomes, and its value.
+    pub(crate) fn order(&self) -> impl Iterator<Item = (&'static str, &'static str, &str)> {
+        [("update_by", UPDATE_BY, &self.update_by), ("update_last", UPDATE_LAST, &self.update_last)]
+            .into_iter()
+            .filter_map(|(key, annotation, value)| Some((key, annotation, value.as_deref()?)))
+    }
+}
+
+impl StageSpec {
+    /// Whether a StatefulSet of this stage is held by a partition.
+    pub(crate) fn prevents_leaks(&self) -> bool {
+        self.strategy == Some(StageStrategy::RollingUpdate)
+            || self.orchestration.version_leak == Some(VersionLeakPolicy::Prevent)
     }
 }
 

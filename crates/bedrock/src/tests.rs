@@ -100,6 +100,35 @@ fn a_stage_may_name_its_consul_services() {
 }
 
 #[test]
+fn the_order_of_a_stage_becomes_annotations_where_sluice_chooses_the_pods() {
+    let with = |keys: &[&str]| {
+        SAMPLE.replace("phases:", &[keys, &["phases:"]].concat().join("\n         "))
+    };
+    let text = with(&["update_by: topology.kubernetes.io/zone", "update_last: role in (a, b)"]);
+    let rollout = objects(&text, |_| {}).unwrap().rollout;
+    let values = ORDER_ANNOTATIONS.map(|name| rollout["metadata"]["annotations"][name].as_str());
+    assert_eq!(values, [Some("topology.kubernetes.io/zone"), Some("role in (a, b)")]);
+    assert_eq!(validate(&rollout, &Capabilities::default()), []);
+
+    let deployment = with(&["update_by: rack"])
+        .replace("StatefulSet", "Deployment")
+        .replace("OnDelete", "RollingUpdate")
+        .replace("min_pod_eviction_interval_seconds: 10", "");
+    let prevents = with(&["update_last: leader", "version_leak: Prevent"]);
+    for (text, message, remedy) in [
+        (with(&["update_by: a b"]), "update_by: \"a b\" is no label key", "Write the key"),
+        (with(&["update_last: ''"]), "update_last: the value is empty", "role=primary"),
+        (deployment, "only applies to a StatefulSet", "Remove it"),
+        (prevents.replace("strategy: OnDelete", ""), "by ordinal", "\"version_leak: Prevent\" or"),
+        (text.replace("OnDelete", "RollingUpdate"), "by ordinal", "\"strategy: RollingUpdate\" or"),
+    ] {
+        let found = parse(&text).unwrap_err().remove(0);
+        assert!(found.message.contains(message) && found.remedy.contains(remedy), "{found:?}");
+        assert_eq!(found.line, 21, "{found:?}");
+    }
+}
+
+#[test]
 fn a_deployment_gets_a_rollout_whose_steps_are_the_phases() {
     let text = SAMPLE
         .replace("StatefulSet", "Deployment")

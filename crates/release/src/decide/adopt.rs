@@ -1,6 +1,6 @@
 //! Taking over a workload that somebody else wrote.
 
-use bedrock::{Objects, ServiceKind, VERSION_LABEL};
+use bedrock::{ORDER_ANNOTATIONS, Objects, ServiceKind, VERSION_LABEL};
 use serde_json::{Value, json};
 
 use super::listed;
@@ -57,6 +57,15 @@ pub(super) fn as_found(
         object["metadata"]["labels"][VERSION_LABEL] = label.trim_matches(['-', '_', '.']).into();
         object["metadata"]["annotations"] = json!({});
     }
+    // The order goes with the rollout's spec, which may not allow the new one.
+    let order: Vec<_> = match live.rollout {
+        Some(rollout) => rollout.common().metadata.order().collect(),
+        None => ORDER_ANNOTATIONS
+            .map(|name| (name, new.rollout["metadata"]["annotations"][name].as_str()))
+            .into(),
+    };
+    found.rollout["metadata"]["annotations"] =
+        order.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     let workload = match &mut found.deployment {
         Some(deployment) => {
             deployment["spec"] = spec;

@@ -74,10 +74,16 @@ pub(super) fn add(
             }),
         }
     };
-    match live {
-        Some(live) => compare("/spec", &live.manifest()["spec"], &desired["spec"], &mut add),
-        None => add("", &Value::Null, &Value::Null),
+    let Some(live) = live else { return add("", &Value::Null, &Value::Null) };
+    for (name, value) in live.order() {
+        let wanted = &desired["metadata"]["annotations"][name];
+        compare(&pointer("/metadata/annotations", name), &value.into(), wanted, &mut add);
     }
+    compare("/spec", &live.manifest()["spec"], &desired["spec"], &mut add);
+}
+
+fn pointer(path: &str, key: &str) -> String {
+    format!("{path}/{}", key.replace('~', "~0").replace('/', "~1"))
 }
 
 fn compare(path: &str, before: &Value, after: &Value, add: &mut impl FnMut(&str, &Value, &Value)) {
@@ -85,8 +91,7 @@ fn compare(path: &str, before: &Value, after: &Value, add: &mut impl FnMut(&str,
         (Value::Object(old), Value::Object(new)) => {
             for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
                 if new.contains_key(key) || !is_implied(key, &before[key]) {
-                    let path = format!("{path}/{}", key.replace('~', "~0").replace('/', "~1"));
-                    compare(&path, &before[key], &after[key], add);
+                    compare(&pointer(path, key), &before[key], &after[key], add);
                 }
             }
         }

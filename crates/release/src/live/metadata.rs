@@ -1,7 +1,7 @@
 //! What objects of all kinds have.
 
 use api::slack::RELEASE_URL;
-use bedrock::IDENTITY_ANNOTATION;
+use bedrock::{IDENTITY_ANNOTATION, ORDER_ANNOTATIONS};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -22,6 +22,8 @@ pub struct LiveMetadata {
     /// The identity of the attempt that wrote its spec.
     pub identity: Option<Box<str>>,
     manifest: Box<str>,
+    /// The values of [`ORDER_ANNOTATIONS`].
+    order: [Option<Box<str>>; 2],
 }
 
 impl LiveMetadata {
@@ -44,7 +46,13 @@ impl LiveMetadata {
                 .map(Box::from),
             identity: text(&annotations[IDENTITY_ANNOTATION]),
             manifest: json!({"spec": object["spec"]}).to_string().as_str().into(),
+            order: ORDER_ANNOTATIONS.map(|name| text(&annotations[name])),
         }
+    }
+
+    /// Each annotation that orders a rollout's Pods, with its value if the object has it.
+    pub(crate) fn order(&self) -> impl Iterator<Item = (&'static str, Option<&str>)> {
+        ORDER_ANNOTATIONS.into_iter().zip(self.order.iter().map(Option::as_deref))
     }
 
     /// The object with only its spec.

@@ -1,5 +1,6 @@
 //! Plans, and what a launch refuses.
 
+use api::update_rules::UPDATE_LAST;
 use release::ErrorCode;
 use release::model::{LaunchRequest, ListQuery, ReasonCode, ReleaseState, ReleaseVerb, Show};
 use serde_json::json;
@@ -183,6 +184,33 @@ async fn removing_notify_settings_removes_the_slack_annotations() {
         let annotation = |key| rollout["metadata"]["annotations"][key].as_str();
         assert_eq!([api::slack::CHANNEL, api::slack::LEVEL].map(annotation), expected);
     }
+}
+
+#[tokio::test]
+async fn the_order_follows_the_file_and_stays_lifted_for_the_rest_of_a_release() {
+    let rig = Rig::start(&["a"]).await;
+    let plain = |version| request("web", version, &["a"]);
+    let ordered =
+        |version| edited(plain(version), "[1, 50, 100]", "[50, 100], update_last: leader");
+    let (cluster, path) = (rig.cluster("a"), "statefulsetrollouts/web-dev");
+    let annotation =
+        async || cluster.get(path).await["metadata"]["annotations"][UPDATE_LAST].take();
+
+    rig.install(ordered("v1")).await;
+    assert_eq!(annotation().await, "leader");
+    let plan = rig.releases.plan(&caller(), &plain("v2")).await.unwrap();
+    let change = plan.changes.iter().find(|it| it.path.ends_with("sluice.dev~1update-last"));
+    assert_eq!(change.map(|it| (&it.before, &it.after)), Some((&Some(json!("leader")), &None)));
+    rig.install(plain("v2")).await;
+    assert_eq!(annotation().await, json!(null));
+
+    let id = rig.launch(ordered("v3")).await.id;
+    rig.until_all(&id, ReasonCode::PhaseReached).await;
+    assert_eq!(annotation().await, "leader");
+    cluster.send("PATCH", path, json!({"metadata": {"annotations": {UPDATE_LAST: null}}})).await;
+    rig.verb(&id, ReleaseVerb::Promote).await;
+    rig.until_all(&id, ReasonCode::Succeeded).await;
+    assert_eq!(annotation().await, json!(null));
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Writes a StatefulSet's release: one StatefulsetRollout, which holds the set.
 
-use bedrock::{Objects, ServiceKind};
+use bedrock::{ORDER_ANNOTATIONS, Objects, ServiceKind};
 use release::live::{
     LiveMetadata, LiveObject, LiveStatefulsetRollout, LiveWorkload, ObjectKind, PodSet,
 };
@@ -46,13 +46,22 @@ impl Writer for StatefulsetRolloutWriter {
     }
 }
 
-/// Once the cluster has the spec, only the attempt's fields change, so that scaling by hand lasts.
+/// Once the cluster has the spec, only the attempt's fields change, so that it lasts if somebody scales by
+/// hand or lifts an annotation.
 fn merged(mut desired: Value, found: &Found, has_spec: bool) -> Value {
     let policy = found.workload.as_ref().and_then(|set| set.pointer("/spec/podManagementPolicy"));
     if let Some(live) = found.rollout.as_ref().filter(|_| has_spec) {
         let ours = std::mem::replace(&mut desired["spec"], live["spec"].clone());
         for field in ["percent", "pauseRequested", "rolloutIdentity", "bapi"] {
             desired["spec"][field] = ours[field].clone();
+        }
+        if let Some(annotations) = desired["metadata"]["annotations"].as_object_mut() {
+            for name in ORDER_ANNOTATIONS {
+                match live["metadata"]["annotations"].get(name) {
+                    Some(value) => annotations.insert(name.to_owned(), value.clone()),
+                    None => annotations.remove(name),
+                };
+            }
         }
     } else if let Some(policy) = policy {
         // It is immutable, and the plan didn't know it if the cluster was silent.
