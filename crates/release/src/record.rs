@@ -161,6 +161,7 @@ pub struct TargetProgress {
     pub restarts: u32,
     pub startup_seconds: Option<u32>,
     pub slack_url: Option<String>,
+    pub domain: Option<String>,
 }
 
 /// What the cluster says about the current attempt.

@@ -24,6 +24,7 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
         ("Version", versions(report, " → ", code)),
         ("Where", safe(&report.place, 2 * NAME_BYTES)),
         ("Target", target(report)),
+        ("Updating", safe(domain(report), NAME_BYTES)),
     ];
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());
     let mut blocks = vec![
@@ -70,10 +71,12 @@ pub(crate) fn spare_page() -> Message {
 
 /// The whole message as sentences, not yet escaped.
 pub(crate) fn summary(report: &Report) -> String {
+    let domain = clean(domain(report), NAME_BYTES);
     let sentences = [
         format!("{}: {}", subject(report), headline(report)),
         format!("Target {}", target(report)),
         counts(report),
+        if domain.is_empty() { domain } else { format!("Updating {domain}") },
         clean(&report.reason, REASON_BYTES),
         origin(report, clean),
     ];
@@ -139,6 +142,10 @@ fn versions(report: &Report, arrow: &str, show: fn(&str, usize) -> String) -> St
 fn target(report: &Report) -> String {
     let step = report.step.map(|(step, steps)| format!(" (step {step} of {steps})"));
     format!("{}%{}", report.percent, step.unwrap_or_default())
+}
+
+fn domain(report: &Report) -> &str {
+    if report.state.is_final() { "" } else { &report.domain }
 }
 
 /// Rounds down, so that the bar is full only when every Pod is updated.

@@ -26,6 +26,8 @@ pub struct Report {
     pub to: String,
     /// The current step, and the number of steps.
     pub step: Option<(u32, u32)>,
+    /// The domain that is being updated, such as a zone.
+    pub domain: String,
     /// The target in percent.
     pub percent: u32,
     /// Desired number of Pods.

@@ -65,6 +65,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
         step: stepping.then(|| (number, count(steps.iter()))),
+        domain: status.domain.clone().unwrap_or_default(),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,
         updated: match state {

@@ -53,6 +53,7 @@ pub(super) fn observe(
         rollout: current.then(|| fingerprint(&identity)),
         state,
         from: replaced_version(old.filter_map(|pod| pod.version.as_deref()), &to),
+        domain: status.domain.clone().unwrap_or_default(),
         percent: status.percent?.into(),
         replicas: status.counts?.replicas,
         updated: count(status.pods_in(PodState::Updated)),

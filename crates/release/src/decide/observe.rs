@@ -177,6 +177,7 @@ fn observe(
                 (observed.updated, observed.leaked) =
                     (source.set.updated, super::narrow(live.leaked().len()));
                 observed.slack_url = rollout.slack_url.as_deref().map(str::to_owned);
+                observed.domain = live.rollout.and_then(AnyRollout::domain).map(str::to_owned);
                 let new_pods = live.pods().filter(|pod| live.is_updated(pod));
                 observed.restarts =
                     total(new_pods.filter_map(|pod| Some(pod.restart.as_ref()?.count)));

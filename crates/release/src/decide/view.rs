@@ -258,5 +258,6 @@ fn target(release: &ReleaseRecord, target: &TargetRecord) -> TargetView {
         ready_replicas: observed.ready,
         leaked_replicas: observed.leaked,
         restarts: observed.restarts,
+        domain: observed.domain.clone().filter(|_| target.outcome.is_none()),
     }
 }

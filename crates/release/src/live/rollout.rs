@@ -39,6 +39,8 @@ pub struct LiveStatefulsetRollout {
     /// The letter of each Pod, as in [`crate::model::PodGrid`].
     pub letters: Box<str>,
     pub leaked: Box<[String]>,
+    /// The domain that is being updated.
+    pub domain: Option<Box<str>>,
 }
 
 #[derive(Clone, Debug)]
@@ -87,6 +89,14 @@ impl<'a> AnyRollout<'a> {
         }
     }
 
+    /// The domain that is being updated. A Deployment has none.
+    pub(crate) fn domain(self) -> Option<&'a str> {
+        match self {
+            Self::ByPercent(rollout) => rollout.domain.as_deref(),
+            Self::BySteps(_) => None,
+        }
+    }
+
     /// Whether no release is under way.
     pub(crate) fn is_idle(self) -> bool {
         match self {
@@ -131,6 +141,7 @@ impl LiveObject for LiveStatefulsetRollout {
             set,
             letters: progress.pods.iter().map(letter).collect(),
             leaked: leaked.map(|pod| pod.name.clone()).collect(),
+            domain: progress.domain.as_deref().map(Box::from),
         }
     }
 

@@ -137,6 +137,9 @@ pub struct TargetView {
     pub leaked_replicas: u32,
     /// Container restarts of the new Pods.
     pub restarts: u32,
+    /// The domain that is being updated, such as a zone, if the stage has `update_by`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
 }
 
 /// Where a release is announced.

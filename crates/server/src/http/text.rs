@@ -21,8 +21,10 @@ pub fn summary(release: &ReleaseView) -> String {
     let mut lines = vec![format!("{service} in {stage}, {from}{version}: {state}")];
     lines.extend(explain(reason, ""));
     for target in &release.targets {
+        let domain =
+            target.domain.as_ref().map(|it| format!("; updating {it}")).unwrap_or_default();
         lines.push(format!(
-            "  {}: {}; {} of {} Pods updated, {} ready",
+            "  {}: {}; {} of {} Pods updated, {} ready{domain}",
             target.cluster,
             target.reason.label,
             target.updated_replicas,

@@ -47,6 +47,16 @@ fn a_page_has_at_most_fifty_pods() {
 }
 
 #[test]
+fn the_domain_is_shown_as_text_until_the_end() {
+    let shown =
+        |state| rendered(&Report { domain: "<!here>".into(), ..report(state, 0) }).remove(0);
+    let running = shown(ReportState::Running);
+    assert!(running["text"].as_str().unwrap().contains("Updating &lt;!here&gt;"), "{running}");
+    assert!(running["blocks"].to_string().contains("*Updating*\\n&lt;!here&gt;"), "{running}");
+    assert!(!shown(ReportState::Done).to_string().contains("Updating"));
+}
+
+#[test]
 fn each_state_has_its_file() {
     for (state, updated, moving, reason) in [
         (ReportState::Running, 310, 2, "waiting for 2 Pods"),
