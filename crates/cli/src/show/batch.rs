@@ -56,6 +56,7 @@ pub(crate) fn text(all: &BatchSummary, paint: Paint, room: usize, now: Timestamp
         ("Workload", all.workload.as_str().into()),
         ("Phase", toned(tone, format!("{mark} {}", all.phase_word()))),
         ("Batch", batch.into()),
+        ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Goes to", up_to.into()),
         ("Message", all.message.as_str().into()),
         ("Pods", all.counts().into()),

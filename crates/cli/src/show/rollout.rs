@@ -11,7 +11,9 @@ use super::mark::{health, of_steps};
 use super::paint::{Paint, Tone};
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
-use super::tree::{Root, branches, describe_budget, last_lines, unless_restarted, versions};
+use super::tree::{
+    Root, branches, describe_budget, last_lines, rule_lines, unless_restarted, versions,
+};
 use crate::show::row::RolloutRow;
 
 /// A Rollout in a row.
@@ -102,6 +104,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Workload", all.workload.as_str().into()),
         ("Phase", toned(tone, state)),
         ("Step", step.into()),
+        ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),
         ("Pods", all.counts().into()),
@@ -111,6 +114,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     for budget in &view.budgets {
         lines.push(("Budget", describe_budget(budget).into()));
     }
+    lines.extend(rule_lines(&view.rules));
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(blocked, &all.warnings, all.created, now));
     pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)

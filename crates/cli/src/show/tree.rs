@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use verbs::view::Blocked;
 use verbs::view::age::age;
 use verbs::view::percent::{PercentSummary, PercentView, counts};
+use verbs::view::rules::RulesView;
 use verbs::view::workload::{BudgetView, PodView, RevisionView};
 use verbs::warning::Warning;
 
@@ -128,6 +129,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Phase", toned(tone, state)),
         ("Reason", if repeated { "" } else { &all.reason }.into()),
         ("Percent", format!("{}%", all.percent).into()),
+        ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Pods", counts(all).into()),
         ("Versions", versions(&view.revisions).into()),
         ("Identity", all.rollout_identity.as_str().into()),
@@ -136,12 +138,16 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     for budget in &view.budgets {
         lines.push(("Budget", describe_budget(budget).into()));
     }
-    if view.budgets.is_empty() && view.statefulset.is_some() {
-        lines.push(("Budget", toned(Tone::Faint, "none: one Pod at a time")));
-    }
+    lines.extend(rule_lines(&view.rules));
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(all.blocked.as_ref(), &all.warnings, all.created, now));
     pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
+}
+
+/// The header lines `Pace` and `Order`.
+pub(super) fn rule_lines(rules: &RulesView) -> [(&'static str, Cell); 2] {
+    [("Pace", &rules.pace), ("Order", &rules.order)]
+        .map(|(name, words)| (name, words.as_deref().unwrap_or_default().into()))
 }
 
 /// The last lines of a header: block, warnings and age.

@@ -120,6 +120,7 @@ pub async fn percent(
             next.undo(workload, &history, current);
         }
         next.inspect(workload, &evidence);
+        next.lift(&found.argument(), &all.reason, workload);
     }
     if remedy == Some(Remedy::RollBackOrRetry) {
         next.advance("try again once the cause is fixed", "retry");
@@ -170,6 +171,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         RolloutState::TimedPause(..) => next.advance("skip the pause", "approve"),
         _ => {}
     }
+    let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message).clone();
     let mut notes: Vec<String> = evidence::launch(found).into_iter().collect();
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
@@ -190,6 +192,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
             next.undo(workload, &history, current);
         }
         next.inspect(workload, &evidence);
+        next.lift(&rollout, &reported, workload);
     }
     if all.paused && all.blocked.is_some() {
         next.advance("resume", "resume");
@@ -205,9 +208,8 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         }
         _ => {}
     }
-    let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message);
     view.diagnosis = Diagnosis {
-        cause: evidence.cause(reported, all.state == RolloutState::Healthy),
+        cause: evidence.cause(&reported, all.state == RolloutState::Healthy),
         notes,
         next,
     };

@@ -1,5 +1,6 @@
 //! Turns remedies into commands.
 
+use api::update_rules::{ANNOTATIONS, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
 use engine::explain::Remedy;
 use engine::history::ReleaseHistory;
@@ -140,6 +141,35 @@ impl<'a> NextSteps<'a> {
                 self.patch("unpause the workload", &name, &json!({"updateStrategy": strategy}));
             }
             _ => {}
+        }
+    }
+
+    /// The commands that lift the annotations which hold the rollout. `object` is the rollout for kubectl.
+    ///
+    /// Most of these holds have the reason of any other wait for Pods. Only the remedy in `message` tells them
+    /// apart, by naming the annotation.
+    pub(super) fn lift(&mut self, object: &str, message: &str, workload: &WorkloadFacts) {
+        let rollout = &self.found.raw;
+        let invalid = UpdateRules::read(rollout).err().unwrap_or_default();
+        let is_set = |name: &&str| rollout["metadata"]["annotations"][name].is_string();
+        for name in ANNOTATIONS.into_iter().filter(is_set).filter(|name| message.contains(name)) {
+            let remove = ["annotate", object, &format!("{name}-")];
+            match name {
+                _ if invalid.iter().any(|it| it.annotation == name) => {
+                    self.kubectl("go on without the invalid annotation", &remove);
+                }
+                UPDATE_BY => self.kubectl("go on in all domains at once", &remove),
+                UPDATE_LAST => self.kubectl("go on without keeping the leader for last", &remove),
+                _ => {
+                    let up = workload.pods.iter().filter(|pod| pod.ready_since.is_some()).count();
+                    let down = (workload.replicas() as usize).saturating_sub(up);
+                    let raise = format!("{name}={}", down + 1);
+                    self.kubectl(
+                        "let one more Pod be down",
+                        &["annotate", object, &raise, "--overwrite"],
+                    );
+                }
+            }
         }
     }
 

@@ -44,6 +44,9 @@ pub struct BatchSummary {
     pub target_replicas: u32,
     pub updated_replicas: i64,
     pub updated_ready_replicas: i64,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
     pub generation: i64,
     pub observed_generation: i64,
     pub created: Option<Timestamp>,
@@ -102,6 +105,7 @@ impl BatchSummary {
             replicas: known.unwrap_or(0),
             updated_replicas: status.updated.into(),
             updated_ready_replicas: status.updated_ready.into(),
+            domain: status.domain,
             phase: status.phase,
             diagnosis: Diagnosis::default(),
             ready_replicas: super::steps::ReplicaCounts::of(kind, workload).ready,

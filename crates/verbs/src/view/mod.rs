@@ -6,6 +6,7 @@ pub mod age;
 pub mod batch;
 pub mod percent;
 pub mod plan;
+pub mod rules;
 pub mod steps;
 pub mod workload;
 

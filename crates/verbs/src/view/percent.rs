@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use super::Blocked;
+use super::rules::RulesView;
 use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
 use crate::diagnosis::Diagnosis;
 use crate::facts::PercentFacts;
@@ -38,6 +39,9 @@ pub struct PercentSummary {
     pub ready_replicas: i64,
     pub available_replicas: i64,
     pub leaked_replicas: i64,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
     pub version: String,
     pub rollout_identity: String,
     pub generation: i64,
@@ -65,6 +69,8 @@ pub struct PercentView {
     pub summary: PercentSummary,
     #[serde(flatten)]
     pub diagnosis: Diagnosis,
+    #[serde(flatten)]
+    pub rules: RulesView,
     pub version_leak: String,
     /// That policy with its effect.
     #[serde(skip)]
@@ -103,6 +109,7 @@ impl PercentSummary {
             ready_replicas: counts.ready.into(),
             available_replicas: counts.available.into(),
             leaked_replicas: counts.leaked.into(),
+            domain: status.domain.clone(),
             version: template.map(|one| api::bedrock::pod_version(one).version).unwrap_or_default(),
             rollout_identity: spec.rollout_identity().to_owned(),
             generation,
@@ -135,6 +142,7 @@ impl PercentView {
         let mut view = Self {
             summary: PercentSummary::of(&facts.rollout),
             diagnosis: Diagnosis::default(),
+            rules: RulesView::of(&facts.raw, workload),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
             leak_guard: guard(facts.rollout.spec.version_leak.unwrap_or_default().into()),
             statefulset: workload.map(|set| set.name.clone()),

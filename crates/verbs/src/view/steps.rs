@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::plan::{StepView, WorkloadSize, steps, targets};
+use super::rules::RulesView;
 use super::workload::{BudgetView, RevisionView, budgets, revisions};
 use super::{Blocked, generations, serialize_name};
 use crate::diagnosis::Diagnosis;
@@ -62,6 +63,9 @@ pub struct StepsSummary {
     pub updated_ready_replicas: i64,
     /// Ready Pods, of whichever revision.
     pub ready_replicas: i64,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
     pub version: String,
     pub stable_revision: String,
     pub canary_revision: String,
@@ -153,6 +157,7 @@ impl StepsSummary {
             rollout_id: canary.rollout_id.unwrap_or_default(),
             generation,
             observed_generation,
+            domain: status.domain,
             phase: status.phase,
             message: status.message,
             blocked,
@@ -173,7 +178,7 @@ impl StepsSummary {
         let message =
             "the release was aborted without the operator, which records that when it is back"
                 .to_owned();
-        Self { message, current: true, blocked: None, warnings: Vec::new(), ..self }
+        Self { message, current: true, domain: None, blocked: None, warnings: Vec::new(), ..self }
     }
 
     /// `step 2/3` during a release, otherwise `3 steps`.
@@ -275,6 +280,8 @@ pub struct StepsView {
     pub summary: StepsSummary,
     #[serde(flatten)]
     pub diagnosis: Diagnosis,
+    #[serde(flatten)]
+    pub rules: RulesView,
     /// `steps` is their number.
     #[serde(rename = "plan")]
     pub steps: Vec<StepView>,
@@ -301,6 +308,7 @@ impl StepsView {
             workload_name: workload.map(|it| (it.kind.word(), it.name.clone())),
             summary,
             diagnosis: Diagnosis::default(),
+            rules: RulesView::of(&facts.raw, workload),
         }
     }
 }

@@ -1,8 +1,11 @@
+use api::update_rules::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
+use engine::explain::{ObjectName, Remedy};
 use fakeapi::FakeApi;
 use fakeapi::web::{deployment, rollout};
 use serde_json::{Value, json};
 use verbs::find::find;
 use verbs::view::RolloutView;
+use verbs::view::rules::pace;
 
 #[tokio::test(start_paused = true)]
 async fn a_workload_scaled_down_to_one_pod_keeps_it_until_the_last_step() {
@@ -45,6 +48,76 @@ async fn a_block_by_consul_has_a_way_out() {
             json!([{"type": "Progressing", "status": "False", "reason": reason}]);
         let view = view_of(FakeApi::rolling_out(), &rollout).await;
         assert!(view["next"][0]["command"].as_str().unwrap().contains(expected), "{view}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_annotation_that_holds_a_rollout_gets_a_command() {
+    let pod = ObjectName {
+        kind: "Pod".into(),
+        namespace: "default".into(),
+        name: "tester-2".into(),
+        container: None,
+    };
+    for (remedy, limit, expected) in [
+        (Remedy::FixPodOrRemoveUpdateBy, "1", Some("sluice.dev/update-by-")),
+        (Remedy::RemoveUpdateLast, "1", Some("sluice.dev/update-last-")),
+        (Remedy::FixPodOrRaiseLimit, "1", Some("'sluice.dev/max-unavailable=2' --overwrite")),
+        (Remedy::FixPodOrRaiseLimit, "0", Some("sluice.dev/max-unavailable-")),
+        (Remedy::FixPod, "1", None),
+    ] {
+        let mut held = fakeapi::rollout();
+        held["metadata"]["annotations"] =
+            json!({MAX_UNAVAILABLE: limit, UPDATE_BY: "rack", UPDATE_LAST: "leader"});
+        held["status"]["reason"] = json!(remedy.text(&pod));
+        let view = view_of(FakeApi::rolling_out(), &held).await;
+        let commands =
+            view["next"].as_array().unwrap().iter().filter_map(|it| it["command"].as_str());
+        let lifts: Vec<&str> = commands.filter(|it| it.contains("annotate")).collect();
+        let expected = expected
+            .map(|it| format!("kubectl annotate statefulsetrollout/tester {it} -n default"));
+        assert_eq!(lifts, expected.as_slice(), "{remedy:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_domain_and_the_order_are_in_the_view() {
+    for (api, mut rollout) in
+        [(FakeApi::rolling_out(), fakeapi::rollout()), (FakeApi::in_steps(), rollout())]
+    {
+        rollout["metadata"]["annotations"] = json!({UPDATE_BY: "rack", UPDATE_LAST: "leader"});
+        rollout["status"]["domain"] = json!("r2");
+        let view = view_of(api, &rollout).await;
+        assert_eq!(view["domain"], "r2");
+        assert_eq!(view["order"], "one rack at a time; Pods that match leader last");
+    }
+}
+
+#[test]
+fn the_pace_says_how_to_go_faster_than_one_pod() {
+    for (policy, limit, has_budget, expected) in [
+        ("Parallel", None, true, ""),
+        (
+            "Parallel",
+            None,
+            false,
+            "one Pod at a time; to go faster, create a PodDisruptionBudget or",
+        ),
+        ("Parallel", Some("25%"), false, "2 Pods at a time (sluice.dev/max-unavailable: 25%)"),
+        ("Parallel", Some("3"), true, "or fewer if the budget says so"),
+        (
+            "Parallel",
+            Some("1%"),
+            false,
+            "one Pod at a time (sluice.dev/max-unavailable: 1%); raise",
+        ),
+        ("OrderedReady", Some("3"), true, "one Pod at a time, as always under OrderedReady"),
+    ] {
+        let rules =
+            UpdateRules::read(&json!({"metadata": {"annotations": {MAX_UNAVAILABLE: limit}}}));
+        let set = json!({"spec": {"podManagementPolicy": policy}});
+        let words = pace(&rules.unwrap(), &set, 10, has_budget).unwrap_or_default();
+        assert!(words.contains(expected) && words.is_empty() == expected.is_empty(), "{words}");
     }
 }
 

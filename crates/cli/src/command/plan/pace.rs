@@ -2,15 +2,24 @@
 
 use api::batches::StepPlan;
 use api::batches::names::DEPLOYMENT_STRATEGY;
+use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use cluster::workload::min_ready_pace;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
+use verbs::view;
 
 /// In which order Pods go.
-pub(super) fn order(kind: Option<Kind>) -> &'static str {
+pub(super) fn order(kind: Option<Kind>, rules: &UpdateRules) -> String {
+    match view::rules::order(rules) {
+        Some(words) => format!("old Pods that are down first; then {words}"),
+        None => own_order(kind).to_owned(),
+    }
+}
+
+fn own_order(kind: Option<Kind>) -> &'static str {
     match kind {
         Some(Kind::Deployment) => {
             "new Pods beside the old ones; of these, those that are not ready go first, then those of the \
@@ -66,6 +75,7 @@ pub(super) fn bounds(
     workload: &Value,
     replicas: u32,
     budgets: &[CachedBudget],
+    rules: &UpdateRules,
 ) -> String {
     if workload.is_null() {
         return String::new();
@@ -92,9 +102,13 @@ pub(super) fn bounds(
                 bounds.unavailable
             )
         }
-        Some(Kind::StatefulSet) if !budget.is_empty() => format!("{budget} sets the pace"),
         Some(Kind::StatefulSet) => {
-            "a PodDisruptionBudget sets the pace; without one, one Pod at a time".to_owned()
+            match view::rules::pace(rules, workload, replicas, !budget.is_empty()) {
+                Some(pace) if budget.is_empty() => pace,
+                Some(pace) => format!("{budget}; {pace}"),
+                None if budget.is_empty() => String::new(),
+                None => format!("{budget} sets the pace"),
+            }
         }
         Some(kind) => {
             let strategy = &workload["spec"]["updateStrategy"];

@@ -49,17 +49,25 @@ pub(super) struct PercentPlan {
     pace: String,
     guard: String,
     paused: bool,
+    /// The domain that is being updated, or comes first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    domain: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     hold: Option<Blocker>,
 }
 
 /// A Pod that would be replaced.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct PlannedPod {
     pod: String,
     revision: String,
     /// Goes first, because it is not ready and costs no budget.
     unready: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    domain: Option<String>,
+    /// Goes last and alone, because `sluice.dev/update-last` selects it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    leader: bool,
 }
 
 /// Why no more Pods can be replaced now.
@@ -75,6 +83,22 @@ impl PercentPlan {
     /// Whether waiting will not help.
     pub(super) fn is_blocked(&self) -> bool {
         self.hold.as_ref().is_some_and(|hold| hold.blocks)
+    }
+
+    /// The group of each Pod, from 1. None spans two domains, and a Pod that is not ready is in none.
+    fn groups(&self) -> Vec<Option<usize>> {
+        let mut groups = vec![None; self.order.len()];
+        if self.at_once == 0 {
+            return groups;
+        }
+        let ready: Vec<_> = self.order.iter().enumerate().filter(|(_, pod)| !pod.unready).collect();
+        let alike = ready.chunk_by(|(_, a), (_, b)| a.domain == b.domain && !a.leader && !b.leader);
+        for (group, number) in alike.flat_map(|it| it.chunks(self.at_once as usize)).zip(1..) {
+            for (index, _) in group {
+                groups[*index] = Some(number);
+            }
+        }
+        groups
     }
 }
 
@@ -223,12 +247,25 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Perc
     let needed = !order.is_empty();
     PercentPlan {
         applies: fresh,
+        domain: world
+            .status
+            .domains
+            .current
+            .clone()
+            .filter(|_| !fresh)
+            .or_else(|| order.iter().find(|pod| !pod.unready && !pod.leader)?.domain.clone()),
         replicas,
         target,
         moved,
         order: order
             .into_iter()
-            .map(|pod| PlannedPod { pod: pod.name, revision: pod.revision, unready: pod.unready })
+            .map(|pod| PlannedPod {
+                pod: pod.name,
+                revision: pod.revision,
+                unready: pod.unready,
+                domain: pod.domain,
+                leader: pod.leader,
+            })
             .collect(),
         at_once,
         now,
@@ -255,7 +292,8 @@ pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
         _ => String::new(),
     };
     let all = plan.order.len();
-    let waves = if plan.at_once == 0 { 0 } else { all.div_ceil(plan.at_once as usize) };
+    let groups = plan.groups();
+    let waves = groups.iter().flatten().max().copied().unwrap_or(0);
     let moves = match all {
         0 if plan.creates => String::new(),
         0 => format!(
@@ -280,6 +318,7 @@ pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
         ("Rollout", format!("{}/{}", plan.namespace, plan.name).into()),
         ("First", first.into()),
         ("Moves", moves.into()),
+        ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
         ("Budget", plan.pace.as_str().into()),
         (
             "Right now",
@@ -291,31 +330,33 @@ pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
     ];
     let mut text = pairs(paint, room, &lines);
     if all > 0 {
-        let rows: Vec<Vec<Cell>> = plan
-            .order
-            .iter()
-            .enumerate()
-            .map(|(index, step)| {
-                let group = if plan.at_once == 0 || step.unready {
-                    String::new()
-                } else {
-                    let before = plan.order.iter().filter(|step| step.unready).count();
-                    ((index - before) / plan.at_once as usize + 1).to_string()
-                };
-                let why = if step.unready { "not ready: goes first, costs no budget" } else { "" };
-                vec![
-                    (index + 1).to_string().into(),
-                    step.pod.as_str().into(),
-                    group.into(),
-                    step.revision.as_str().into(),
-                    why.into(),
-                ]
-            })
-            .collect();
         text.push('\n');
-        text.push_str(&columns(paint, &["#", "POD", "GROUP", "REVISION", "NOTE"], &rows));
+        text.push_str(&pod_table(&plan.order, &groups, paint));
     }
     text
+}
+
+fn pod_table(order: &[PlannedPod], groups: &[Option<usize>], paint: Paint) -> String {
+    let domains = order.iter().any(|pod| pod.domain.is_some());
+    let row = |(index, (pod, group)): (usize, (&PlannedPod, &Option<usize>))| {
+        let note = match (pod.unready, pod.leader) {
+            (true, _) => "not ready: goes first, costs no budget",
+            (false, true) => "leads: goes last, when all others are ready",
+            (false, false) => "",
+        };
+        let mut cells: Vec<Cell> = vec![
+            (index + 1).to_string().into(),
+            pod.pod.as_str().into(),
+            group.map(|it| it.to_string()).unwrap_or_default().into(),
+        ];
+        cells.extend(domains.then(|| pod.domain.as_deref().unwrap_or_default().into()));
+        cells.extend([pod.revision.as_str().into(), note.into()]);
+        cells
+    };
+    let mut heading = vec!["#", "POD", "GROUP"];
+    heading.extend(domains.then_some("DOMAIN"));
+    heading.extend(["REVISION", "NOTE"]);
+    columns(paint, &heading, &order.iter().zip(groups).enumerate().map(row).collect::<Vec<_>>())
 }
 
 #[cfg(test)]
@@ -329,6 +370,7 @@ mod tests {
             pod: format!("tester-{ordinal}"),
             revision: "tester-aaa".to_owned(),
             unready,
+            ..PlannedPod::default()
         };
         let plan = PercentPlan {
             namespace: "default".to_owned(),
@@ -357,6 +399,20 @@ mod tests {
             ..PercentPlan::default()
         };
         insta::assert_snapshot!(render(&plan, Paint { on: false }, usize::MAX));
+    }
+
+    #[test]
+    fn a_group_ends_with_its_domain_and_a_leader_is_alone() {
+        let pod = |domain: &str, leader| PlannedPod {
+            domain: Some(domain.to_owned()),
+            leader,
+            ..PlannedPod::default()
+        };
+        let mut order = vec![PlannedPod { unready: true, ..pod("b", false) }];
+        order.extend(["a", "a", "a", "b"].map(|domain| pod(domain, false)));
+        order.extend([pod("b", true), pod("b", true)]);
+        let plan = PercentPlan { order, at_once: 2, ..PercentPlan::default() };
+        assert_eq!(plan.groups(), [None, Some(1), Some(1), Some(2), Some(3), Some(4), Some(5)]);
     }
 
     #[tokio::test(start_paused = true)]

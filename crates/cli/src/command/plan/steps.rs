@@ -3,7 +3,9 @@
 
 use std::ops::Range;
 
-use api::batches::{Rollout, StepPlan, WorkloadRef};
+use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, validate};
+use api::progress::RolloutProgress;
+use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use serde::Serialize;
@@ -43,7 +45,7 @@ pub(super) struct StepsPlan {
     replicas: u32,
     steps: Vec<PlannedStep>,
     /// In which order Pods go.
-    order: &'static str,
+    order: String,
     /// How many may be missing, or too many, meanwhile.
     bounds: String,
     /// How many updated Pods may be unready.
@@ -53,6 +55,9 @@ pub(super) struct StepsPlan {
     /// Where it stands now, in the cluster.
     #[serde(skip_serializing_if = "String::is_empty")]
     now: String,
+    /// The domain that is being updated, under `sluice.dev/update-by`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    domain: Option<String>,
     /// Why no release can finish.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) blocked: Option<String>,
@@ -138,12 +143,16 @@ pub(super) fn planned(
         let others = it.budget.expected.saturating_sub(known.unwrap_or(0));
         it.budget.expected = others.saturating_add(replicas);
     }
+    let rules = UpdateRules::read(rollout).unwrap_or_default();
+    // The annotations choose among Pods that are not known here.
+    let by_ordinal = kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules).is_none();
     Ok(StepsPlan {
-        blocked: kind.and_then(|kind| budgets::block(kind, &resized)),
+        blocked: refused_rule(rollout, source.workload).or_else(|| budgets::block(kind?, &resized)),
+        domain: RolloutProgress::of(&seen).domain,
         workload: kind::argument(reference),
-        steps: which(views, kind, workload, reference, replicas),
-        order: order(kind),
-        bounds: bounds(kind, workload, replicas, budgets),
+        steps: which(views, by_ordinal, workload, reference, replicas),
+        order: order(kind, &rules),
+        bounds: bounds(kind, workload, replicas, budgets, &rules),
         tolerates: tolerates(&asked, kind, workload),
         end: end(&asked, replicas, kind),
         now: state.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
@@ -154,9 +163,17 @@ pub(super) fn planned(
     })
 }
 
+/// Why an annotation for pace or order cannot be followed.
+fn refused_rule(rollout: &Value, workload: Option<&Value>) -> Option<String> {
+    let findings =
+        validate(rollout, &ValidationContext { workload, ..ValidationContext::default() });
+    let refused = findings.into_iter().find(|it| it.kind.refuses_rule())?;
+    Some(format!("{}: {}", refused.path, refused.message))
+}
+
 fn which(
     views: Vec<StepView>,
-    kind: Option<Kind>,
+    by_ordinal: bool,
     workload: &Value,
     reference: &WorkloadRef,
     replicas: u32,
@@ -174,9 +191,9 @@ fn which(
             _ => format!("{name}-{} … {name}-{low}", high - 1),
         }
     };
-    let named = |view: &StepView| match (kind, view.pods, view.adds) {
+    let named = |view: &StepView| match (by_ordinal, view.pods, view.adds) {
         (_, _, Some(0)) => "none: as many as before".to_owned(),
-        (Some(Kind::StatefulSet), Some(upto), Some(adds)) => pods(upto, adds),
+        (true, Some(upto), Some(adds)) => pods(upto, adds),
         _ => String::new(),
     };
     views.into_iter().map(|view| PlannedStep { which: named(&view), view }).collect()
@@ -205,12 +222,13 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
             "Workload",
             format!("{}, {}", plan.workload, counted(plan.replicas as usize, "Pod")).into(),
         ),
-        ("Order", plan.order.into()),
+        ("Order", plan.order.as_str().into()),
         ("Bounds", plan.bounds.as_str().into()),
         ("Tolerates", plan.tolerates.as_str().into()),
         ("Ends", plan.end.as_str().into()),
         ("Blocked", toned(Tone::Bad, plan.blocked.clone().unwrap_or_default())),
         ("Now", plan.now.as_str().into()),
+        ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
     ];
     let mut text = pairs(paint, room, &lines);
     let states = plan.steps.iter().any(|step| !step.view.state.is_empty());
@@ -293,12 +311,26 @@ mod tests {
 
     #[test]
     fn a_stateful_set_is_planned_by_name_and_what_surprises_is_noted() {
-        let workload = json!({"spec": {"replicas": 5, "ordinals": {"start": 1}}});
+        let workload = json!({"spec": {"replicas": 5, "ordinals": {"start": 1}, "podManagementPolicy": "Parallel"}});
         insta::assert_snapshot!(text(
             "StatefulSet",
             &[json!("20%"), json!(1), json!("60%")],
             &workload
         ));
+    }
+
+    #[test]
+    fn annotations_set_order_and_bounds_or_block_where_a_partition_decides() {
+        let objects = api::parse(include_str!("../../../../../examples/rollout-zones.yaml"));
+        let [mut set, mut rollout] = objects.unwrap().try_into().unwrap();
+        rollout["status"] = json!({"domain": "zone-b"});
+        let plan = |set: &Value| {
+            let source = ReplicaSource { workload: Some(set), replicas: None, release: None };
+            planned(&rollout, &source, None, &[]).unwrap()
+        };
+        insta::assert_snapshot!(render(&plan(&set), Paint { on: false }, 100));
+        set["spec"]["updateStrategy"] = Value::Null;
+        assert!(plan(&set).blocked.unwrap().contains("is updated by a partition"));
     }
 
     #[test]
