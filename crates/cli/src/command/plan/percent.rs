@@ -6,6 +6,7 @@ use std::time::Duration;
 use api::bedrock::{Desired, drift, immutable_changes};
 use cluster::cached::CachedBudget;
 use cluster::{Caches, Clock, Front, Key, Kind};
+use engine::explain::Hold;
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan};
 use engine::order::NodeAccess;
@@ -77,6 +78,20 @@ struct Blocker {
     message: String,
     /// Whether it cannot go on by waiting.
     blocks: bool,
+}
+
+impl From<&Hold> for Blocker {
+    fn from(hold: &Hold) -> Self {
+        let (message, blocks) = match hold.reason() {
+            // The plan reads with the user's permissions, which say nothing about the operator's.
+            Reason::NodesForbidden => (
+                "you may not list Nodes, so this plan lacks the domains and their order".to_owned(),
+                false,
+            ),
+            reason => (hold.to_string(), reason.blocks()),
+        };
+        Self { reason: hold.reason().name().to_owned(), message, blocks }
+    }
 }
 
 impl PercentPlan {
@@ -272,13 +287,9 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Perc
         pace,
         guard,
         // What would hold a Pod back is of no interest when none is to move.
-        hold: owned.or(refused).or_else(|| {
-            hold.filter(|_| needed).map(|hold| Blocker {
-                reason: hold.reason().name().to_owned(),
-                message: hold.to_string(),
-                blocks: hold.reason().blocks(),
-            })
-        }),
+        hold: owned
+            .or(refused)
+            .or_else(|| hold.filter(|_| needed).map(|hold| Blocker::from(&hold))),
         ..base
     }
 }
