@@ -104,6 +104,7 @@ impl Led {
         let workload = WorkloadSummary {
             unsupported: None,
             recreates: false,
+            on_delete: false,
             surges: false,
             rolls_back_in_batches: back_in_batches(self.cluster.make.kind),
             generation: workload.generation,

@@ -1,6 +1,6 @@
 //! What changes under a release: its template, forth or back, and its plan.
 
-use engine::front::rollout::{ConditionKind, Reason, StepState, World};
+use engine::front::rollout::{Action, ConditionKind, Reason, ReleasePhase, StepState, World};
 use engine::quantity::IntOrPercent::{self, Int, Percent};
 
 use crate::fixture::{
@@ -69,6 +69,24 @@ fn a_change_that_is_taken_back_before_its_first_step_is_canceled() {
     });
     let end = "ReleaseWorkloadControl: release";
     check(&world, &format!("Progressing Cancelling 1>2 BeforeStepUpgrade {end}"));
+}
+
+#[test]
+fn a_rollback_under_on_delete_gets_a_release_for_the_pods_that_were_lost_meanwhile() {
+    let mut world = crate::fixture::changed();
+    world.status = check(&world, "Progressing Initializing 1>2 BeforeStepUpgrade: -").status;
+    set(&mut world, |workload| {
+        (workload.update_revision, workload.in_rollback) = ("v1".to_owned(), true);
+        (workload.updated, workload.old, workload.on_delete) = (4, 1, true);
+    });
+    let decide = |world: &World| engine::front::rollout::decide(world, crate::fixture::now());
+    let decision = decide(&world);
+    assert!(matches!(decision.action, Some(Action::Create(plan)) if plan.paused));
+    (world.status, world.release) = (decision.status, waiting(1).release);
+    on_release(&mut world, |release| release.phase = Some(ReleasePhase::Preparing));
+    assert_eq!(decide(&world).action, None);
+    on_release(&mut world, |release| release.phase = Some(ReleasePhase::Progressing));
+    assert!(matches!(decide(&world).action, Some(Action::Promote(_))));
 }
 
 #[test]

@@ -50,6 +50,7 @@ pub(crate) fn workload() -> WorkloadSummary {
     WorkloadSummary {
         unsupported: None,
         recreates: false,
+        on_delete: false,
         surges: false,
         rolls_back_in_batches: false,
         generation: 1,

@@ -13,7 +13,7 @@ use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{Control, Original, is_held, original};
 use engine::front::rollout as inner;
 use engine::rollback::{OnFailure, old_pods_down};
-use engine::world::Uid;
+use engine::world::{Strategy, Uid};
 use serde_json::Value;
 
 use crate::cached::meta::Meta;
@@ -254,6 +254,10 @@ fn made(
     inner::WorkloadSummary {
         unsupported: claimed(stores, seen, meta),
         recreates,
+        on_delete: match live.restore {
+            Some(own) => own == Original::Strategy(Strategy::OnDelete),
+            None => kind.update_type(&live.object) == UpdateMode::OnDelete,
+        },
         surges: min_ready_pace(&live.object).is_some(),
         rolls_back_in_batches: kind.facts().rolls_back_in_batches
             && !meta.annotations.contains_key(SKIP_STEPS),
@@ -281,6 +285,7 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
     inner::WorkloadSummary {
         unsupported: Some(unsupported),
         recreates: false,
+        on_delete: false,
         surges: false,
         rolls_back_in_batches: false,
         generation: 0,

@@ -4,7 +4,7 @@ use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
-use super::{Action, Flow, Reconcile, change, health, release, restore, step, surge};
+use super::{Action, Flow, Reconcile, ReleasePhase, change, health, release, restore, step, surge};
 use crate::reason::Reason;
 
 /// Where the release goes from here.
@@ -104,7 +104,25 @@ fn complete(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 }
 
 fn cancel(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    end(cx, workload, FinaliseCause::RolledBack)
+    provide_release(cx, workload).unwrap_or_else(|| end(cx, workload, FinaliseCause::RolledBack))
+}
+
+/// Under `OnDelete` only a BatchRelease that has the workload replaces Pods, and a rollback may come before
+/// there is one. `None` if the hand-back can begin.
+fn provide_release(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
+    let begun = cx.status.canary.as_ref()?.finalising.is_some();
+    let strays = workload.on_delete && workload.old > 0;
+    if begun || !strays || !workload.marked || workload.aborted || change::changed(cx, workload) {
+        return None;
+    }
+    match cx.release() {
+        None => Some(release::hold(cx, workload)),
+        Some(release) if release.deleting => Some(release::delete(cx, release)),
+        Some(release) if release.phase.is_none_or(|it| it == ReleasePhase::Preparing) => {
+            Some(cx.wait(Awaited::HandBack))
+        }
+        Some(_) => None,
+    }
 }
 
 fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -> Flow {

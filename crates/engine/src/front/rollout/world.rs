@@ -130,6 +130,8 @@ pub struct WorkloadSummary {
     pub unsupported: Option<String>,
     /// Whether its own strategy replaces all Pods at once, and no release has put that there.
     pub recreates: bool,
+    /// Whether its own strategy is `OnDelete`, under which its controller replaces no Pod.
+    pub on_delete: bool,
     /// Whether its controller runs a surge of new Pods beyond each step: the MinReadySeconds strategy.
     pub surges: bool,
     /// Whether a roll back may go through the steps: StatefulSets and CloneSets.
