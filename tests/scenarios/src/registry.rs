@@ -34,6 +34,11 @@ macro_rules! with_scenarios {
                 a_terminating_pod_counts_as_moved,
                 no_pod_moves_twice,
             }
+            update_rules {
+                zones_are_read_from_nodes_and_go_one_after_another,
+                the_leader_goes_last_and_alone,
+                max_unavailable_sets_the_pace_without_a_budget,
+            }
             budget {
                 the_budget_is_used_and_never_overrun,
                 min_available_is_kept,
@@ -510,7 +515,7 @@ impl Scenario {
             }
             "min_ready_floor" | "failing" | "own_settings" | "containers" => &[true],
             "applies" => &[true],
-            "kstatus" => &[false, true],
+            "kstatus" | "update_rules" => &[false, true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
             | "mishaps" | "kruise" | "restore" | "scaled_down" => &[false, true],

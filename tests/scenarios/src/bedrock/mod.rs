@@ -3,6 +3,7 @@
 pub(crate) mod published;
 pub(crate) mod target;
 pub(crate) mod order;
+pub(crate) mod update_rules;
 pub(crate) mod budget;
 pub(crate) mod pause;
 pub(crate) mod failure;

@@ -213,6 +213,19 @@ impl Pages {
         fewest
     }
 
+    /// After each change, the names that had no healthy Pod.
+    pub(crate) fn down_together(&self) -> Vec<BTreeSet<String>> {
+        let mut down = BTreeSet::new();
+        let after = |entry: &Entry| {
+            match entry.pod.healthy() && !entry.gone {
+                true => down.remove(&entry.pod.name),
+                false => down.insert(entry.pod.name.clone()),
+            };
+            down.clone()
+        };
+        self.entries.iter().map(after).collect()
+    }
+
     /// The Pods that began to go, in that order.
     pub(crate) fn departures(&self) -> Vec<Departure> {
         let mut known = BTreeSet::new();
