@@ -3,7 +3,8 @@
 //! [`harness`] starts cluster and operator; [`recorder`] records every operator request and has each write
 //! checked; [`pods`] has the shared checks; [`testbed`] runs user actions, faults, crashes and restores. [`bedrock`] and
 //! [`batches`] each have four parts: stored state (`snapshot`), seeded user actions (`script`), invariants for
-//! writes (`writes`), and the run that combines them (`run`).
+//! writes (`writes`), and the run that combines them (`run`). [`order`] runs both resources with zones
+//! and a leader.
 
 pub mod harness;
 pub mod services;
@@ -14,6 +15,7 @@ mod backup;
 pub mod testbed;
 pub mod bedrock;
 pub mod batches;
+pub mod order;
 
 pub use harness::{Harness, Operator, in_virtual_time, send, wait_for};
 pub use testbed::{FaultMode, Report};

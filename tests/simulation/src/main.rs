@@ -3,7 +3,7 @@
 use clap::Parser;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
 use simulation::batches::script::Script;
-use simulation::{FaultMode, Report, batches, bedrock, in_virtual_time};
+use simulation::{FaultMode, Report, batches, bedrock, in_virtual_time, order};
 
 /// Runs simulations of the whole operator and says which promises were broken.
 #[derive(Parser)]
@@ -32,6 +32,9 @@ struct Flags {
     /// Run among Helm, scaling to zero, restores from a backup and automatic rollbacks.
     #[arg(long, conflicts_with_all = ["services", "min_ready", "pods"])]
     neighbours: bool,
+    /// Run either resource zone by zone and with the leader last, among lost Pods and a moving leader.
+    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "pods"])]
+    order: bool,
     /// Print every request of the operator.
     #[arg(long)]
     log: bool,
@@ -61,6 +64,13 @@ fn main() -> std::process::ExitCode {
         };
         let report = match flags.batches {
             true => in_virtual_time(batches::run_script(seed, &script, fault_mode)),
+            false if flags.order => {
+                let script = order::Script::of(seed);
+                if flags.log {
+                    println!("{script:?}");
+                }
+                in_virtual_time(order::run_script(seed, &script, flags.rate))
+            }
             false if flags.neighbours => in_virtual_time(bedrock::run_script(
                 seed,
                 &bedrock::neighbours::script(seed),

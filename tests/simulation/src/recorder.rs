@@ -13,11 +13,12 @@ use http::HeaderValue;
 use jiff::{SignedDuration, Timestamp};
 use simcluster::server::Server;
 
+use crate::order::Ledger;
 use crate::pods::rollout;
 use crate::stable::ReadyRevisions;
 
 /// How long the operator's caches may miss that somebody else removed a Pod.
-const CACHE_LAG: SignedDuration = SignedDuration::from_secs(60);
+pub(crate) const CACHE_LAG: SignedDuration = SignedDuration::from_secs(60);
 
 /// Runs after a write, and returns the promises that it broke.
 pub type AfterWrite = Box<dyn FnOnce(&RequestRecorder) -> Vec<String> + Send>;
@@ -52,6 +53,8 @@ pub struct Recording {
     /// When somebody else last removed a Pod.
     disrupted_at: Option<Timestamp>,
     ready: ReadyRevisions,
+    /// The zones and the leader, in runs that have them.
+    pub(crate) ledger: Option<Ledger>,
 }
 
 impl RequestRecorder {
@@ -68,6 +71,10 @@ impl RequestRecorder {
     /// Notes on each request what the rollout was when it was sent, before a fault can delay it.
     pub(crate) fn at_client(&self, router: Router) -> Router {
         router.layer(from_fn_with_state(self.clone(), stamp))
+    }
+
+    pub(crate) fn now(&self) -> Timestamp {
+        self.clock.now()
     }
 
     fn is_paused(&self) -> bool {

@@ -1,0 +1,9 @@
+//! Simulations of the annotations that order a rollout: zone by zone, the leader last, so many at once.
+
+mod ledger;
+mod run;
+mod script;
+
+pub(crate) use ledger::Ledger;
+pub use run::run_script;
+pub use script::Script;
