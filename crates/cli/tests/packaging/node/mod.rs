@@ -1,8 +1,10 @@
 //! The chart with real containers: two releases and two upgrades of the operator, under load.
 
+mod leader;
 mod load;
 
 use crate::shell::Shell;
+use leader::Leader;
 use load::Load;
 use std::path::Path;
 use std::time::Instant;
@@ -101,6 +103,7 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
     let started = Instant::now();
     let done = |what: &str| println!("{what} ({} s)", started.elapsed().as_secs());
     install(shell);
+    let leader = Leader::start(shell);
     let load = Load::start(shell);
     done("the chart, etcd and web are running");
 
@@ -121,6 +124,7 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
 
     await_rollout(shell, "statefulsetrollout/etcd", "done");
     await_tags(shell, "etcd", "2 2 2 2 2");
+    leader.check();
     load.check();
     done("etcd is released");
 }
