@@ -38,7 +38,7 @@ const USAGE: &str = "usage: cargo xtask TASK
   generate             write the files that are made from code (CRDs, manifests, reference pages)
   simulate ARGS...     the seeded simulation; `cargo xtask simulate --help` lists its flags
   bench                Sluice beside Kubernetes' own controllers on a real control plane; needs Linux
-       --only WORD     only the rows whose name contains it; can be repeated
+       --only WORD     only the row of this name, or those whose name contains it; can be repeated
        --runs N        the median of so many runs instead of 3
        --verbose       also each row's requests by verb and resource, and its timeline
        --binary FILE   this `sluice` instead of a release build

@@ -13,8 +13,9 @@ use std::time::Duration;
 
 /// How often the timeline is looked at. No figure depends on it.
 const POLL: Duration = Duration::from_millis(200);
-/// After so many seconds without progress, a case has failed.
-const PATIENCE: f64 = 90.0;
+/// After so many seconds without progress, a case has failed. A budget can count an evicted Pod as
+/// disrupted for two minutes.
+const PATIENCE: f64 = 150.0;
 
 pub(super) struct Namespace<'a> {
     pub(super) name: String,

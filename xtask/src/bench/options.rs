@@ -1,7 +1,7 @@
 //! The flags of `cargo xtask bench`.
 
 use super::rows::{ROWS, Row};
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 
@@ -28,7 +28,7 @@ impl Options {
         while let Some(flag) = flags.next() {
             let mut value = || flags.next().with_context(|| format!("{flag} needs a value"));
             match flag {
-                "--only" => only.push(part_of_a_name(value()?)?),
+                "--only" => only.extend(names_for(value()?)?),
                 "--runs" => {
                     let runs = value()?.parse::<NonZeroU32>();
                     options.runs = runs.context("--runs takes a number from 1")?.get();
@@ -40,18 +40,20 @@ impl Options {
             }
         }
         if !only.is_empty() {
-            options.rows.retain(|row| only.iter().any(|word| row.name.contains(word)));
+            options.rows.retain(|row| only.contains(&row.name));
         }
         Ok(options)
     }
 }
 
-fn part_of_a_name(word: &str) -> anyhow::Result<&str> {
-    let names = ROWS.map(|row| row.name);
-    if !names.iter().any(|name| name.contains(word)) {
-        bail!("no row has `{word}` in its name; choose from {}", names.join(", "));
-    }
-    Ok(word)
+/// The row of that name, or else all that have the word in theirs.
+fn names_for(word: &str) -> anyhow::Result<Vec<&'static str>> {
+    let all = ROWS.map(|row| row.name);
+    let is_a_name = all.contains(&word);
+    let fits = |name: &&str| if is_a_name { *name == word } else { name.contains(word) };
+    let names: Vec<_> = all.into_iter().filter(fits).collect();
+    ensure!(!names.is_empty(), "no row has `{word}` in its name; choose from {}", all.join(", "));
+    Ok(names)
 }
 
 fn file(path: &str) -> anyhow::Result<PathBuf> {
@@ -63,11 +65,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_word_adds_the_rows_that_have_it() {
-        let options = Options::parse(&["--only", "single", "--runs", "1", "--only", "ssr-1s"]);
+    fn a_word_adds_the_rows_that_have_it_and_a_name_only_its_own() {
+        let options =
+            Options::parse(&["--only", "single", "--runs", "1", "--only", "scale-pods-100"]);
         let options = options.unwrap();
         let names: Vec<_> = options.rows.iter().map(|row| row.name).collect();
-        assert_eq!((names, options.runs), (vec!["ssr-1s", "statefulset-single", "ssr-single"], 1));
+        assert_eq!(
+            (names, options.runs),
+            (vec!["statefulset-single", "ssr-single", "scale-pods-100"], 1)
+        );
     }
 
     #[test]

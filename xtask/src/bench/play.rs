@@ -108,6 +108,11 @@ impl<'a> Stand<'a> {
                 let run = Run::new(case, &namespace.timeline()?, revision, own, used);
                 let run = run.with_context(|| format!("{case}: no Pod was replaced"))?;
                 command::progress(began, &format!("{case}: {:.2} s", run.span.seconds()));
+                if self.watches.had_gap(run.span) {
+                    command::print(
+                        "  the API server closed a watch, so some events were timed late",
+                    );
+                }
                 runs.push(run);
             }
         }

@@ -1,6 +1,6 @@
 //! The results as Markdown.
 
-use super::case::Case;
+use super::case::{Case, Driver};
 use super::play::STAGGER;
 use super::requests;
 use super::rows::{Question, Row};
@@ -63,6 +63,10 @@ fn ratios(rows: &[Row], results: &Results) -> String {
          the time in which its Pods start. Pods down (native / Sluice) and the operator's memory (at most \
          {MEGABYTES} MB) are the peaks of all runs."
     );
+    if results.keys().any(|case| case.driver == Driver::MinReady) {
+        note += " With MinReadySeconds the surge starts at once, so the time includes the 3 s that a \
+            Rollout waits first.";
+    }
     if results.keys().any(|case| case.is_mostly_idle()) {
         note += &format!(
             " The cases of 20 s ran side by side, {} s apart and each in its own namespace, by which their \

@@ -2,7 +2,7 @@
 //! timestamps have whole seconds.
 
 use super::clock::Clock;
-use super::timeline::Timeline;
+use super::timeline::{Span, Timeline};
 use crate::processes::Plane;
 use anyhow::{Context, bail, ensure};
 use serde_json::Value;
@@ -21,6 +21,8 @@ struct Shared {
     timelines: BTreeMap<String, Timeline>,
     /// Each collection's kubectl.
     processes: BTreeMap<&'static str, Child>,
+    /// When a watch had to be opened again.
+    reopened: Vec<f64>,
     /// Why the timelines are no longer complete.
     ended: Option<String>,
 }
@@ -41,6 +43,11 @@ impl Watches {
             });
         }
         Self { shared }
+    }
+
+    /// Whether a watch had to be opened again, so that some events came late.
+    pub(super) fn had_gap(&self, span: Span) -> bool {
+        lock(&self.shared).reopened.iter().any(|at| (span.start..=span.end).contains(at))
     }
 
     /// Looks at a namespace's timeline. Events wait meanwhile, so `look` has to be quick.
@@ -86,7 +93,7 @@ fn follow(
         let mut process = lock(shared).processes.remove(collection).expect("it was opened above");
         let status = process.wait()?;
         ensure!(status.success(), "kubectl ended with {status}");
-        println!("the watch of {collection} was closed, so a few of its events are timed late");
+        lock(shared).reopened.push(clock.now());
     }
 }
 
@@ -102,8 +109,6 @@ fn open(
     let mut watch = Command::new(kubectl.get_program());
     // With `--raw`, kubectl only copies bytes.
     watch.args(kubectl.get_args()).args(["get", "--raw", &path]);
-    // The API server writes events faster over HTTP/1.1.
-    watch.env("DISABLE_HTTP2", "1");
     let mut process = watch.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let events = process.stdout.take().expect("it was piped a moment ago");
     shared.processes.insert(collection, process);
