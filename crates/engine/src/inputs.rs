@@ -124,7 +124,7 @@ pub struct Recorded<'a> {
     pub stable_revision: &'a str,
     /// Services seen since the release began.
     pub services_seen: &'a [String],
-    /// Whether the update revision finished before, and another was tried since.
+    /// Whether the update revision is one that the workload goes back to.
     pub rolling_back: bool,
     /// Where Pods ran, and which domain was updated last.
     pub domains: &'a DomainRecord,

@@ -57,6 +57,15 @@ pub enum Remedy {
 }
 
 impl Remedy {
+    /// The annotation that makes ready Pods wait for one that is down, if this remedy removes it.
+    pub(crate) fn lifts(self) -> Option<&'static str> {
+        match self {
+            Self::FixPodOrRemoveUpdateBy | Self::RemoveUpdateBy => Some(UPDATE_BY),
+            Self::RemoveUpdateLast => Some(UPDATE_LAST),
+            _ => None,
+        }
+    }
+
     /// The remedy in words, for the object that the cause concerns.
     pub fn text(self, object: &ObjectName) -> String {
         let ObjectName { kind, namespace, name, container } = object;

@@ -12,6 +12,7 @@ use crate::action::{Action, Victim};
 use crate::budget;
 use crate::explain::{Cause, Explain, Hold, ObjectName};
 use crate::inputs::{Facts, Inputs};
+use crate::reason::Reason;
 use crate::world::{Pod, PodManagement, Strategy};
 
 /// Turns a RollingUpdate set to OnDelete. In a write of its own, before any apply: a server-side
@@ -169,6 +170,11 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     }
     if evict.is_empty() && delete.is_empty() {
         lowest = None;
+        let at_limit = held.as_ref().is_some_and(|it| it.reason() == Reason::MaxUnavailableReached);
+        if at_limit && context.inputs.limits.all && context.inputs.recorded.rolling_back {
+            // The limit must not trap a rollback, and eviction takes the Pods that use it up first.
+            return Move::Act(LET_GO);
+        }
         if let (Some(hold), Some(name)) = (&mut held, locked_in(context)) {
             if context.inputs.limits.all {
                 // Nothing needs to be held when every Pod is to move, and eviction takes the broken first.

@@ -26,8 +26,9 @@ impl<'a> Sequence<'a> {
     }
 
     fn turn(&self) -> Result<u32, Hold> {
-        let ordered = self.label.is_some() || self.selector.is_some();
-        let Some(next) = self.next().filter(|_| ordered) else { return Ok(u32::MAX) };
+        let Some(next) = self.label.or(self.selector).and_then(|_| self.next()) else {
+            return Ok(u32::MAX);
+        };
         if let Some((slot, label)) = self.unlabelled().zip(self.label) {
             return Err(self.without_label(slot, label));
         }

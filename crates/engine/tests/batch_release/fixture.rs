@@ -294,9 +294,10 @@ impl Fixture {
         self.status(|status| *status = Status::default()).body(|body| body.control = Control::Free)
     }
 
-    /// The world, its budget computed from its Pods.
+    /// The world, its budget and placement computed from its Pods.
     pub(crate) fn build(&self) -> World {
         let mut world = self.world.clone();
+        world.placement = kubernetes::placed(&world.pods);
         if let (Some(max), Target::Found(body)) = (self.max_unavailable, &world.target) {
             world.budgets.push(budget_over(&world.pods, body.workload.replicas, max));
         }

@@ -5,7 +5,7 @@ use engine::front::batch_release::{
     Action, Decision, Mechanism, Phase, Target, TargetWorkload, World, decide,
 };
 use engine::mover::replica_sets::ReplicaSetWrite;
-use engine::traits::ReplacementMode;
+use engine::traits::{KindTraits, ReplacementMode};
 use engine::world::{Pod, Uid};
 use jiff::{SignedDuration, Timestamp};
 
@@ -153,10 +153,13 @@ fn budget(world: &World, body: &TargetWorkload, action: &Action, disturbed: &[Ui
     if taken == 0 || adds_none {
         return;
     }
+    let stateful =
+        matches!(body.mechanism, Mechanism::Pods { traits: KindTraits::STATEFUL_SET, .. });
     if let Some(budget) = world.budgets.first() {
         assert!(taken <= budget.allowed, "{told}: {taken} taken, {} allowed", budget.allowed);
     } else if !opens {
         let own = body.max_unavailable.map_or(1, |max| max.of_rounded_down(body.workload.replicas));
+        let own = world.rules.limit(body.workload.replicas).filter(|_| stateful).unwrap_or(own);
         assert!(taken <= own.max(1), "{told}: {taken} taken, {own} may be unavailable");
     }
     let evicts = matches!(action, Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }));

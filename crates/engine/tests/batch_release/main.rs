@@ -23,6 +23,7 @@ mod pause;
 mod scaling;
 mod surplus;
 mod rollback;
+mod rules;
 mod finish;
 mod degraded;
 mod telling;

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use crate::fixture::{percent, pods, trouble};
 use crate::judge::judge;
-use crate::kubernetes::Crash;
+use crate::kubernetes::{Annotations, Crash};
 use crate::lead::KINDS;
 use crate::model::{Cluster, Kind, Make, own};
 
@@ -29,6 +29,9 @@ pub(crate) enum Event {
     RolloutLag(u32),
     BudgetLag(u32),
     Refuse(u32),
+    Annotate(Annotations),
+    Lead(usize),
+    Drift(u32),
 }
 
 pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
@@ -45,6 +48,9 @@ pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
         Event::RolloutLag(seconds) => cluster.rollout_lag = seconds,
         Event::BudgetLag(seconds) => cluster.kubernetes.budget_lag = seconds,
         Event::Refuse(evictions) => cluster.kubernetes.refusals = evictions,
+        Event::Annotate(annotations) => cluster.kubernetes.zones.annotations = annotations,
+        Event::Lead(nth) => cluster.kubernetes.lead(nth),
+        Event::Drift(nodes) => cluster.kubernetes.zones.drift = nodes,
     }
 }
 
@@ -103,6 +109,32 @@ pub(crate) fn events() -> impl Strategy<Value = Event> {
     ]
 }
 
+/// The same, under annotations that come and go.
+fn annotated_events() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        8 => events(),
+        1 => Annotations::any().prop_map(Event::Annotate),
+        1 => zone_events(),
+    ]
+}
+
+/// What leaves the caches current and the size as it is, so that evictions can be checked against the truth.
+fn zone_events() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        4 => Just(Event::Approve),
+        3 => (0..8usize).prop_map(Event::Lose),
+        3 => (0..8usize).prop_map(Event::Lead),
+        2 => (0..3u32).prop_map(Event::Drift),
+        1 => prop::sample::select(vec!["a", "b", "c", "bad"]).prop_map(Event::Template),
+        3 => crashes().prop_map(Event::Crash),
+        1 => (1..4u32).prop_map(Event::Refuse),
+    ]
+}
+
+/// The kinds whose Pods Sluice chooses.
+const EVICTED: [Kind; 4] =
+    [Kind::OnDelete, Kind::Daemons, Kind::AdvancedOnDelete, Kind::AdvancedDaemonsOnDelete];
+
 /// What does not take Pods away, nor makes it unknown how many there are.
 fn quiet_events() -> impl Strategy<Value = Event> {
     prop_oneof![
@@ -119,6 +151,10 @@ fn quiet_events() -> impl Strategy<Value = Event> {
 /// A good template, every batch allowed, nothing paused: the last batch gets ready, and given back the
 /// workload stands as its user had it, every Pod at the template.
 fn comes_to_its_end(cluster: &mut Cluster) {
+    if !EVICTED.contains(&cluster.make.kind) {
+        let annotations = &mut cluster.kubernetes.zones.annotations;
+        (annotations.zones, annotations.leaders) = (false, false);
+    }
     cluster.release.paused = false;
     cluster.template("z");
     cluster.rest(LONG, &mut judge);
@@ -170,9 +206,28 @@ proptest! {
     fn every_promise_holds_whatever_happens(
         make in makes(),
         plan in plans(),
-        steps in prop::collection::vec((events(), 0..20u32), 1..14),
+        steps in prop::collection::vec((annotated_events(), 0..20u32), 1..14),
     ) {
         let mut cluster = walk(make, &plan, &steps);
+        comes_to_its_end(&mut cluster);
+    }
+
+    #[test]
+    fn zones_leaders_and_the_limit_are_kept_whatever_happens(
+        make in makes(),
+        kind in prop::sample::select(EVICTED.to_vec()),
+        annotations in Annotations::any(),
+        plan in plans(),
+        steps in prop::collection::vec((zone_events(), 0..6u32), 1..14),
+    ) {
+        let mut cluster = walk(Make { kind, ..make }, &plan, &[]);
+        let limit = annotations.limit.filter(|_| kind == Kind::OnDelete);
+        let zones = &mut cluster.kubernetes.zones;
+        (zones.annotations, zones.checked) = (Annotations { limit, ..annotations }, true);
+        for (event, pause) in steps {
+            apply(&mut cluster, event);
+            cluster.run(pause, &mut judge);
+        }
         comes_to_its_end(&mut cluster);
     }
 
@@ -181,7 +236,7 @@ proptest! {
         make in makes(),
         plan in plans(),
         steps in prop::collection::vec(
-            (prop_oneof![6 => events(), 2 => (0..8usize).prop_map(Event::Sicken)], 0..20u32),
+            (prop_oneof![6 => annotated_events(), 2 => (0..8usize).prop_map(Event::Sicken)], 0..20u32),
             1..14,
         ),
     ) {
@@ -258,7 +313,7 @@ proptest! {
     fn a_release_that_is_turned_back_ends_where_it_began(
         make in makes(),
         plan in plans(),
-        steps in prop::collection::vec((events(), 0..20u32), 1..8),
+        steps in prop::collection::vec((annotated_events(), 0..20u32), 1..8),
     ) {
         let mut cluster = walk(make, &plan, &steps);
         // At once: the template of before, and nothing held any more.

@@ -71,6 +71,7 @@ impl Kubernetes {
                 budget.allowed = left.ok_or_else(|| Refusal::Budget("no room".into()))?;
             }
         }
+        self.check_eviction(nth);
         self.end(nth);
         Ok(())
     }

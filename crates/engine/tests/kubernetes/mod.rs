@@ -11,6 +11,7 @@ mod facts;
 mod operator;
 mod ordered;
 mod replica_sets;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,6 +24,7 @@ pub(crate) use facts::{
     ago, ahead, budget_over, noon, pod, seconds, sized, trouble, uid, workload,
 };
 pub(crate) use operator::{Crash, Operator};
+pub(crate) use zones::{Annotations, Zones, placed};
 
 /// Who replaces the Pods of a workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,6 +76,7 @@ pub(crate) struct Kubernetes {
     pub(crate) budget_lag: u32,
     /// Evictions that a webhook still refuses.
     pub(crate) refusals: u32,
+    pub(crate) zones: Zones,
 }
 
 impl Kubernetes {
@@ -95,6 +98,7 @@ impl Kubernetes {
             controller_lag: 0,
             budget_lag: 0,
             refusals: 0,
+            zones: Zones::default(),
         }
     }
 
@@ -117,6 +121,9 @@ impl Kubernetes {
                 }
                 Controller::AdvancedDaemonSet => self.advanced_daemon_set(workload),
             }
+        }
+        if let Some(written) = &written {
+            self.note_zones(&written.workload.update_revision);
         }
         self.disruption_controller(written.map(|written| written.workload.replicas));
     }
@@ -147,10 +154,12 @@ impl Kubernetes {
 
     fn make_pod(&mut self, ordinal: u32, name: String, revision: &str) {
         self.born += 1;
+        let drift = if self.controller == Controller::StatefulSet { self.zones.drift } else { 0 };
         self.pods.push(Pod {
             name,
             uid: Uid(format!("uid-{:04}", self.born)),
             phase: PodPhase::Pending,
+            node: Some(format!("n{}", ordinal + drift)),
             ready_since: None,
             created: self.now,
             ..pod(ordinal, revision)

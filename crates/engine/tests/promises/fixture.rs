@@ -58,6 +58,8 @@ pub(crate) fn workload(replicas: u32) -> Workload {
 pub(crate) struct Fixture {
     pub(crate) world: World,
     max_unavailable: Option<u32>,
+    leaders: Vec<u32>,
+    unlabelled: Vec<u32>,
 }
 
 pub(crate) fn world() -> Fixture {
@@ -94,7 +96,8 @@ pub(crate) fn world() -> Fixture {
         outcome: Outcome::default(),
         settings: Settings::default(),
     };
-    Fixture { world, max_unavailable: None }.replicas(4)
+    Fixture { world, max_unavailable: None, leaders: Vec::new(), unlabelled: Vec::new() }
+        .replicas(4)
 }
 
 impl Fixture {
@@ -138,6 +141,23 @@ impl Fixture {
     pub(crate) fn budget(mut self, max_unavailable: u32) -> Self {
         self.max_unavailable = Some(max_unavailable);
         self
+    }
+
+    /// Updated zone by zone.
+    pub(crate) fn zones(self) -> Self {
+        self.with(|world| world.rules.update_by = Some("zone".into()))
+    }
+
+    /// Neither the Pod nor its Node has a zone.
+    pub(crate) fn unlabelled(mut self, ordinal: u32) -> Self {
+        self.unlabelled.push(ordinal);
+        self
+    }
+
+    /// These Pods go last.
+    pub(crate) fn leaders(mut self, ordinals: &[u32]) -> Self {
+        self.leaders = ordinals.to_vec();
+        self.with(|world| world.rules.update_last = Some("role=primary".into()))
     }
 
     /// A change to one Pod; its row in the status still speaks of the Pod before.
@@ -263,9 +283,18 @@ impl Fixture {
         self.with(|world| world.status.phase = Some(phase))
     }
 
-    /// The world, its budget computed from its Pods.
+    /// The world, its budget and placement computed from its Pods.
     pub(crate) fn build(&self) -> World {
         let mut world = self.world.clone();
+        world.placement.domains = kubernetes::placed(&world.pods).domains;
+        for pod in &world.pods {
+            if self.unlabelled.contains(&pod.ordinal) {
+                world.placement.domains.remove(&pod.uid);
+            }
+            if self.leaders.contains(&pod.ordinal) {
+                world.placement.leaders.insert(pod.uid.clone());
+            }
+        }
         if let Some(max) = self.max_unavailable {
             let expected = world.workload.as_ref().map_or(0, |set| set.replicas);
             world.budgets.insert(0, budget_over(&world.pods, expected, max));

@@ -192,7 +192,13 @@ fn budget(world: &World, set: &Workload, action: &Action, now: Timestamp) {
             && !accepted.contains(&pod.uid)
     });
     let standing = standing.count();
+    let limit = world.rules.limit(set.replicas);
+    if let Some(most) = limit {
+        let down = (set.replicas as usize + taken).saturating_sub(standing);
+        assert!(down <= most as usize, "{down} down, {most} may be");
+    }
     match world.budgets.first() {
+        None if limit.is_some() => {}
         None => {
             assert_eq!(taken, 1, "without a budget");
             let rest_good = world.pods.iter().all(|pod| {

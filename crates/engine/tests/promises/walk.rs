@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use crate::fixture::seconds;
 use crate::judge::judge;
-use crate::kubernetes::Crash;
+use crate::kubernetes::{Annotations, Crash};
 use crate::model::{Cluster, Make};
 
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +31,9 @@ pub(crate) enum Event {
     Refuse(u32),
     Forbid(u32),
     Budget(Option<u32>),
+    Annotate(Annotations),
+    Lead(usize),
+    Drift(u32),
 }
 
 pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
@@ -54,6 +57,9 @@ pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
         Event::Unreachable(gone) => cluster.unreachable = gone,
         Event::Refuse(evictions) => cluster.kubernetes.refusals = evictions,
         Event::Budget(max) => cluster.kubernetes.budget_of = max,
+        Event::Annotate(annotations) => cluster.kubernetes.zones.annotations = annotations,
+        Event::Lead(nth) => cluster.kubernetes.lead(nth),
+        Event::Drift(nodes) => cluster.kubernetes.zones.drift = nodes,
     }
 }
 
@@ -101,6 +107,9 @@ fn events() -> impl Strategy<Value = Event> {
         1 => any::<bool>().prop_map(Event::Unreachable),
         1 => (1..4u32).prop_map(Event::Forbid),
         1 => prop::option::weighted(0.8, 0..4u32).prop_map(Event::Budget),
+        3 => Annotations::any().prop_map(Event::Annotate),
+        1 => (0..8usize).prop_map(Event::Lead),
+        1 => (0..3u32).prop_map(Event::Drift),
     ]
 }
 
@@ -172,6 +181,10 @@ fn comes_to_rest(cluster: &mut Cluster) {
 fn can_be_mended(cluster: &mut Cluster) {
     cluster.kubernetes.sick.clear();
     cluster.kubernetes.budget_of = Some(1);
+    if cluster.rollout.version_leak == VersionLeak::Prevent {
+        let annotations = &mut cluster.kubernetes.zones.annotations;
+        (annotations.zones, annotations.leaders) = (false, false);
+    }
     cluster.unreachable = false;
     (cluster.kubernetes.refusals, cluster.forbidden) = (0, 0);
     cluster.change(|rollout| {
@@ -256,6 +269,36 @@ fn user_events(templates: &'static [&'static str]) -> impl Strategy<Value = Even
     ]
 }
 
+/// What leaves the caches current and the size as it is, so that evictions can be checked against the truth.
+fn zone_events() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        3 => (0..8u32).prop_map(Event::Drain),
+        1 => (0..8u32).prop_map(Event::Sicken),
+        1 => Just(Event::Heal),
+        3 => (0..8usize).prop_map(Event::Lead),
+        2 => (0..3u32).prop_map(Event::Drift),
+        1 => percents().prop_map(Event::Percent),
+        2 => prop::sample::select(vec!["a", "b", "c", "bad"]).prop_map(Event::Template),
+        3 => crashes().prop_map(Event::Crash),
+        1 => (1..4u32).prop_map(Event::Refuse),
+    ]
+}
+
+#[test]
+fn a_rollout_goes_zone_by_zone_and_its_rollback_the_other_way() {
+    let make = Make { replicas: 7, max_unavailable: None, ..Make::default() };
+    let mut cluster = cluster(make, (VersionLeak::Report, false, 0));
+    let zones = &mut cluster.kubernetes.zones;
+    (zones.annotations, zones.checked) =
+        (Annotations { limit: Some(2), zones: true, leaders: true }, true);
+    for (template, expect) in [("b", "aabbcc*"), ("a", "ccbbaa*")] {
+        cluster.kubernetes.lead(3);
+        cluster.template(template);
+        cluster.run(60, &mut judge);
+        assert_eq!(std::mem::take(&mut cluster.kubernetes.zones.evicted).concat(), expect);
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
@@ -266,6 +309,23 @@ proptest! {
         steps in prop::collection::vec((events(), 0..20u32), 1..14),
     ) {
         walk(make, asked, &steps);
+    }
+
+    #[test]
+    fn zones_leaders_and_the_limit_are_kept_whatever_happens(
+        make in makes(),
+        annotations in Annotations::any(),
+        steps in prop::collection::vec((zone_events(), 0..6u32), 1..14),
+    ) {
+        let mut cluster = cluster(make, (VersionLeak::Report, false, 0));
+        let zones = &mut cluster.kubernetes.zones;
+        (zones.annotations, zones.checked) = (annotations, true);
+        cluster.template("b");
+        for (event, pause) in steps {
+            apply(&mut cluster, event);
+            cluster.run(pause, &mut judge);
+        }
+        can_be_mended(&mut cluster);
     }
 
     #[test]

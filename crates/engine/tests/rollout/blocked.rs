@@ -183,3 +183,13 @@ fn what_a_batch_release_says_counts_for_the_step_that_waits_and_the_plan_that_is
     world.rollout.not_served = Some("traffic routing is not served".to_owned());
     blocked(world, Reason::NotServed, "traffic routing");
 }
+
+#[test]
+fn a_rollout_shows_the_domain_of_its_batch_release_while_there_is_one() {
+    let mut world = upgrading(1);
+    on_release(&mut world, |it| it.domain = Some("eu-1b".to_owned()));
+    world.status = decide(&world, now()).status;
+    assert_eq!(world.status.domain.as_deref(), Some("eu-1b"));
+    world.release = None;
+    assert_eq!(decide(&world, now()).status.domain, None);
+}

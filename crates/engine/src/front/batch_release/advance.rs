@@ -60,13 +60,7 @@ pub(super) fn advance(
         BatchMove::Wait(hold) => Some(hold),
         BatchMove::Rest => None,
     };
-    let held = refusal.or(held).map(|hold| {
-        let healthy =
-            !hold.reason().blocks() && !hold.cause.pod().is_some_and(PodProblem::is_error);
-        let faster = rules::faster(world, body).filter(|_| healthy && count.updated + 1 < wanted);
-        let remedy = hold.remedy.or(faster);
-        hold.remedy(remedy)
-    });
+    let held = refusal.or(held);
     let labels = labels(world, &seen, body);
     if !labels.missing.is_empty() && world.outcome.labelling != Labelling::Running {
         begun(status);

@@ -7,12 +7,10 @@ use super::describe::victims;
 use super::limits::{rolls_back, target};
 use super::mover::BatchMover;
 use super::status::{Phase, Status};
-use super::world::{Mechanism, Target, TargetWorkload, World};
-use crate::explain::{Hold, Pacing, Remedy};
+use super::world::{Target, TargetWorkload, World};
+use crate::explain::{Hold, Remedy};
 use crate::mover::{MoveContext, Mover};
 use crate::order::DomainRecord;
-use crate::traits::KindTraits;
-use crate::world::PodManagement;
 
 /// The hold for annotations that cannot be followed. A rollback has none.
 pub(super) fn refusal(
@@ -37,17 +35,6 @@ pub(super) fn finishes_in_order(world: &World, mover: &BatchMover<'_>) -> bool {
     evicts && asked && !world.release.immediate
 }
 
-/// How to go faster, for a StatefulSet that goes one Pod at a time only because nothing says otherwise.
-pub(super) fn faster(world: &World, body: &TargetWorkload) -> Option<Remedy> {
-    let by_default =
-        matches!(body.mechanism, Mechanism::Pods { traits: KindTraits::STATEFUL_SET, .. })
-            && body.workload.management == PodManagement::Parallel
-            && body.max_unavailable.is_none()
-            && world.budgets.is_empty()
-            && world.rules.max_unavailable.is_none();
-    by_default.then_some(Remedy::Pace(Pacing::NoBudget))
-}
-
 /// The record of domains for the status that announces `action`.
 pub(super) fn record(
     world: &World,
@@ -55,10 +42,10 @@ pub(super) fn record(
     action: Option<&Action>,
     now: Timestamp,
 ) -> DomainRecord {
-    let asked = world.rules.update_by.is_some() && status.phase != Some(Phase::Completed);
-    let (true, Target::Found(body)) = (asked, &world.target) else {
+    let Target::Found(body) = &world.target else { return DomainRecord::default() };
+    if world.rules.update_by.is_none() || status.phase == Some(Phase::Completed) {
         return DomainRecord::default();
-    };
+    }
     let target = match status.phase {
         Some(Phase::Finalizing) => body.workload.replicas,
         _ => target(&world.release, status, body, status.current_batch),

@@ -71,9 +71,11 @@ causes! {
     Exceeded { updated: u32, replicas: u32, target: u32, percent: Percent } => Reason::Completed,
         "{updated} of {replicas} Pods run the update revision, more than the {target} of {percent}; updated \
          Pods are not reverted";
-    NoProgress { seconds: i64, awaited: u32, replicas: u32, pod: Option<Box<PodProblem>> }
-        => Reason::ProgressDeadlineExceeded,
-        "no progress for {seconds} s with {awaited} of {replicas} Pods not available{}", clause(pod.as_ref());
+    NoProgress {
+        seconds: i64, awaited: u32, replicas: u32, pod: Option<Box<PodProblem>>, annotation: Option<&'static str>
+    } => Reason::ProgressDeadlineExceeded,
+        "no progress for {seconds} s with {awaited} of {replicas} Pods not available{}{}", clause(pod.as_ref()),
+        clause(annotation.map(|name| format!("the others are held until the annotation {name} is removed")));
     /// Carried over from the stored status, because the facts behind it may be gone.
     Stored { reason: Reason, message: String } => *reason,
         "{message}";

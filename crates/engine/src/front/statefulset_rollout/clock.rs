@@ -20,11 +20,11 @@ const WRITE_PAUSE: SignedDuration = SignedDuration::from_millis(250);
 /// shut down within their grace period.
 pub(super) fn run_clock(
     status: &mut Status,
-    account: Option<&Account<'_>>,
+    context: Option<&MoveContext<'_>>,
     assessment: &Assessment,
     now: Timestamp,
 ) {
-    let Some(account) = account else { return };
+    let Some(MoveContext { inputs, account, .. }) = context else { return };
     let goes_on = status.phase.is_some_and(Phase::is_final) && !assessment.phase.is_final();
     if goes_on || status.last_progress.is_none() {
         // As when a scaled set is to move more Pods: its clock starts here.
@@ -44,10 +44,12 @@ pub(super) fn run_clock(
         assessment.why.reason(),
         Reason::DiscoveryUnreachable | Reason::WaitingForDiscovery | Reason::ServiceUnmatched
     );
+    // Nor must an outage elsewhere end a rollback, which would leave the bad Pods running.
+    let outage = inputs.recorded.rolling_back && assessment.why.reason() == Reason::OtherDomainDown;
     let waits = account.awaited() > 0
         && account.grace_ends(now).is_none()
         && assessment.phase == Phase::InProgress
-        && !held;
+        && !(held || outage);
     match (waits, status.stopped_since) {
         (true, Some(since)) => {
             status.paused_seconds += now.duration_since(since).as_secs().max(0);
@@ -95,6 +97,7 @@ pub(super) fn deadline(
         awaited: account.awaited(),
         replicas: account.replicas(),
         pod,
+        annotation: assessment.why.remedy.and_then(Remedy::lifts),
     };
     let why = world
         .explain(cause)

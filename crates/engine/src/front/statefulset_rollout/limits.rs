@@ -61,7 +61,9 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
         services_seen: &status.consul_services,
-        rolling_back: status.history.is_rollback(&workload.update_revision),
+        rolling_back: status.history.is_rollback(&workload.update_revision)
+            || super::rollback::marked(world)
+                .is_some_and(|it| it.revision == workload.update_revision),
         domains: &status.domains,
     };
     Inputs { facts, limits, recorded }

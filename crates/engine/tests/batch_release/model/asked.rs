@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::front::batch_release::{Control, Mechanism, Target, World};
 use engine::history::ReleaseHistory;
-use engine::order::{Placement, UpdateRules};
 use engine::world::{Pod, Settings, Uid};
 
 use super::{Cluster, View};
@@ -42,7 +41,8 @@ impl Cluster {
 
     /// What the operator sees.
     pub(crate) fn world(&self) -> World {
-        let View { body, sets, template, pods, budget, marks } = self.view.clone();
+        let View { body, sets, template, pods, budget, marks, rules, placement } =
+            self.view.clone();
         let mut body = body;
         if let Mechanism::Deployment(deployment) = &mut body.mechanism {
             let name = format!("web-{template}");
@@ -69,8 +69,8 @@ impl Cluster {
             aborted: false,
             cancelled: false,
             inherited_replicas: None,
-            rules: UpdateRules::default(),
-            placement: Placement::default(),
+            rules,
+            placement,
             history: ReleaseHistory::default(),
             settings: Settings::default(),
         }

@@ -81,6 +81,8 @@ impl Cluster {
             pods: self.kubernetes.pods.clone(),
             budget: self.kubernetes.budget.clone(),
             marks: self.marks.clone(),
+            rules: self.kubernetes.zones.annotations.rules(),
+            placement: self.kubernetes.placement(),
         }
     }
 

@@ -12,6 +12,7 @@ use engine::front::batch_release::{
     TargetWorkload, World,
 };
 use engine::mover::replica_sets::ReplicaSet;
+use engine::order::{Placement, UpdateRules};
 use engine::quantity::IntOrPercent;
 use engine::traits::{KindTraits, ReplacementOrder};
 use engine::world::{Budget, Pod, PodManagement, Strategy, Uid};
@@ -70,6 +71,8 @@ struct View {
     template: String,
     pods: Vec<Pod>,
     budget: Option<Budget>,
+    rules: UpdateRules,
+    placement: Placement,
     marks: BTreeMap<Uid, PodMarks>,
 }
 
@@ -186,6 +189,8 @@ impl Cluster {
             template: "a".into(),
             pods: Vec::new(),
             budget: None,
+            rules: UpdateRules::default(),
+            placement: Placement::default(),
             marks: BTreeMap::new(),
         };
         let mut cluster = Self {

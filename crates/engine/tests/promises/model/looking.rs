@@ -44,6 +44,8 @@ impl Cluster {
             pods: self.kubernetes.pods.clone(),
             budget: self.kubernetes.budget.clone(),
             discovery: self.discovery(),
+            rules: self.kubernetes.zones.annotations.rules(),
+            placement: self.kubernetes.placement(),
         }
     }
 

@@ -68,6 +68,8 @@ struct View {
     pods: Vec<Pod>,
     budget: Option<Budget>,
     discovery: Discovery,
+    rules: UpdateRules,
+    placement: Placement,
 }
 
 /// The cluster and the operator's loop over its one rollout.
@@ -114,6 +116,8 @@ impl Cluster {
                 pods: Vec::new(),
                 budget: None,
                 discovery: Discovery::NotAsked,
+                rules: UpdateRules::default(),
+                placement: Placement::default(),
             },
             looked_at: None,
             unreachable: false,
@@ -234,8 +238,8 @@ impl Cluster {
             pods: self.view.pods.clone(),
             rival: None,
             namesake: None,
-            rules: UpdateRules::default(),
-            placement: Placement::default(),
+            rules: self.view.rules.clone(),
+            placement: self.view.placement.clone(),
             checkpoint: None,
             revisions: Vec::new(),
             budgets: self.view.budget.iter().cloned().collect(),
