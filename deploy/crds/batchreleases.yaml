@@ -215,7 +215,6 @@ spec:
                     type: string
                   last:
                     description: The domain in which a ready Pod was last evicted. A rollback starts there.
-                    nullable: true
                     type: string
                   pods:
                     description: >-
@@ -547,7 +546,6 @@ spec:
                     type: string
                   last:
                     description: The domain in which a ready Pod was last evicted. A rollback starts there.
-                    nullable: true
                     type: string
                   pods:
                     description: >-

@@ -14,6 +14,7 @@ pub struct DomainRecordStatus {
 
     /// The domain in which a ready Pod was last evicted. A rollback starts there.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
     pub last: Option<String>,
 
     /// The revision that this Pod was evicted for.

@@ -793,7 +793,6 @@ items:
                       type: string
                     last:
                       description: The domain in which a ready Pod was last evicted. A rollback starts there.
-                      nullable: true
                       type: string
                     pods:
                       description: >-
@@ -2250,7 +2249,6 @@ items:
                       type: string
                     last:
                       description: The domain in which a ready Pod was last evicted. A rollback starts there.
-                      nullable: true
                       type: string
                     pods:
                       description: >-
@@ -2582,7 +2580,6 @@ items:
                       type: string
                     last:
                       description: The domain in which a ready Pod was last evicted. A rollback starts there.
-                      nullable: true
                       type: string
                     pods:
                       description: >-
