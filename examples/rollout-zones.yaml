@@ -1,4 +1,5 @@
 # A StatefulSet, released zone by zone with its primary last. See docs/guides/pace-and-order.md.
+# The Nodes need the label topology.kubernetes.io/zone; in the embedded cluster, add it with `kubectl label`.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

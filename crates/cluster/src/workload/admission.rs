@@ -363,4 +363,24 @@ mod tests {
         assert_eq!(look(&[one.clone(), two], "v1"), stable("h2"));
         assert_eq!(look(&[one], "v1"), (Some(true), None));
     }
+
+    #[test]
+    fn a_mistake_in_the_annotations_for_pace_and_order_refuses_no_change_of_the_workload() {
+        let obstacle_of = |steps: Value| {
+            let rollout = json!({
+                "apiVersion": "rollouts.kruise.io/v1beta1",
+                "kind": "Rollout",
+                "metadata": {"name": "web", "annotations": {
+                    "sluice.dev/max-unavailable": "0", "sluice.dev/update-by": "rack",
+                }},
+                "spec": {
+                    "workloadRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"},
+                    "strategy": {"canary": {"steps": steps}},
+                },
+            });
+            obstacle(&serde_json::from_value(rollout).unwrap())
+        };
+        assert_eq!(obstacle_of(json!([{"replicas": "100%"}])), None);
+        assert!(obstacle_of(json!([])).is_some());
+    }
 }

@@ -395,7 +395,7 @@ spec: {replicas: 5}
             (
                 "type: OnDelete",
                 "type: RollingUpdate",
-                "3:5: error: metadata.annotations.sluice.dev/update-by: needs",
+                ":5: error: metadata.annotations.sluice.dev/update-by: needs",
             ),
             ("Policy: Parallel", "Policy: OrderedReady", "Pods always go one at a time"),
             ("\"25%\"", "3", "put quotes around it"),

@@ -7,14 +7,17 @@ use bedrock::{ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ServiceKind};
 use engine::world::{Pod, PodPhase, Trouble};
 use serde_json::{Value, json};
 
-use super::fixtures::{NAME, cluster, condition, launched, patched, pod_spec, rollout, workload};
+use super::fixtures::{
+    NAME, caller, cluster, condition, launched, patched, pod_spec, rollout, workload,
+};
 use crate::decide::advance::advance;
 use crate::decide::observe::{self, WriteError, WriteResult};
+use crate::decide::view::Viewer;
 use crate::live::ClusterCache;
 use crate::model::ReleaseState::{Blocked, Failed, Paused, Running, Silent, Waiting};
 use crate::model::{Moment, ReasonCode as Code, ReleaseState};
 use crate::record::{ReleaseRecord, WriteReceipt};
-use crate::settings::ReleaseTimings;
+use crate::settings::{ReleaseSettings, ReleaseTimings};
 
 /// A release at 1% whose first write has gone through.
 fn written(kind: ServiceKind) -> ReleaseRecord {
@@ -62,6 +65,21 @@ fn state_after(
     }
     let target = &release.targets[0];
     (target.state(), target.known_reason().unwrap().code)
+}
+
+#[test]
+fn a_target_shows_the_domain_that_its_status_names() {
+    let mut release = written(ServiceKind::StatefulSet);
+    let (caller, settings, now) = (caller(), ReleaseSettings::new(""), Moment::default());
+    for domain in [Some("zone-b"), None] {
+        let before = release.clone();
+        let rollout = statefulset_rollout(&release, &json!({"status": {"domain": domain}}));
+        let fleet = [("a".to_owned(), cluster(&[rollout]))].into();
+        observe::caches(&mut release, &fleet, &settings.timings, now);
+        advance(&before, &mut release, now);
+        let view = Viewer { caller: &caller, settings: &settings, now }.release(&release);
+        assert_eq!(view.targets[0].domain.as_deref(), domain);
+    }
 }
 
 #[test]

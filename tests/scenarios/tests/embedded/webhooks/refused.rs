@@ -55,6 +55,24 @@ fn a_second_rollout_of_one_workload_is_refused_and_the_first_is_named() {
 }
 
 #[test]
+fn an_order_of_pods_is_refused_until_the_workload_has_on_delete() {
+    in_virtual_time(async {
+        let stage = Stage::set().await;
+        stage.released(SETS).await;
+        let order = json!({"metadata": {"annotations": {"sluice.dev/update-last": "leader"}}});
+        let (code, message) = stage.patch(&rollouts("/web"), &order).await.unwrap_err();
+        assert_eq!(code, 422, "{message}");
+        assert!(message.contains("StatefulSet web is updated by a partition"), "{message}");
+
+        // Right after each other, as Helm writes them.
+        let on_delete =
+            json!({"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}});
+        stage.patch(&path(SETS), &on_delete).await.unwrap();
+        stage.patch(&rollouts("/web"), &order).await.unwrap();
+    });
+}
+
+#[test]
 fn the_number_of_steps_cannot_change_in_mid_release() {
     in_virtual_time(async {
         let stage = Stage::set().await;
