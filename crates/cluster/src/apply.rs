@@ -112,20 +112,33 @@ fn address(observed: &Observed) -> (String, String) {
     (format!("StatefulSet {namespace}/{name}"), path)
 }
 
-/// Patches only the strategy, provided that the set is still at `version`.
+/// Patches only the strategy, provided that the set is unchanged since it was observed.
 pub(crate) async fn set_strategy(
     client: &Client,
     observed: &Observed,
-    version: &str,
     strategy: Strategy,
 ) -> ApplyResult {
-    let mut metadata = json!({ "resourceVersion": version });
+    let mut metadata = json!({ "resourceVersion": observed.workload_version });
     if let Some(workload) = &observed.world.workload {
         metadata["uid"] = json!(workload.uid.0);
     }
     let body = json!({ "metadata": metadata, "spec": { "updateStrategy": bedrock::update_strategy(strategy) } });
     let query = format!("?fieldManager={FIELD_MANAGER}");
     patch(client, observed, "patch", &query, Content::MergePatch, &body).await
+}
+
+/// Lowers the partition, provided that the set's spec is unchanged since it was observed.
+pub(crate) async fn open(client: &Client, observed: &Observed, partition: u32) -> ApplyResult {
+    if let Some(set) = &observed.world.workload {
+        let merge = json!({ "spec": { "updateStrategy": { "rollingUpdate": { "partition": partition } } } });
+        let body = crate::spec_patch::at_generation(&set.uid.0, set.generation, &merge);
+        let query = format!("?fieldManager={FIELD_MANAGER}");
+        match patch(client, observed, "patch", &query, Content::JsonPatch, &body).await {
+            ApplyResult::Refused(ApplyRefused { invalid: true, .. }) => {}
+            written => return written,
+        }
+    }
+    set_strategy(client, observed, Strategy::RollingUpdate { partition }).await
 }
 
 /// Sets `status.currentRevision`, provided that the set is unchanged since it was observed.

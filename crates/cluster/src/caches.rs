@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
 use engine::action::Victim;
-use engine::world::{Pod, Uid, Workload};
+use engine::world::{Pod, Uid};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
@@ -264,15 +264,6 @@ impl Caches {
     /// Whether the workload's controller has seen this generation.
     pub(crate) fn is_observed(&self, workload: &WorkloadKey, generation: i64) -> bool {
         self.lock().workload(workload).is_some_and(|it| it.status.observed_generation >= generation)
-    }
-
-    /// The workload's latest resourceVersion, if its spec is still that of `seen`. While Pods move, the status
-    /// changes so often that a patch at the observed version would mostly conflict.
-    pub(crate) fn latest_version(&self, workload: &WorkloadKey, seen: &Workload) -> Option<String> {
-        let stores = self.lock();
-        let meta = &stores.workload(workload)?.meta;
-        (meta.uid == seen.uid.0 && meta.generation == seen.generation)
-            .then(|| meta.resource_version.clone())
     }
 
     /// Remembers a status that we wrote until the watch shows it. Deciding on the older one would

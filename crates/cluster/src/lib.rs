@@ -32,6 +32,7 @@ pub mod cached;
 pub mod subject;
 pub mod status;
 mod definition;
+mod spec_patch;
 mod table;
 pub mod pending;
 pub mod placement;

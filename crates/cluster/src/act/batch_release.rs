@@ -23,7 +23,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tracing::warn;
 
-use super::work::{ActionRun, Object, managed, patch};
+use super::work::{ActionRun, Object, managed, patch, patch_spec};
 use super::{ActReport, ApiClient, Proceed};
 use crate::cached::{CachedPod, CachedReplicaSet};
 use crate::caches::Caches;
@@ -38,7 +38,7 @@ use crate::workload::{
 };
 
 /// How many Pods are labelled at once.
-const AT_ONCE: usize = 8;
+const AT_ONCE: usize = 4;
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
@@ -73,9 +73,7 @@ pub async fn act(
         Action::Pause(paused) => writer.pause(*paused).await,
         Action::LowerMinReady { name } => writer.replica_set(name, lowered_min_ready).await,
         Action::Publish(counts) => writer.publish(*counts).await,
-        Action::Size(Size::Size { name, size }) => {
-            writer.replica_set(name, |live| replica_sets::size(live, *size)).await;
-        }
+        Action::Size(Size::Size { name, size }) => writer.size(name, *size).await,
         Action::Size(Size::Unsaturate { name }) => {
             writer.replica_set(name, replica_sets::unsaturate).await;
         }
@@ -153,17 +151,11 @@ impl Writer<'_> {
         let patcher = live.workload.kind.adapter(&live.object).patcher;
         let strategy = Strategy::RollingUpdate { partition };
         let Some(opening) = patcher.set_strategy(&live.object, strategy, percent) else { return };
-        // Where the workload's controller picks the Pods, the partition was computed from the status.
-        let latest =
-            caches.latest_version(&live.workload, &body.workload).filter(|_| !pods.is_empty());
-        let resource_version = latest.as_ref().unwrap_or(&live.resource_version);
-        let mut generation = None;
-        if self.work.may() {
-            let object = Object { resource_version, ..object(live) };
-            let written = patch(&self.work.api_client.client, &object, opening).await;
-            generation = written.as_ref().ok().and_then(|it| it["metadata"]["generation"].as_i64());
-            self.note(object.title, written);
+        if pods.is_empty() {
+            // The workload's controller picks the Pods, and the partition was computed from its status.
+            return self.patch(&object(live), opening).await;
         }
+        let generation = self.patch_spec(&object(live), body.workload.generation, opening).await;
         self.work.evict_opened(caches, &live.workload, generation, pods).await;
     }
 
@@ -179,7 +171,8 @@ impl Writer<'_> {
 
     async fn publish(&mut self, counts: ExtraStatus) {
         let Some(live) = &self.observed.workload else { return };
-        self.patch(&object(live), extra_status_patch(counts)).await;
+        let Target::Found(body) = &self.observed.world.target else { return };
+        self.patch_spec(&object(live), body.workload.generation, extra_status_patch(counts)).await;
     }
 
     async fn restore_revision(&mut self, revision: &str) {
@@ -192,6 +185,18 @@ impl Writer<'_> {
         let Some(live) = &self.observed.workload else { return };
         let Some(set) = live.sets.get(name) else { return };
         self.patch(&Object::replica_set(set), patch(&live.object)).await;
+    }
+
+    /// Shrinking relies on the ReplicaSet's count of available Pods; growing only on sizes.
+    async fn size(&mut self, name: &str, size: u32) {
+        let Some(live) = &self.observed.workload else { return };
+        let Some(set) = live.sets.get(name) else { return };
+        let (object, body) = (Object::replica_set(set), replica_sets::size(&live.object, size));
+        if size > set.size {
+            self.patch_spec(&object, set.meta.generation, body).await;
+        } else {
+            self.patch(&object, body).await;
+        }
     }
 
     /// Creates the new ReplicaSet under the first free name.
@@ -274,6 +279,22 @@ impl Writer<'_> {
         if let Err(error) = self.work.patch(object, body).await {
             self.failed(error);
         }
+    }
+
+    /// Returns the generation that came of it.
+    async fn patch_spec(
+        &mut self,
+        object: &Object<'_>,
+        generation: i64,
+        body: Value,
+    ) -> Option<i64> {
+        if !self.work.may() {
+            return None;
+        }
+        let written = patch_spec(&self.work.api_client.client, object, generation, body).await;
+        let generation = written.as_ref().ok().and_then(|it| it["metadata"]["generation"].as_i64());
+        self.note(object.title, written);
+        generation
     }
 
     /// Records the result of a write.

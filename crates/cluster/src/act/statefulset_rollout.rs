@@ -35,7 +35,7 @@ pub async fn act(
             writer.write(Part::Whole(*strategy)).await;
         }
         Action::SetStrategy { strategy } => {
-            writer.write(Part::Strategy(*strategy, &observed.workload_version)).await;
+            writer.write(Part::Strategy(*strategy)).await;
         }
         Action::Open { partition, pods, .. } => writer.open(caches, *partition, pods).await,
         Action::RestoreRevision { revision } => {
@@ -90,8 +90,8 @@ pub async fn clear_rollback(
 #[derive(Clone, Copy)]
 enum Part<'a> {
     Whole(Strategy),
-    /// With the resourceVersion that the StatefulSet must have.
-    Strategy(Strategy, &'a str),
+    Strategy(Strategy),
+    Partition(u32),
     CurrentRevision(&'a str),
 }
 
@@ -102,13 +102,10 @@ struct Writer<'a> {
 
 impl Writer<'_> {
     async fn open(&mut self, caches: &Caches, partition: u32, pods: &[Victim]) {
-        let Observed { key, world, workload_version, .. } = self.observed;
+        let Observed { key, world, .. } = self.observed;
         let set = Key::new(key.namespace.as_str(), world.rollout.workload_name.as_str());
         let set = WorkloadKey::new(Kind::StatefulSet, set);
-        let latest = world.workload.as_ref().and_then(|seen| caches.latest_version(&set, seen));
-        let version = latest.as_ref().unwrap_or(workload_version);
-        let generation =
-            self.write(Part::Strategy(Strategy::RollingUpdate { partition }, version)).await;
+        let generation = self.write(Part::Partition(partition)).await;
         self.work.evict_opened(caches, &set, generation, pods).await;
     }
 
@@ -120,9 +117,8 @@ impl Writer<'_> {
         let client = &self.work.api_client.client;
         let write = match part {
             Part::Whole(strategy) => apply::apply(client, self.observed, strategy).await,
-            Part::Strategy(strategy, version) => {
-                apply::set_strategy(client, self.observed, version, strategy).await
-            }
+            Part::Strategy(strategy) => apply::set_strategy(client, self.observed, strategy).await,
+            Part::Partition(partition) => apply::open(client, self.observed, partition).await,
             Part::CurrentRevision(name) => {
                 apply::restore_revision(client, self.observed, name).await
             }
@@ -131,7 +127,9 @@ impl Writer<'_> {
             ApplyResult::Done { uid, generation } => {
                 let hash = match part {
                     Part::Whole(_) => Some(self.observed.world.rollout.desired_hash.clone()),
-                    Part::Strategy(..) | Part::CurrentRevision(_) => self.applied_hash(),
+                    Part::Strategy(_) | Part::Partition(_) | Part::CurrentRevision(_) => {
+                        self.applied_hash()
+                    }
                 };
                 self.work.report.applied = hash.map(|hash| Applied { uid, hash, generation });
                 return Some(generation);

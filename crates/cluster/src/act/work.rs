@@ -76,6 +76,28 @@ pub(super) async fn patch(
     wire::request_json(client, &ask).await
 }
 
+/// Like [`patch`], for a write that stays right if only the status has changed since `generation`.
+pub(super) async fn patch_spec(
+    client: &Client,
+    object: &Object<'_>,
+    generation: i64,
+    body: Value,
+) -> Result<Value, Error> {
+    let operations = crate::spec_patch::at_generation(object.uid, generation, &body);
+    let ask = ApiRequest {
+        verb: "patch",
+        object: &object.words,
+        method: Method::PATCH,
+        path: managed(&object.path),
+        content: Content::JsonPatch,
+        body: Some(&operations),
+    };
+    match wire::request_json(client, &ask).await {
+        Err(Error::Refused { code: 422, .. }) => patch(client, object, body).await,
+        written => written,
+    }
+}
+
 /// Adds our field manager to a request path.
 pub(super) fn managed(path: &str) -> String {
     format!("{path}?fieldManager={FIELD_MANAGER}")

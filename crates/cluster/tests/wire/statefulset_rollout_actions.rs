@@ -158,17 +158,10 @@ async fn opened_pods_are_evicted_only_once_their_controller_has_seen_the_partiti
         let fake = FakeCluster::start(usual(), answer).await;
         let seen = fake.look("web").unwrap();
         let mut set = set("web");
-        // A change of the status alone is no reason for a conflict.
-        set["metadata"]["resourceVersion"] = json!("101");
-        fake.push("statefulsets", "MODIFIED", set.clone()).await;
         let open = Action::Open { partition: 3, percent: None, pods: victims(&[3]) };
         let controller = async {
             tokio::time::sleep(std::time::Duration::from_millis(300)).await;
-            let asked = fake.log.take();
-            assert_eq!(
-                (asked.len(), &asked[0].body["metadata"]["resourceVersion"]),
-                (1, &json!("101"))
-            );
+            assert_eq!(fake.log.take().len(), 1);
             set["metadata"]["resourceVersion"] = json!("102");
             set["status"]["observedGeneration"] = json!(observed_generation);
             fake.push("statefulsets", "MODIFIED", set).await;
@@ -190,8 +183,17 @@ async fn retry_after_from_a_busy_server_is_honoured() {
 #[tokio::test(start_paused = true)]
 async fn lowering_a_partition_patches_only_the_strategy_of_the_observed_set() {
     let done = Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}}));
-    let (asked, report) =
-        all(&Action::Open { partition: 3, percent: None, pods: Vec::new() }, vec![done]).await;
+    let open = Action::Open { partition: 3, percent: None, pods: Vec::new() };
+    let (mut asked, report) = all(&open, vec![Reply::failure(422, "rejected"), done]).await;
+    assert_eq!(
+        asked.remove(0).body,
+        json!([
+            {"op": "test", "path": "/metadata/uid", "value": "uid-of-set"},
+            {"op": "test", "path": "/metadata/generation", "value": 3},
+            {"op": "add", "path": "/spec/updateStrategy/rollingUpdate/partition", "value": 3},
+        ])
+    );
+    // A rejected JSON patch says nothing of the reason.
     assert_eq!(asked.len(), 1);
     assert_eq!(
         asked[0].line,

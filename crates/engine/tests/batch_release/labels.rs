@@ -1,7 +1,7 @@
 use engine::world::Labelling;
 
 use crate::fixture::{Fixture, deployment, partition, set, sized};
-use crate::kubernetes::noon;
+use crate::kubernetes::{noon, seconds};
 use crate::said::check;
 
 fn named(fixture: Fixture) -> Fixture {
@@ -71,4 +71,13 @@ fn labels_are_not_written_twice_and_a_refused_one_holds_up_no_pod() {
     assert!(decision.action.is_none() && decision.status.message.contains("forbidden"));
     let batch = named(set(10)).at(1).budget(2).strategy(partition(8)).updated(&[9, 8]);
     check(&with(batch, refused()), "2 Upgrading: open 6");
+}
+
+#[test]
+fn while_more_pods_are_to_come_a_label_waits_up_to_ten_seconds() {
+    let batch = named(set(10)).at(1).strategy(partition(4)).updated(&[9, 8, 7]).gone(6);
+    let batch = batch.labelled("r1", &[(9, 1), (8, 1)]);
+    let aged = |age| batch.clone().change(7, |pod| pod.created = noon() - seconds(age));
+    assert_eq!(check(&aged(9), "2 Upgrading: -").wake, Some(noon() + seconds(1)));
+    check(&aged(10), "2 Upgrading: label 7=2");
 }

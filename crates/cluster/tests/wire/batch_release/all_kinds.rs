@@ -39,7 +39,7 @@ async fn a_failure_ends_the_labelling() {
     let replies = (0..8).map(|_| Reply::failure(503, "down")).collect();
     let (asked, report) =
         acted(of_deployment(deployment()), &Action::Label { pods }, replies).await;
-    assert_eq!((asked.len(), failure_of(&report)), (8, Some("unknown")));
+    assert_eq!((asked.len(), failure_of(&report)), (4, Some("unknown")));
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,7 +6,7 @@ use super::begin::restart;
 use super::cause::{ReleaseCause, Shortfall};
 use super::count::{Count, restarts, unready, worst};
 use super::decision::Action;
-use super::labels::labels;
+use super::labels::{due_at, labels};
 use super::limits::{last_batch, target};
 use super::min_ready::{degraded, with_surge};
 use super::mover::{BatchMove, BatchMover};
@@ -62,7 +62,9 @@ pub(super) fn advance(
     };
     let held = refusal.or(held);
     let labels = labels(world, &seen, body);
-    if !labels.missing.is_empty() && world.outcome.labelling != Labelling::Running {
+    let postponed = due_at(world, &labels.missing).filter(|at| *at > now && count.updated < wanted);
+    let running = world.outcome.labelling == Labelling::Running;
+    if !labels.missing.is_empty() && postponed.is_none() && !running {
         begun(status);
         let remark = world.explain(ReleaseCause::Labelling { count: labels.missing.len() });
         let action = Action::Label { pods: labels.missing };
@@ -81,7 +83,7 @@ pub(super) fn advance(
         };
         status.batch_state = Some(state);
         status.batch_ready_time = None;
-        return Progress::new(remark);
+        return Progress { labels_due: postponed, ..Progress::new(remark) };
     }
     if let Some(counts) = unpublished(body, count, wanted) {
         let remark = world.explain(ReleaseCause::Publishing);

@@ -132,6 +132,7 @@ pub(super) fn wake(
         recovered.or(pod.ready_since?.checked_add(min_ready).ok())
     });
     ripe.chain(stuck_at(world, status))
+        .chain(progress.labels_due)
         .chain(world.outcome.hold_until)
         .chain(mover::refusal_over(&world.outcome, &world.settings))
         .chain(slow)

@@ -4,13 +4,20 @@
 //! that batch has a slot. Other Pods fill free slots from the newest batch down, so a recreated Pod belongs
 //! to the batch during which it returned.
 
+use std::collections::BTreeSet;
+
+use jiff::{SignedDuration, Timestamp};
+
 use super::count::updated;
 use super::decision::{Label, Mark};
 use super::limits::{planned, target};
 use super::status::Status;
 use super::world::{PodMarks, TargetWorkload, World};
 use crate::label;
-use crate::world::Pod;
+use crate::world::{Pod, Uid};
+
+/// How long a Pod may go without its label while the batch is under way.
+const DELAY: SignedDuration = SignedDuration::from_secs(10);
 
 /// What is to be labelled now, and how many Pods carry their label.
 pub(super) struct Labels {
@@ -69,6 +76,14 @@ pub(super) fn labels(world: &World, status: &Status, body: &TargetWorkload) -> L
         labels.missing.push(Label { name: pod.name.clone(), uid: pod.uid.clone(), mark });
     }
     labels
+}
+
+/// While more Pods are to come, labels wait until this time, so as not to compete with them for the API server.
+pub(super) fn due_at(world: &World, missing: &[Label]) -> Option<Timestamp> {
+    let missing: BTreeSet<&Uid> = missing.iter().map(|label| &label.uid).collect();
+    let oldest =
+        world.pods.iter().filter(|pod| missing.contains(&pod.uid)).map(|pod| pod.created).min();
+    oldest?.checked_add(DELAY).ok()
 }
 
 /// Pods already at a batched rollback's target revision that are not labelled as such yet.

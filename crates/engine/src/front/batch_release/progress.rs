@@ -1,5 +1,7 @@
 //! The state of a release after one reconcile.
 
+use jiff::Timestamp;
+
 use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::surplus::Surplus;
@@ -72,13 +74,15 @@ pub(super) struct Progress {
     pub(super) action: Option<Action>,
     /// Whether the status has to be seen as it is before it goes on.
     pub(super) again: bool,
+    /// When labels that were put off are due.
+    pub(super) labels_due: Option<Timestamp>,
     /// Set when more Pods have moved than requested.
     pub(super) surplus: Option<Surplus>,
 }
 
 impl Progress {
     pub(super) fn new(remark: Remark) -> Self {
-        Self { remark, action: None, again: false, surplus: None }
+        Self { remark, action: None, again: false, labels_due: None, surplus: None }
     }
 
     pub(super) fn act(remark: Remark, action: Action) -> Self {

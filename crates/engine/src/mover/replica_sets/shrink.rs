@@ -14,7 +14,9 @@ pub(super) fn next(deployment: &DeploymentSizes) -> Result<Option<ReplicaSetWrit
     if deployment.paused && !deployment.scaled() {
         return Err(Wait::Paused);
     }
-    if let Some(set) = deployment.sets().find(|set| set.size > 0 && !set.seen) {
+    // Old Pods need not wait for the counts of a new ReplicaSet that has nothing available to lose.
+    let counted = deployment.new.iter().filter(|set| new > 0 || set.available > 0);
+    if let Some(set) = counted.chain(&deployment.old).find(|set| set.size > 0 && !set.seen) {
         return Err(Wait::Unseen(set.name.clone()));
     }
     let (available, least) = (deployment.available(), deployment.least());
