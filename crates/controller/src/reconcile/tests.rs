@@ -224,3 +224,28 @@ async fn a_throttled_action_is_reported_before_its_pause_ends() {
     let done = Fixture::new().run::<true>(throttled).await;
     assert_eq!(done, expect("status history action annotation", Some(1)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_group_waits_for_its_period_without_a_write_and_other_actions_do_not() {
+    let mut fixture = Fixture::new();
+    let (group, all) =
+        (Case { action: Some(Role::Group), ..ACTING }, "status history action annotation");
+    assert_eq!(fixture.run::<true>(group).await, expect(all, None));
+    let next = after(Timestamp::UNIX_EPOCH, crate::pace::GROUP_PERIOD);
+    assert_eq!(fixture.run::<true>(group).await, (String::new(), Some(next)));
+    assert_eq!(fixture.run::<true>(ACTING).await, expect(all, None));
+    tokio::time::advance(std::time::Duration::from_millis(250)).await;
+    assert_eq!(fixture.run::<true>(group).await, expect(all, None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn batch_labels_outlive_the_reconcile_and_their_failure_delays_only_labels() {
+    let mut fixture = Fixture::new();
+    let labels = Case { action: Some(Role::BatchLabels), failing: Some("action"), ..ACTING };
+    assert_eq!(fixture.run::<true>(labels).await, expect("status history annotation", None));
+    let finished = fixture.state.detached.pop().expect("the labels").await;
+    assert_eq!(WRITES.take(), ["action"]);
+    fixture.state.finished.push(finished);
+    assert_eq!(fixture.run::<true>(labels).await, expect("", Some(RETRY_AFTER)));
+    assert_eq!(fixture.run::<true>(ACTING).await, expect("status history action annotation", None));
+}

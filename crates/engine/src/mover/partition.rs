@@ -2,7 +2,7 @@
 //! rollout does not drift.
 //!
 //! The StatefulSet controller replaces Pods at or above the partition one at a time, ignoring budgets. So the
-//! partition is lowered only as far as the budget currently allows, and the opened Pods are evicted together.
+//! partition is lowered only as far as the budget currently allows, and the same action evicts the opened Pods.
 //! Before the first step the set must be at one revision with `currentRevision == updateRevision`: a held Pod
 //! is recreated at `currentRevision`, which can be months old under OnDelete.
 

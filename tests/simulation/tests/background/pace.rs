@@ -1,4 +1,4 @@
-//! Requests that the API server is slow to answer, in a rollout of 100 Pods with room for 25.
+//! The time between evictions: with an API server that is slow to answer, and with `--reconcile-interval`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -17,7 +17,7 @@ use simulation::{Harness, in_virtual_time, send, wait_for};
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 
-/// The virtual time until every Pod is updated and ready, if every third eviction and every label is delayed.
+/// The virtual time to update 100 Pods, 25 at once, if every third eviction and every label is delayed.
 async fn release(eviction: Duration, label: Duration) -> Duration {
     let harness = Harness::with(1, |options| options.start_up = SignedDuration::from_secs(5)).await;
     let evictions = Arc::new(AtomicU32::new(0));
@@ -81,4 +81,34 @@ fn sleeping_evictions_and_slow_labels_hold_up_no_other_pod() {
     // One after another, the 34 that sleep would take 17 s.
     assert!(sleeping < plain + Duration::from_secs(4), "{sleeping:?} against {plain:?}");
     assert!(labels < plain + Duration::from_secs(1), "{labels:?} against {plain:?}");
+}
+
+/// The time between the evictions of two Pods that go one at a time and start in 1 s.
+async fn gap(interval: SignedDuration) -> Duration {
+    let harness = Harness::with(1, |options| options.start_up = SignedDuration::from_secs(1)).await;
+    let (sent, mut times) = tokio::sync::mpsc::unbounded_channel();
+    let router = harness.router().layer(from_fn(move |request: Request, next: Next| {
+        if request.uri().path().ends_with("/eviction") {
+            sent.send(tokio::time::Instant::now()).unwrap();
+        }
+        next.run(request)
+    }));
+    let mut settings = ControllerSettings::default();
+    settings.engine.interval = interval;
+    let _operator = harness.operator(router, "one", settings);
+    crate::request(&harness, "POST", crate::PERCENT, crate::by_percent("app:v1")).await;
+    crate::wait(30).await;
+    let (path, update) = (format!("{}/web", crate::PERCENT), crate::by_percent("app:v2"));
+    crate::request(&harness, "PATCH", &path, update).await;
+    crate::wait(60).await;
+    let first = times.try_recv().unwrap();
+    times.try_recv().unwrap() - first
+}
+
+#[test]
+fn the_next_pod_goes_when_the_last_is_ready_unless_an_interval_is_set() {
+    let [unset, set] =
+        [0, 7].map(|seconds| in_virtual_time(gap(SignedDuration::from_secs(seconds))));
+    assert!((1000..2000).contains(&unset.as_millis()), "{unset:?}");
+    assert_eq!(set.as_secs(), 7);
 }

@@ -178,6 +178,32 @@ mod tests {
     }
 
     #[test]
+    fn groups_in_quick_succession_have_one_notice_for_each_tenth() {
+        let row = |state| crate::account::PodRow {
+            name: String::new(),
+            uid: "".into(),
+            node: String::new(),
+            revision: String::new(),
+            version: String::new(),
+            ready: true,
+            discovery_ready: None,
+            state,
+            since: None,
+            leaked: false,
+        };
+        let group = |second, old: usize| Status {
+            reason_code: Some(Reason::Evicting),
+            last_eviction: jiff::Timestamp::from_second(second).ok(),
+            pods: (0..100)
+                .map(|n| row(if n < old { PodState::Old } else { PodState::Updated }))
+                .collect(),
+            ..status(Phase::InProgress, 100)
+        };
+        let notices = |next| notices_between(&group(0, 99), &next).len();
+        assert_eq!([group(1, 91), group(1, 90), group(3, 98)].map(notices), [0, 1, 1]);
+    }
+
+    #[test]
     fn a_phase_has_one_notice_for_each_rollout() {
         let (half, all) = (status(Phase::Done, 50), status(Phase::Done, 100));
         assert_eq!(notices_between(&Status::default(), &half)[0].reason, "RolloutDone");
