@@ -417,6 +417,26 @@ async fn an_operator_in_the_namespace_it_serves_needs_no_other_role() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn in_one_namespace_a_rollout_by_nodes_waits_until_its_annotation_is_lifted() {
+    let stage = Stage::set(HOME, Some(SERVED)).await;
+    let life = stage.begin();
+    let update_by =
+        |label: Value| json!({"metadata": {"annotations": {"sluice.dev/update-by": label}}});
+    stage.send("POST", ROLLOUTS, &rollout()).await;
+    stage.send("PATCH", ROLLOUT, &update_by(json!("kubernetes.io/hostname"))).await;
+    stage.until("RolloutDone").await;
+    stage.image("app:v2").await;
+    let forbidden = |it: &Value| {
+        let mut conditions = it["status"]["conditions"].as_array().into_iter().flatten();
+        conditions.any(|it| it["type"] == "Blocked" && it["reason"] == "NodesForbidden")
+    };
+    stage.until_it(ROLLOUT, forbidden).await;
+    stage.send("PATCH", ROLLOUT, &update_by(Value::Null)).await;
+    stage.until("RolloutDone").await;
+    life.ends().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_rule_that_is_missing_is_noticed() {
     let mut stage = Stage::set(HOME, None).await;
     stage.authorizer = stage.authorizer.without("poddisruptionbudgets");
