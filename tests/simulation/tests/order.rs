@@ -41,10 +41,14 @@ fn seeds_50_to_99() {
 #[test]
 #[ignore = "slow"]
 fn every_check_fails_without_the_annotations() {
-    let run =
-        |seed| in_virtual_time(run_script(seed, &Script::of(seed).without_annotations(), RATE));
-    let broken: Vec<String> = (0..15).flat_map(|seed| run(seed).broken).collect();
-    for check in [" zone: ", " order: ", " status: ", " leader: ", " pace: "] {
-        assert!(broken.iter().any(|it| it.contains(check)), "{check} never failed: {broken:#?}");
+    let mut silent = vec![" zone: ", " order: ", " status: ", " leader: ", " pace: "];
+    for seed in 0..100 {
+        let script = Script::of(seed).without_annotations();
+        let broken = in_virtual_time(run_script(seed, &script, RATE)).broken;
+        silent.retain(|check| !broken.iter().any(|it| it.contains(check)));
+        if silent.is_empty() {
+            return;
+        }
     }
+    panic!("these never failed: {silent:?}");
 }

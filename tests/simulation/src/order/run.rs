@@ -280,7 +280,8 @@ impl Run<'_> {
     /// A watch that is still open would be renewed within the ten idle minutes.
     async fn expect_rest(&mut self) {
         self.testbed.stop_faults();
-        self.advance(Duration::from_secs(60)).await;
+        // The last retry after a fault can be a minute away.
+        self.advance(Duration::from_secs(90)).await;
         let watches = |it: &Testbed| it.recorder.recording().kinds.get("watch nodes").copied();
         let before = watches(&self.testbed);
         self.testbed.expect_idle().await;

@@ -51,7 +51,7 @@ pub struct Script {
 impl Script {
     /// The script of a seed.
     pub fn of(seed: u64) -> Self {
-        let mut rng = fastrand::Rng::with_seed(seed ^ 0x20_4e5);
+        let mut rng = fastrand::Rng::with_seed(seed ^ 0x0002_04e5);
         let kind = match seed % 5 {
             0 | 2 => None,
             1 | 3 => Some(&NATIVE[1]),
