@@ -157,8 +157,15 @@ impl Controller {
         while !self.reconciles.is_empty() {
             self.next(0).await?;
         }
-        // They hold on to the outbox. The next leader sees how far they got.
-        self.detached.clear();
+        // An eviction that is cut off may cost the budget a slot for two minutes.
+        while !self.detached.is_empty() {
+            tokio::select! {
+                biased;
+                lost = self.lease.change() => lost?,
+                _ = self.detached.next() => {}
+                Some(()) = self.watches.next() => {}
+            }
+        }
         // This closes the outbox and every inbox.
         drop(self.state);
         while !self.tasks.is_empty() {
@@ -252,7 +259,7 @@ impl LoopState {
             let Some(subject) = self.queue.take(now) else { break };
             let mut state =
                 self.states.remove(&subject).unwrap_or_else(|| ReconcileState::new(seed));
-            state.finished = self.finished.remove(&subject).unwrap_or_default();
+            state.finished.extend(self.finished.remove(&subject).unwrap_or_default());
             let reconciler = Arc::clone(&self.reconciler);
             reconciles.push(async move { reconcile(&reconciler, subject, state).await }.boxed());
         }

@@ -101,13 +101,13 @@ impl ReconcileState {
     /// Records the end of a batch's labelling. It leaves the results of other actions as they are.
     pub(crate) fn record_labels(&mut self, report: ActReport, now: Timestamp) {
         self.unseen.add(&report.unseen);
+        // The engine waits for unseen writes from this time on.
+        self.outcome.acted_at = self.outcome.acted_at.max(report.acted_at);
         self.failed_labels = report.apply_failed.as_ref().map_or(0, |_| self.failed_labels + 1);
         let failed = report.apply_failed.filter(|_| self.failed_labels >= REPORT_AFTER);
         self.outcome.hold_until = self.outcome.hold_until.max(report.hold_until);
-        self.outcome.labelling = match report.apply_refused.or(failed) {
-            Some(refused) => Labelling::Refused { at: now, message: refused.message },
-            None => Labelling::Idle,
-        };
+        let refused = report.apply_refused.or(failed).map(|refused| (now, refused.message));
+        self.outcome.labelling = Labelling { running: false, refused };
     }
 }
 

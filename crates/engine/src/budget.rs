@@ -158,14 +158,13 @@ fn soaking(account: &Account<'_>) -> u32 {
 }
 
 /// The budget's status may be older than our own evictions; the Pods and what was accepted are not.
-/// Only usable where the budget covers this set's Pods and no others.
+/// Pods of other workloads under the same budget are taken to be healthy, so this is an upper bound.
 fn by_our_own_count(budget: &Budget, replicas: u32, account: &Account<'_>) -> u32 {
-    if budget.expected != replicas {
-        return u32::MAX;
-    }
+    let Some(others) = budget.expected.checked_sub(replicas) else { return u32::MAX };
     let healthy =
         account.slots.iter().filter(|slot| slot.ready() && slot.state != PodState::Evicting);
-    u32::try_from(healthy.count()).unwrap_or(u32::MAX).saturating_sub(budget.desired_healthy)
+    let healthy = u32::try_from(healthy.count()).unwrap_or(u32::MAX).saturating_add(others);
+    healthy.saturating_sub(budget.desired_healthy)
 }
 
 fn object(facts: &Facts<'_>, budget: &Budget) -> ObjectName {

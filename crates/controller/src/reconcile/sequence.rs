@@ -5,7 +5,6 @@
 
 use cluster::{ActReport, Error};
 use engine::front::batch_release::Change;
-use engine::world::Labelling;
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
@@ -157,13 +156,14 @@ impl<R: Resource> Sequence<'_, R> {
         scope.context().metrics.action(info.name);
         info!(action = info.name, pods = info.pods, "acting");
         if info.role == Role::BatchLabels {
-            self.state.outcome.labelling = Labelling::Running;
+            self.state.outcome.labelling.running = true;
             self.state.detached.push(detached::action(scope, &self.resource, action, info));
             return None;
         }
         let mut report = scope.act(&self.resource, action).await;
-        // After a conflict no Pod was touched, and the group is decided again at once.
-        if info.role == Role::Group && !report.failed.as_ref().is_some_and(Error::is_conflict) {
+        // A group that conflicted and cost no status write is decided again with the next event.
+        let lost_race = info.pods == 0 && report.failed.as_ref().is_some_and(Error::is_conflict);
+        if info.role == Role::Group && !lost_race {
             self.state.pace.group_started(self.now, self.resource.group_period());
         }
         self.state.detached.extend(detached::answers(std::mem::take(&mut report.late), info));

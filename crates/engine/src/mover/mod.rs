@@ -150,8 +150,12 @@ impl MoveContext<'_> {
         else {
             return false;
         };
-        let refused =
-            |pod: &Pod| pod.ready_since.is_some() && outcome.refused.contains_key(&pod.uid);
+        // One that is terminating all the same was taken by the workload's controller.
+        let refused = |pod: &Pod| {
+            pod.ready_since.is_some()
+                && pod.deletion.is_none()
+                && outcome.refused.contains_key(&pod.uid)
+        };
         acted.duration_since(last) <= Settings::RECHECK && pods.iter().any(refused)
     }
 

@@ -30,19 +30,11 @@ pub struct Outcome {
 
 /// How the writing of batch labels stands.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Labelling {
-    /// None are being written.
-    #[default]
-    Idle,
-    /// Some are being written.
-    Running,
-    /// The API server refused one, or keeps failing.
-    Refused {
-        /// When.
-        at: Timestamp,
-        /// The server's message.
-        message: String,
-    },
+pub struct Labelling {
+    /// Whether some are being written.
+    pub running: bool,
+    /// When the API server refused the last attempt, or failed once too often, and its message.
+    pub refused: Option<(Timestamp, String)>,
 }
 
 /// A StatefulSet as it was applied.

@@ -64,11 +64,13 @@ fn the_pods_of_a_deployment_are_labelled_too() {
 #[test]
 fn labels_are_not_written_twice_and_a_refused_one_holds_up_no_pod() {
     let with = |fixture: Fixture, labelling| fixture.with(|it| it.outcome.labelling = labelling);
-    let refused = || Labelling::Refused { at: noon(), message: "forbidden".into() };
+    let refused = || Labelling { running: false, refused: Some((noon(), "forbidden".into())) };
     let first = named(set(5)).strategy(partition(4)).updated(&[4]);
-    check(&with(first.clone(), Labelling::Running), "1 Verifying: -");
-    let decision = with(first, refused()).decide();
-    assert!(decision.action.is_none() && decision.status.message.contains("forbidden"));
+    check(&with(first.clone(), Labelling { running: true, refused: None }), "1 Verifying: -");
+    for running in [false, true] {
+        let decision = with(first.clone(), Labelling { running, ..refused() }).decide();
+        assert!(decision.action.is_none() && decision.status.message.contains("forbidden"));
+    }
     let batch = named(set(10)).at(1).budget(2).strategy(partition(8)).updated(&[9, 8]);
     check(&with(batch, refused()), "2 Upgrading: open 6");
 }

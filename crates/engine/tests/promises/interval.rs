@@ -107,3 +107,37 @@ fn pods_that_come_and_go_as_planned_need_no_status_write_of_their_own() {
     assert_eq!(change(later(world().budget(1).updated(3))), Change::State, "an announcement");
     assert_eq!(change(later(world().budget(1).starting(3).paused())), Change::State);
 }
+
+#[test]
+fn a_pod_that_its_controller_took_before_our_eviction_starts_the_interval() {
+    let fixture = spaced(1)
+        .refused(3, engine::world::Refusal::NotTried)
+        .pod(3, |pod| pod.deletion = Some(ahead(30)));
+    let fixture = fixture.with(|world| world.outcome.acted_at = Some(ago(1)));
+    check(&fixture, "InProgress WaitingForInterval: -");
+}
+
+#[test]
+fn a_pod_that_is_gone_counts_against_a_shared_budget_that_lags() {
+    let shared = world().with(|world| {
+        let counts = Budget {
+            expected: 9,
+            current_healthy: 9,
+            desired_healthy: 8,
+            ..budget_over(&world.pods, 4, 1)
+        };
+        world.budgets = vec![counts];
+    });
+    check(&shared.terminating(3), "InProgress WaitingForPods: -");
+}
+
+#[test]
+fn an_eviction_stays_announced_until_a_row_records_it() {
+    let announced = world().budget(1).decide().status;
+    let scaled = world().budget(1).gone(3).with_set(|set| set.generation += 1);
+    let decision = scaled.with(|world| world.status = announced.clone()).decide();
+    assert_eq!(
+        (decision.status.evicting.len(), &decision.status.evicting),
+        (1, &announced.evicting)
+    );
+}

@@ -63,12 +63,18 @@ pub(super) fn advance(
     let held = refusal.or(held);
     let labels = labels(world, &seen, body);
     let postponed = due_at(world, &labels.missing).filter(|at| *at > now && count.updated < wanted);
-    let running = world.outcome.labelling == Labelling::Running;
-    if !labels.missing.is_empty() && postponed.is_none() && !running {
-        begun(status);
-        let remark = world.explain(ReleaseCause::Labelling { count: labels.missing.len() });
-        let action = Action::Label { pods: labels.missing };
-        return Progress::act(remark, action);
+    if !labels.missing.is_empty() && postponed.is_none() {
+        let Labelling { running, refused } = &world.outcome.labelling;
+        if !running {
+            begun(status);
+            let remark = world.explain(ReleaseCause::Labelling { count: labels.missing.len() });
+            return Progress::act(remark, Action::Label { pods: labels.missing });
+        }
+        if let Some((_, error)) = refused {
+            return Progress::new(
+                world.explain(ReleaseCause::WriteRefused { error: error.clone() }),
+            );
+        }
     }
 
     let unready = unready(world, &seen, body, count, labels.carried).map(|why| {

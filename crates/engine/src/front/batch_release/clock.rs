@@ -12,7 +12,7 @@ use super::world::{Target, World};
 use crate::action::Action as PodAction;
 use crate::health::{is_unproven, old_pods_stop_by};
 use crate::reason::Reason;
-use crate::world::{Labelling, Settings};
+use crate::world::Settings;
 use crate::{budget, mover};
 
 /// Holds an action back that comes too early, and says until when.
@@ -36,12 +36,11 @@ pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Op
 /// When and why a write like this one was last refused. Evictions are refused per Pod instead.
 fn refusal<'a>(world: &'a World, action: &Action) -> Option<(Option<Timestamp>, &'a str)> {
     let outcome = &world.outcome;
-    match (action, &outcome.labelling) {
-        (Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }), _) => None,
-        (_, Labelling::Refused { at, message }) if action.labels_batch() => {
-            Some((Some(*at), message))
+    match action {
+        Action::Move(PodAction::Evict { .. } | PodAction::Delete { .. }) => None,
+        _ if action.labels_batch() => {
+            outcome.labelling.refused.as_ref().map(|(at, message)| (Some(*at), message.as_str()))
         }
-        _ if action.labels_batch() => None,
         _ => Some((outcome.acted_at, &outcome.apply_refused.as_ref()?.message)),
     }
 }

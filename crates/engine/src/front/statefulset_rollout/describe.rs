@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::report::rows;
 use super::spec::applied;
 use super::{Status, VersionLeak, World, rollback, scaled_down};
-use crate::account::{Account, may_take_effect};
+use crate::account::{Account, PodState, may_take_effect};
 use crate::action::Action;
 use crate::world::{Discovery, Listing, Pod, Uid};
 
@@ -107,6 +107,14 @@ pub(super) fn announce(
     let announced: BTreeSet<&Uid> =
         status.evicting.iter().filter(|uid| !outcome.refused.contains_key(*uid)).collect();
     let victims = action.map(Action::victims).unwrap_or_default();
+    // Rows stand still while the StatefulSet is not observed. Without its UID, the successor of such a row's Pod
+    // would look like a leak.
+    let present: BTreeSet<&Uid> = world.pods.iter().map(|pod| &pod.uid).collect();
+    let unrecorded = status.pods.iter().filter(|row| {
+        matches!(row.state, PodState::Old | PodState::OldUnready)
+            && announced.contains(&row.uid)
+            && !present.contains(&row.uid)
+    });
     let evicting: BTreeSet<Uid> = world
         .workload
         .iter()
@@ -118,6 +126,7 @@ pub(super) fn announce(
             };
             world.pods.iter().filter(going).map(|pod| &pod.uid).collect::<Vec<_>>()
         })
+        .chain(unrecorded.map(|row| &row.uid))
         .chain(victims.iter().map(|victim| &victim.uid))
         .cloned()
         .collect();

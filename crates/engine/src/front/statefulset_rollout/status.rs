@@ -131,7 +131,7 @@ impl Status {
         stamped != *old
     }
 
-    /// Classifies the difference between `old` and `self`. Pods that come and go as planned are only numbers.
+    /// Classifies the difference between `old` and `self`. Pods that come and go are only numbers.
     pub fn change(&self, old: &Self) -> Change {
         if !self.says_more_than(old) {
             return Change::None;
@@ -163,7 +163,8 @@ impl Status {
             holds.filter(|kind| *kind != ConditionKind::Available).collect()
         };
         let announces = self.evicting.iter().any(|uid| !old.evicting.contains(uid));
-        let same = moving(self) && moving(old) && holding(self) == holding(old);
+        let same_reason = self.reason_code == old.reason_code || (moving(self) && moving(old));
+        let same = same_reason && holding(self) == holding(old);
         if same && !announces && !rest.says_more_than(old) {
             Change::Numbers
         } else {
