@@ -283,6 +283,12 @@ pub(crate) fn may_take_effect(
     last.is_some_and(|at| now.duration_since(at) < settings.slow)
 }
 
+/// Whether `new` announces an eviction that `old` does not.
+pub(crate) fn announces_more(new: &[Uid], old: &[Uid]) -> bool {
+    let old: BTreeSet<&Uid> = old.iter().collect();
+    new.iter().any(|uid| !old.contains(uid))
+}
+
 /// Shared input for building slots.
 struct SlotContext<'a> {
     inputs: &'a Inputs<'a>,

@@ -7,7 +7,7 @@
 
 use std::cmp::Reverse;
 
-use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
+use super::{Move, MoveContext, Unready, batch, is_unready, unready_verdict, victim};
 use crate::account::Slot;
 use crate::action::Victim;
 use crate::order::Sequence;
@@ -68,6 +68,7 @@ fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
     let unbudgeted = context.inputs.facts.budgets.is_empty().then_some(most);
     let mut announced = reserved(&order);
     let (mut left, mut ready_room) = (left, None);
+    let verdict = unready_verdict(context);
     for slot in order {
         let Some(pod) = slot.pod else { continue };
         if slot.announced {
@@ -79,7 +80,7 @@ fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
             continue;
         }
         if is_unready(slot) {
-            match unready(context, pod) {
+            match verdict(pod) {
                 Unready::Evict => chosen.evict.push(victim(pod)),
                 Unready::Delete => chosen.delete.push(victim(pod)),
                 Unready::Held(hold) => {

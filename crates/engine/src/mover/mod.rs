@@ -113,7 +113,8 @@ impl MoveContext<'_> {
         let slots = self.account.slots.iter().rev();
         let pods = slots.filter(|slot| is_unready(slot) && slot.returns_updated);
         let pods = pods.filter_map(|slot| slot.pod).filter(|pod| pod.trouble.is_some());
-        let pods = pods.filter(|pod| matches!(unready(self, pod), Unready::Evict));
+        let verdict = unready_verdict(self);
+        let pods = pods.filter(|pod| matches!(verdict(pod), Unready::Evict));
         let pods: Vec<Victim> = pods.map(victim).collect();
         let budget = |hold: &Hold| {
             matches!(hold.reason(), Reason::BudgetExhausted | Reason::AmbiguousBudget)
@@ -241,19 +242,21 @@ enum Unready {
     Held(Hold),
 }
 
-fn unready(context: &MoveContext<'_>, pod: &Pod) -> Unready {
+/// The verdict for each unready Pod. What holds for all of them is worked out once, as there may be thousands.
+fn unready_verdict<'a>(context: &MoveContext<'a>) -> impl Fn(&Pod) -> Unready + use<'a> {
     let inputs = context.inputs;
-    // A Pod in no trouble may recover where it is; where others don't come up it would not.
-    if pod.trouble.is_none()
-        && let Some(hold) = budget::broken_update(inputs, context.account)
-    {
-        return Unready::Held(hold);
-    }
-    match (budget::unready_may_go(inputs, pod), inputs.limits.unhealthy_pods) {
-        (Ok(()), UnhealthyPods::Replace) if refused_by_budget(inputs, pod) => Unready::Delete,
-        (Ok(()), _) => Unready::Evict,
-        (Err(_), UnhealthyPods::Replace) => Unready::Delete,
-        (Err(hold), UnhealthyPods::Report) => Unready::Held(hold),
+    let broken_update = budget::broken_update(inputs, context.account);
+    move |pod| {
+        // A Pod in no trouble may recover where it is; where others don't come up it would not.
+        if let Some(hold) = broken_update.as_ref().filter(|_| pod.trouble.is_none()) {
+            return Unready::Held(hold.clone());
+        }
+        match (budget::unready_may_go(inputs, pod), inputs.limits.unhealthy_pods) {
+            (Ok(()), UnhealthyPods::Replace) if refused_by_budget(inputs, pod) => Unready::Delete,
+            (Ok(()), _) => Unready::Evict,
+            (Err(_), UnhealthyPods::Replace) => Unready::Delete,
+            (Err(hold), UnhealthyPods::Report) => Unready::Held(hold),
+        }
     }
 }
 

@@ -6,7 +6,7 @@
 //! Before the first step the set must be at one revision with `currentRevision == updateRevision`: a held Pod
 //! is recreated at `currentRevision`, which can be months old under OnDelete.
 
-use super::{Move, MoveContext, Unready, batch, is_unready, unready, victim};
+use super::{Move, MoveContext, Unready, batch, is_unready, unready_verdict, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
 use crate::budget;
@@ -130,6 +130,7 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     }
     let (mut left, mut lowest) = (left, None);
     let mut ready_room = None;
+    let verdict = unready_verdict(context);
     for slot in context.account.slots.iter().rev() {
         if slot.moved() && !slot.movable() {
             continue;
@@ -146,7 +147,7 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
             continue;
         };
         if is_unready(slot) {
-            match unready(context, pod) {
+            match verdict(pod) {
                 Unready::Evict => evict.push(victim(pod)),
                 Unready::Delete => delete.push(victim(pod)),
                 Unready::Held(hold) => {
@@ -199,8 +200,9 @@ fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
         slot.open && is_unready(slot) && trouble
     });
     let (mut evict, mut delete, mut held) = superseded_victims(context);
+    let verdict = unready_verdict(context);
     for pod in broken.filter_map(|slot| slot.pod) {
-        match unready(context, pod) {
+        match verdict(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),
@@ -222,7 +224,8 @@ fn locked_in<'a>(context: &MoveContext<'a>) -> Option<&'a str> {
     let broken = |pod: &&Pod| pod.trouble.is_some() && pod.revision == *held;
     let slots = context.account.slots.iter().filter(|slot| is_unready(slot) && !slot.open);
     let mut pods = slots.filter_map(|slot| slot.pod).filter(broken);
-    pods.find(|pod| !matches!(unready(context, pod), Unready::Held(_))).map(|pod| pod.name.as_str())
+    let verdict = unready_verdict(context);
+    pods.find(|pod| !matches!(verdict(pod), Unready::Held(_))).map(|pod| pod.name.as_str())
 }
 
 /// Broken Pods of a template that was superseded, below the partition: they come back at the revision that
@@ -237,11 +240,12 @@ pub(super) fn superseded_victims(
         return (evict, delete, held);
     }
     let below = context.account.slots.iter().filter(|slot| is_unready(slot) && !slot.open);
+    let verdict = unready_verdict(context);
     for pod in below.rev().filter_map(|slot| slot.pod) {
         if pod.revision == workload.current_revision {
             continue;
         }
-        match unready(context, pod) {
+        match verdict(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),

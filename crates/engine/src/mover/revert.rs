@@ -3,7 +3,7 @@
 //! No workload controller does this by itself. The partition goes up first, so that an evicted Pod is
 //! recreated at the stable revision. Pods that are not ready go at once, the others within the budget.
 
-use super::{Move, MoveContext, Unready, unready, victim};
+use super::{Move, MoveContext, Unready, unready_verdict, victim};
 use crate::account::{PodState, Slot};
 use crate::action::Action;
 use crate::budget;
@@ -44,9 +44,10 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let moving = account.left() > 0 && budget::broken_update(inputs, account).is_none();
     let (mut room, mut hold) = if moving { (0, None) } else { revert_allowance(&lenient) };
     let mut pods = Vec::new();
+    let verdict = unready_verdict(&lenient);
     for pod in candidates.into_iter().filter_map(|slot| slot.pod) {
         if pod.ready_since.is_none() {
-            match unready(&lenient, pod) {
+            match verdict(pod) {
                 Unready::Held(why) => hold = Some(why),
                 Unready::Evict | Unready::Delete => pods.push(victim(pod)),
             }

@@ -5,7 +5,7 @@
 //! the allowed disruptions, minus the open Pods that have not moved yet. Unready Pods use no budget once they
 //! are next in line. If the order is unknown, ready Pods are assumed to go first.
 
-use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready, victim};
+use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready_verdict, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
 use crate::budget;
@@ -78,12 +78,13 @@ fn unready_victims(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Opti
     // An announced Pod may be gone before the cache shows it.
     sick.sort_by_key(|slot| !slot.announced);
     let mut left = account.left();
+    let verdict = unready_verdict(context);
     for pod in sick.into_iter().filter_map(|slot| slot.pod) {
         if left == 0 {
             break;
         }
         left -= 1;
-        match unready(context, pod) {
+        match verdict(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => {
@@ -111,8 +112,9 @@ fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Ho
         let trouble = slot.pod.is_some_and(|pod| pod.trouble.is_some());
         is_unready(slot) && trouble && slot.returns_updated && (any || slot.open)
     });
+    let verdict = unready_verdict(context);
     for pod in slots.filter_map(|slot| slot.pod).take(open) {
-        match unready(context, pod) {
+        match verdict(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),

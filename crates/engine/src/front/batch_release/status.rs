@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::world::TargetWorkload;
+use crate::account::announces_more;
 use crate::names::names;
 use crate::order::DomainRecord;
 use crate::quantity::IntOrPercent;
@@ -111,7 +112,7 @@ impl Status {
         if self == old {
             return Change::None;
         }
-        let announces = self.evicting.iter().any(|uid| !old.evicting.contains(uid));
+        let announces = announces_more(&self.evicting, &old.evicting);
         let ready = |status: &Self| status.batch_state == Some(BatchState::Ready);
         let same = Self {
             message: old.message.clone(),

@@ -131,11 +131,11 @@ pub(super) fn announce(
         .cloned()
         .collect();
     status.evicting = evicting.into_iter().collect();
-    let ready =
-        |uid: &Uid| world.pods.iter().any(|pod| pod.uid == *uid && pod.ready_since.is_some());
+    let victims: BTreeSet<&Uid> = victims.iter().map(|victim| &victim.uid).collect();
+    let disrupted = |pod: &Pod| pod.ready_since.is_some() && victims.contains(&pod.uid);
     // The StatefulSet controller starts replacing opened Pods at once.
     let opens = matches!(action, Some(Action::Open { .. }));
-    if opens || victims.iter().any(|victim| ready(&victim.uid)) {
+    if opens || world.pods.iter().any(disrupted) {
         status.last_eviction = Some(now);
     }
 }

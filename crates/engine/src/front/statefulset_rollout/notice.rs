@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::{ConditionKind, Phase, Status};
-use crate::account::PodState;
+use crate::account::{PodState, announces_more};
 use crate::reason::Reason;
 use crate::world::{Settings, Uid};
 
@@ -106,8 +106,7 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
     let unchanged = |topic| match topic {
         Topic::Phase => same_rollout && old.phase == new.phase,
         Topic::Group => {
-            old.last_eviction == new.last_eviction
-                && new.evicting.iter().all(|uid| old.evicting.contains(uid))
+            old.last_eviction == new.last_eviction && !announces_more(&new.evicting, &old.evicting)
         }
         Topic::Leaked => {
             old.leaked_replicas == new.leaked_replicas && old.update_revision == new.update_revision

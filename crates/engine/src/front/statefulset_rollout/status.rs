@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::Build;
-use crate::account::PodRow;
+use crate::account::{PodRow, announces_more};
 use crate::front::batch_release::Change;
 use crate::history::ReleaseHistory;
 use crate::names::names;
@@ -162,7 +162,7 @@ impl Status {
             let holds = status.conditions.iter().filter(|it| it.holds).map(|it| it.kind);
             holds.filter(|kind| *kind != ConditionKind::Available).collect()
         };
-        let announces = self.evicting.iter().any(|uid| !old.evicting.contains(uid));
+        let announces = announces_more(&self.evicting, &old.evicting);
         let same_reason = self.reason_code == old.reason_code || (moving(self) && moving(old));
         let same = same_reason && holding(self) == holding(old);
         if same && !announces && !rest.says_more_than(old) {
