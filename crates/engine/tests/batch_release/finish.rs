@@ -1,4 +1,4 @@
-use engine::front::batch_release::{Control, Mechanism, Phase};
+use engine::front::batch_release::{Action, Control, Mechanism, Phase};
 use engine::traits::KindTraits;
 use engine::world::{Refusal, Strategy};
 
@@ -173,4 +173,19 @@ fn a_finished_release_says_so() {
     let decision = check(&given_back(ending(set(5).strategy(partition(0)))), "Completed: -");
     names(&decision.status.message, &["StatefulSet shop/web"]);
     assert_eq!(decision.wake, None);
+}
+
+#[test]
+fn an_eviction_without_an_answer_may_still_be_refused_and_is_waited_for() {
+    let broken = ending(set(5).broken(4)).workload(|it| it.update_revision = "v1".into());
+    for last in [ending(on_delete(5).updated(&[0, 1, 2, 3])), broken] {
+        check(&last, "Finalizing: evict 4");
+        let sent = last.again().with(|world| {
+            world.outcome.accepted.extend(world.status.evicting.clone());
+            world.outcome.unanswered.extend(world.status.evicting.clone());
+        });
+        names(&check(&sent, "Finalizing: -").status.message, &["web-4"]);
+        let accepted = sent.with(|world| world.outcome.unanswered.clear()).decide();
+        assert!(matches!(accepted.action, Some(Action::HandBack { .. })));
+    }
 }

@@ -16,7 +16,8 @@ use super::rules;
 use super::status::{Phase, Status};
 use super::take::{is_held, original};
 use super::world::{Control, TargetWorkload, World};
-use crate::world::Strategy;
+use crate::explain::{Cause, Explain, ObjectName};
+use crate::world::{Pod, Strategy};
 
 /// Hands the workload back, or reports that this is done.
 pub(super) fn finish(
@@ -119,7 +120,7 @@ fn first(
         return match mover.broken() {
             BatchMove::Act(remark, action) => Some(Progress::act(remark, action)),
             BatchMove::Wait(hold) => Some(Progress::new(hold.into())),
-            BatchMove::Rest => None,
+            BatchMove::Rest => unanswered(world),
         };
     }
     let waits = !world.release.immediate && mover.moved() < body.workload.replicas;
@@ -131,8 +132,15 @@ fn first(
         BatchMove::Wait(hold) if mover.moved() < body.workload.replicas => {
             Some(Progress::new(hold.into()))
         }
-        BatchMove::Wait(_) | BatchMove::Rest => None,
+        BatchMove::Wait(_) | BatchMove::Rest => unanswered(world),
     }
+}
+
+/// Waits for an eviction that may yet be refused. After the hand-back nobody would ask again.
+fn unanswered(world: &World) -> Option<Progress> {
+    let open = |pod: &&Pod| pod.deletion.is_none() && world.outcome.unanswered.contains(&pod.uid);
+    let pod = ObjectName::new("Pod", &world.release.namespace, &world.pods.iter().find(open)?.name);
+    Some(Progress::new(Cause::EvictionUnconfirmed.about(pod).into()))
 }
 
 /// Nothing is left to do.
