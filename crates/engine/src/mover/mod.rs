@@ -106,12 +106,15 @@ pub struct MoveContext<'a> {
 }
 
 impl MoveContext<'_> {
-    /// Evicts failing Pods of other revisions if they will be recreated at the update revision. That costs no
+    /// Evicts failing Pods of other revisions unless they would come back unchanged. That costs no
     /// availability, and a StatefulSet controller would block on them. A budget's refusal may be permanent
     /// and is not waited for; other refusals are retried.
     pub fn broken(&self) -> Move {
-        let slots = self.account.slots.iter().rev();
-        let pods = slots.filter(|slot| is_unready(slot) && slot.returns_updated);
+        let held = &self.inputs.facts.workload.current_revision;
+        let changes = |slot: &Slot<'_>| {
+            slot.returns_updated || slot.pod.is_some_and(|pod| pod.revision != *held)
+        };
+        let pods = self.account.slots.iter().rev().filter(|slot| is_unready(slot) && changes(slot));
         let pods = pods.filter_map(|slot| slot.pod).filter(|pod| pod.trouble.is_some());
         let verdict = unready_verdict(self);
         let pods = pods.filter(|pod| matches!(verdict(pod), Unready::Evict));

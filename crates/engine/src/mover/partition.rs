@@ -113,7 +113,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
         // Somebody made a new revision, or asked for less than what is open.
         return Move::Act(action);
     }
-    if left == 0 && opened == 0 {
+    // An opened Pod counts as moved, but is never created while a superseded one below it is down.
+    if left == 0 && opened == 0 && context.account.locked_out_by().is_none() {
         return batch(Vec::new(), Vec::new(), None, None, context.account);
     }
     if let Some(hold) = context.refusal() {

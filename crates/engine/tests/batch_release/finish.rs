@@ -189,3 +189,12 @@ fn an_eviction_without_an_answer_may_still_be_refused_and_is_waited_for() {
         assert!(matches!(accepted.action, Some(Action::HandBack { .. })));
     }
 }
+
+#[test]
+fn a_broken_pod_below_the_partition_goes_first_if_it_would_come_back_different() {
+    let back = ending(set(3).broken(1)).workload(|it| it.update_revision = "v0".into());
+    let back = back.body(|body| body.stable_revision = Some("v0".into()));
+    let back = back.status(|status| status.stable_revision = "v0".into());
+    check(&back, "Finalizing: evict 1");
+    check(&back.change(1, |pod| pod.revision = "v1".into()), "Finalizing: release to partition 0");
+}

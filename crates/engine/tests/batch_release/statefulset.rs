@@ -1,4 +1,4 @@
-use engine::world::{ApplyRefused, Refusal};
+use engine::world::{ApplyRefused, PodManagement, Refusal};
 
 use crate::fixture::{ago, ahead, noon, on_delete, partition, percent, pods, set, uid};
 use crate::said::{check, names};
@@ -102,4 +102,13 @@ fn nothing_is_written_on_what_the_caches_have_not_seen() {
         world.outcome.acted_at = Some(noon());
     });
     check(&unseen, "1 Upgrading: -");
+}
+
+#[test]
+fn a_superseded_pod_that_keeps_an_opened_one_from_being_created_is_evicted() {
+    let ordered = set(3).workload(|it| it.management = PodManagement::OrderedReady);
+    // With nothing to go back to, the Pod is not taken for a surplus.
+    let ordered = ordered.status(|it| it.baseline.iter_mut().for_each(|it| it.reverts = false));
+    let opened = ordered.strategy(partition(2)).gone(2).broken(1);
+    check(&opened.change(1, |pod| pod.revision = "bad".into()), "1 Upgrading: evict 1");
 }

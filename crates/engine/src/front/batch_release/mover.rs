@@ -149,7 +149,7 @@ impl<'a> BatchMover<'a> {
         sized(&capped, object.clone())
     }
 
-    /// The eviction of broken Pods of another revision that would come back at the update revision.
+    /// The eviction of broken Pods of another revision that would not come back unchanged.
     pub(super) fn broken(&self) -> BatchMove {
         let Self::Pods(inputs, account, now) = self else { return BatchMove::Rest };
         next(account, MoveContext { inputs, account, now: *now }.broken())
