@@ -28,6 +28,8 @@ pub(crate) struct Rank<'a> {
     leader: bool,
     begun: Reverse<bool>,
     domain: ByName<'a>,
+    /// No two leaders share a place.
+    leader_index: Option<Reverse<u32>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -73,9 +75,9 @@ impl<'a> Sequence<'a> {
     }
 
     pub(crate) fn rank(&self, slot: &Slot<'_>) -> Rank<'a> {
-        let domain = self.domain(slot);
+        let (domain, leader) = (self.domain(slot), self.is_leader(slot));
         Rank {
-            leader: self.is_leader(slot),
+            leader,
             begun: Reverse(self.is_begun(slot)),
             domain: match domain {
                 Some(name) if self.inputs.recorded.rolling_back => {
@@ -84,6 +86,7 @@ impl<'a> Sequence<'a> {
                 Some(name) => ByName::Ascending(name),
                 None => ByName::Unknown,
             },
+            leader_index: leader.then_some(Reverse(slot.index)),
         }
     }
 
@@ -92,9 +95,9 @@ impl<'a> Sequence<'a> {
         self.account.slots.iter().filter(|slot| slot.movable() && slot.ready())
     }
 
-    /// One of the ready Pods that are next; an announced one if there is any.
+    /// One of the ready Pods that are next.
     pub(super) fn next(&self) -> Option<&'a Slot<'a>> {
-        self.pending().min_by_key(|slot| (self.rank(slot), !slot.announced))
+        self.pending().min_by_key(|slot| self.rank(slot))
     }
 
     /// A ready Pod that should have a domain and has none. One that is not ready may be newer than its labels,

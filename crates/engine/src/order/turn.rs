@@ -33,10 +33,7 @@ impl<'a> Sequence<'a> {
             return Err(self.without_label(slot, label));
         }
         let leader = self.selector.filter(|_| self.is_leader(next));
-        let is_due = |slot: &Slot<'_>| match leader {
-            Some(_) => slot.index == next.index,
-            None => self.rank(slot) == self.rank(next),
-        };
+        let is_due = |slot: &Slot<'_>| self.rank(slot) == self.rank(next);
         // The lead may have moved to it since. It must neither be evicted again nor be taken for healthy.
         if let Some(slot) = self.pending().find(|slot| slot.announced && !is_due(slot)) {
             return Err(Cause::EvictionUnconfirmed.about(self.pod(slot)));
@@ -84,7 +81,7 @@ impl<'a> Sequence<'a> {
         let other = self.domain(slot).or(found_in);
         let pod = PodProblem::of_slot(slot);
         // The end of a domain is part of every rollout, and so is a replacement that cannot be placed yet.
-        let expected = slot.ready() || other.map_or(!pod.is_error(), |it| Some(it) == self.begun);
+        let expected = slot.ready() || other.map_or(!in_trouble(slot), |it| Some(it) == self.begun);
         let since = pod.since();
         let cause = Cause::DomainWaits {
             label: label.to_owned(),
@@ -101,13 +98,15 @@ impl<'a> Sequence<'a> {
     /// in trouble, then not ready.
     fn worst(&self, which: impl Fn(&Slot<'_>) -> bool) -> Option<&'a Slot<'a>> {
         let away = self.account.slots.iter().filter(|slot| is_away(slot) && which(slot));
-        away.min_by_key(|slot| {
-            let trouble = slot.pod.is_some_and(|pod| pod.trouble.is_some());
-            (self.is_begun(slot), !trouble, slot.ready())
-        })
+        away.min_by_key(|slot| (self.is_begun(slot), !in_trouble(slot), slot.ready()))
     }
 
     fn pod(&self, slot: &Slot<'_>) -> ObjectName {
         ObjectName::new("Pod", self.inputs.facts.namespace, &slot.name)
     }
+}
+
+/// A warning Event does not count: a probe fails in most healthy starts.
+fn in_trouble(slot: &Slot<'_>) -> bool {
+    slot.pod.is_some_and(|pod| pod.trouble.is_some())
 }

@@ -8,6 +8,7 @@ use engine::world::Strategy;
 
 use crate::fixture::{
     Fixture, advanced_set, ahead, clones, daemons, deployment, on_delete, partition, pods, set,
+    trouble,
 };
 use crate::said::{check, names};
 
@@ -97,6 +98,10 @@ fn a_daemon_sets_new_pod_counts_for_its_node() {
 fn a_replacement_with_a_generated_name_may_come_from_any_domain() {
     let fixture = zoned(clones(9)).strategy(Strategy::OnDelete).starting(6);
     held(&fixture, "3 Upgrading: -", Reason::WaitingForPods, &["web-6", "not known"]);
+    // A probe that fails is part of most starts.
+    let probed = fixture.clone().change(6, |pod| pod.warning = Some(Box::new(trouble())));
+    held(&probed, "3 Upgrading: -", Reason::WaitingForPods, &["web-6"]);
+    held(&fixture.broken(6), "3 Upgrading: -", Reason::OtherDomainDown, &["web-6"]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! `sluice.dev/update-last`: leaders go last, one at a time, when all others are ready.
 
-use crate::fixture::{Fixture, ago, check, names, uid, world};
+use crate::fixture::{Fixture, ago, check, names, seconds, uid, world};
 
 fn led() -> Fixture {
     world().budget(4).leaders(&[3])
@@ -24,6 +24,15 @@ fn where_all_pods_lead_they_go_one_at_a_time() {
     check(&all, "InProgress Evicting: evict 3");
     check(&all.clone().accepted(3), "InProgress WaitingForPods: -");
     check(&all.updated(3), "InProgress Evicting: evict 2");
+}
+
+#[test]
+fn a_leader_waits_for_another_that_is_not_available_yet() {
+    let two = led().leaders(&[2, 3]).updated(0).updated(1);
+    let two = two.with_set(|set| set.min_ready = seconds(30));
+    let fresh = two.known(2, |pod| pod.ready_since = Some(ago(5)));
+    let decision = check(&fresh, "InProgress WaitingForPods: -");
+    names(&decision.status.reason, &["Pod web-3 matches", "Pod web-2 is ready, but"]);
 }
 
 #[test]
