@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn};
 use controller::ControllerSettings;
 use controller::admission::Webhook;
 use fakeservices::Services;
@@ -71,6 +73,8 @@ pub struct Testbed {
     pub services: Services,
     /// The feature gates of the operators that start from now on.
     pub gates: controller::Gates,
+    /// How long those operators wait for the answer to an eviction. At zero, a whole group goes in one instant.
+    pub(crate) eviction_time: Duration,
     client: kube::Client,
     operator: Option<Operator>,
     standby: Option<Operator>,
@@ -101,6 +105,7 @@ impl Testbed {
             broken: Vec::new(),
             services: Services::default(),
             gates: controller::Gates::default(),
+            eviction_time: Duration::ZERO,
             client,
             operator: None,
             standby: None,
@@ -137,6 +142,15 @@ impl Testbed {
         self.starts += 1;
         let router =
             self.recorder.at_client(faults.wrap(self.recorder.wrap(self.harness.router())));
+        let eviction_time = self.eviction_time;
+        let router = router.layer(from_fn(move |request: Request, next: Next| async move {
+            let slow = request.uri().path().ends_with("/eviction") && !eviction_time.is_zero();
+            let response = next.run(request).await;
+            if slow {
+                tokio::time::sleep(eviction_time).await;
+            }
+            response
+        }));
         let settings = ControllerSettings {
             seed: self.harness.seed,
             gates: self.gates,

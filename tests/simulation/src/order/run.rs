@@ -26,6 +26,8 @@ const PODS: &str = "/api/v1/namespaces/default/pods";
 pub(super) const NODES: u32 = 6;
 /// How long a change takes to reach the operator when no request fails.
 const WATCH_LAG: SignedDuration = SignedDuration::from_millis(10);
+/// As on a real server, and long enough for the lead to move between two evictions.
+const EVICTION_TIME: Duration = Duration::from_millis(35);
 /// Shorter than any Pod takes to start.
 const TICK: Duration = Duration::from_millis(250);
 
@@ -104,6 +106,7 @@ impl Run<'_> {
         let mut ledger = Ledger::new(self.script.promises, lag);
         ledger.begin(&self.image, false, self.testbed.recorder.now());
         self.testbed.recorder.recording().ledger = Some(ledger);
+        self.testbed.eviction_time = EVICTION_TIME;
         self.testbed.start_operator();
         for (collection, object) in self.script.objects(&self.image) {
             self.testbed.send_as_user("POST", &collection, object).await;
