@@ -13,8 +13,8 @@ use crate::caches::{Caches, Stores};
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::RowChange;
 
-/// The annotations of a rollout, as they were read.
-pub(crate) type ReadRules = Result<UpdateRules, Vec<InvalidRule>>;
+/// The annotations of a rollout, as they were read. A rollback follows the valid ones beside an invalid one.
+pub(crate) type ReadRules = (UpdateRules, Vec<InvalidRule>);
 
 /// What a decision about the order of Pods rests on.
 #[derive(Clone, Debug)]
@@ -74,14 +74,8 @@ impl Caches {
 
 /// The rules for the engine.
 pub(crate) fn engine_rules(rules: Option<&ReadRules>) -> order::UpdateRules {
-    match rules {
-        None => order::UpdateRules::default(),
-        Some(Ok(rules)) => rules.into(),
-        Some(Err(invalid)) => order::UpdateRules {
-            invalid: invalid.first().map(ToString::to_string),
-            ..order::UpdateRules::default()
-        },
-    }
+    let Some((rules, invalid)) = rules else { return order::UpdateRules::default() };
+    order::UpdateRules { invalid: invalid.first().map(ToString::to_string), ..rules.into() }
 }
 
 impl Stores {
@@ -99,7 +93,7 @@ impl Stores {
             domain: record.last.clone(),
             needs_nodes: false,
         };
-        let Some(Ok(rules)) = rules else { return (placement, basis) };
+        let Some((rules, _)) = rules else { return (placement, basis) };
         let leaders = pods.iter().filter(|it| leads(rules, it));
         placement.leaders = leaders.map(|it| it.pod.uid.clone()).collect();
         if let Some(key) = &rules.update_by {
@@ -150,7 +144,7 @@ impl Stores {
     ) {
         let (old, new) = (change.old.as_deref(), change.new.as_deref());
         for subject in self.subjects_for_workload(workload).cloned().collect::<Vec<_>>() {
-            let Some(Ok(rules)) = self.rules_of(&subject) else { continue };
+            let Some((rules, _)) = self.rules_of(&subject) else { continue };
             let leader = |pod: Option<_>| {
                 pod.filter(|it: &&CachedPod| leads(rules, it)).map(|it| it.pod.uid.clone())
             };
@@ -170,7 +164,7 @@ impl Stores {
 
     /// Notes that a Node's labels have changed. That is too rare to ask whether the subject has a Pod there.
     pub(crate) fn note_node_change(&mut self, subject: Subject, old: &Labels, new: &Labels) {
-        if let Some(Ok(UpdateRules { update_by: Some(key), .. })) = self.rules_of(&subject)
+        if let Some((UpdateRules { update_by: Some(key), .. }, _)) = self.rules_of(&subject)
             && old.get(key) != new.get(key)
         {
             self.placement_changes.reordered(subject);

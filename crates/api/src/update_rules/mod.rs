@@ -57,13 +57,19 @@ impl InvalidRule {
 impl UpdateRules {
     /// Reads the rules among an object's annotations. The error has one entry for each that is invalid.
     pub fn parse(annotations: &BTreeMap<String, String>) -> Result<Self, Vec<InvalidRule>> {
+        let (rules, invalid) = Self::readable(annotations);
+        if invalid.is_empty() { Ok(rules) } else { Err(invalid) }
+    }
+
+    /// The rules that can be read, and the annotations that cannot.
+    pub fn readable(annotations: &BTreeMap<String, String>) -> (Self, Vec<InvalidRule>) {
         let mut invalid = Vec::new();
         let rules = Self {
             max_unavailable: read(annotations, MAX_UNAVAILABLE, max_unavailable, &mut invalid),
             update_by: read(annotations, UPDATE_BY, update_by, &mut invalid),
             update_last: read(annotations, UPDATE_LAST, PodSelector::parse, &mut invalid),
         };
-        if invalid.is_empty() { Ok(rules) } else { Err(invalid) }
+        (rules, invalid)
     }
 
     /// From a rollout as JSON. A value that is no string counts as absent: the API server stores none.

@@ -88,7 +88,7 @@ warn!(kind, namespace, name, %error, "cannot read the whole object; leaving out 
             T::deserialize(&object).map_err(|error| error.to_string())
         });
         let workload = read.as_ref().ok().and_then(|read| read.workload(&meta));
-        let rules = UpdateRules::parse(&meta.annotations);
+        let rules = UpdateRules::readable(&meta.annotations);
         Ok(Self { meta, object: read.map(Arc::new), workload, rules })
     }
 }

@@ -174,8 +174,13 @@ async fn an_action_stops_when_what_it_rests_on_changes() {
 #[tokio::test(start_paused = true)]
 async fn an_annotation_that_cannot_be_read_reaches_the_engine() {
     let stage = Stage::new().await;
-    let wrong = annotated(&json!({"sluice.dev/update-last": "role: primary"}), 102);
+    let wrong = annotated(
+        &json!({"sluice.dev/update-last": "role: primary", "sluice.dev/update-by": "rack"}),
+        102,
+    );
     stage.fake.push("statefulsetrollouts", "MODIFIED", wrong).await;
-    let invalid = stage.fake.look("web").unwrap().world.rules.invalid.unwrap();
+    let rules = stage.fake.look("web").unwrap().world.rules;
+    assert_eq!(rules.update_by.as_deref(), Some("rack"), "the valid one stays");
+    let invalid = rules.invalid.unwrap();
     assert!(invalid.contains("sluice.dev/update-last"), "{invalid}");
 }

@@ -64,7 +64,7 @@ causes! {
         => if pod.is_ready() { Reason::WaitingForPods } else { Reason::MaxUnavailableReached },
         "{MAX_UNAVAILABLE} lets {} be down, and {down} of {object} {}; {pod}", pods(*most),
         if *down == 1 { "is" } else { "are" };
-    DomainWaits { label: String, domain: String, other: Option<String>, expected: bool, pod: Box<PodProblem> }
+    DomainWaits { label: Box<str>, domain: Box<str>, other: Option<Box<str>>, expected: bool, pod: Box<PodProblem> }
         => if *expected { Reason::WaitingForPods } else { Reason::OtherDomainDown },
         "{label}={domain} waits for a Pod {}; {pod}",
         other.as_ref().map_or("whose domain is not known".to_owned(), |other| format!("of {other}"));

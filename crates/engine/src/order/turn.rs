@@ -30,7 +30,15 @@ impl<'a> Sequence<'a> {
             return Ok(u32::MAX);
         };
         if let Some((slot, label)) = self.unlabelled().zip(self.label) {
-            return Err(self.without_label(slot, label));
+            let loading = self.inputs.facts.placement.nodes == NodeAccess::Loading;
+            if loading || !self.inputs.recorded.rolling_back {
+                return Err(self.without_label(slot, label));
+            }
+            // A rollback must not wait for a label. One Pod at a time is one domain at a time.
+            return match self.worst(|_| true) {
+                Some(_) => Err(budget::waiting(self.account).remedy(Remedy::RemoveUpdateBy)),
+                None => Ok(1),
+            };
         }
         let leader = self.selector.filter(|_| self.is_leader(next));
         let is_due = |slot: &Slot<'_>| self.rank(slot) == self.rank(next);
@@ -84,9 +92,9 @@ impl<'a> Sequence<'a> {
         let expected = slot.ready() || other.map_or(!in_trouble(slot), |it| Some(it) == self.begun);
         let since = pod.since();
         let cause = Cause::DomainWaits {
-            label: label.to_owned(),
-            domain: domain.to_owned(),
-            other: other.map(str::to_owned),
+            label: label.into(),
+            domain: domain.into(),
+            other: other.map(Box::from),
             expected,
             pod,
         };

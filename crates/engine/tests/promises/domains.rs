@@ -196,6 +196,14 @@ fn a_partition_blocks_the_annotation_but_not_a_rollback() {
 }
 
 #[test]
+fn a_rollback_without_the_label_goes_one_pod_at_a_time() {
+    let back = rolling_back(zoned().unlabelled(5));
+    assert_eq!(moved(&back.decide()).len(), 1);
+    let decision = check(&back.starting(8), "InProgress WaitingForPods: -");
+    names(&decision.status.reason, &["web-8", "sluice.dev/update-by"]);
+}
+
+#[test]
 fn an_invalid_annotation_blocks_and_a_rollback_goes_one_at_a_time() {
     let invalid = world().budget(3).with(|world| world.rules.invalid = Some("it is empty".into()));
     let decision = check(&invalid, "InProgress InvalidAnnotation: -");
