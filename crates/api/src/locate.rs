@@ -34,6 +34,20 @@ pub fn objects(yaml: &str) -> Vec<Located> {
     objects
 }
 
+/// The first of these keys whose value has a tag of its author's own, which is what an unquoted `!` is.
+pub(crate) fn tagged<'k>(yaml: &str, keys: &[&'k str]) -> Option<(&'k str, Position)> {
+    let mut reader = YamlReader { events: Parser::new_from_str(yaml) };
+    let mut key = None;
+    while let Some((event, start)) = reader.next() {
+        if key.is_some() && event.tag().is_some_and(|tag| !tag.is_yaml_core_schema()) {
+            return key;
+        }
+        let name = event.scalar().and_then(|(text, _)| keys.iter().find(|it| **it == text));
+        key = name.map(|name| (*name, (start.line(), start.col() + 1)));
+    }
+    None
+}
+
 fn flatten(object: Located, objects: &mut Vec<Located>) {
     let YamlNode::Map(fields) = &object.node else { return };
     let is_list = fields.iter().any(|(key, value)| {

@@ -4,6 +4,11 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 use thiserror::Error;
 
+use crate::update_rules::UPDATE_LAST;
+
+/// The keys of a label selector, in a manifest and in a `bedrock.yaml`.
+const SELECTORS: [&str; 2] = [UPDATE_LAST, "update_last"];
+
 /// The input is not valid YAML, or not a manifest.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ParseError {
@@ -57,6 +62,7 @@ pub fn parts(text: &str) -> Vec<FilePart<'_>> {
 pub fn parse(yaml: &str) -> Result<Vec<Value>, ParseError> {
     let mut documents: Vec<Value> = Vec::new();
     for part in parts(yaml) {
+        refuse_tagged_selector(part)?;
         let options = serde_saphyr::options! { legacy_octal_numbers: true, with_snippet: false };
         let read = serde_saphyr::from_multiple_with_options(part.text, options);
         documents.append(&mut read.map_err(|error| malformed(&error, part))?);
@@ -75,6 +81,15 @@ pub fn parse(yaml: &str) -> Result<Vec<Value>, ParseError> {
         return Err(ParseError::NotAnObject { position: index + 1, found });
     }
     Ok(objects)
+}
+
+/// YAML reads `! follower` as `follower`, which selects the opposite, and `!follower` as nothing.
+fn refuse_tagged_selector(part: FilePart<'_>) -> Result<(), ParseError> {
+    let Some((key, place)) = crate::locate::tagged(part.text, &SELECTORS) else { return Ok(()) };
+    let (line, column) = part.in_file(place);
+    let message =
+        format!("{key} starts with \"!\", which YAML drops as a tag; put quotes around it");
+    Err(ParseError::Malformed { line: line as u64, column: column as u64, message })
 }
 
 fn flatten(object: Value, objects: &mut Vec<Value>) {
@@ -158,6 +173,18 @@ mod tests {
         refuse("a:\n  b: 1\n c: 2\n", "line 3, column ");
         refuse("a: 1\na: 2\n", "line 2, column 1: duplicate mapping key: a; keep one of the two");
         refuse("a: 1\n\tb: 2\n", "line 1, column 4: while scanning a plain scalar, found a tab");
+    }
+
+    #[test]
+    fn a_selector_that_starts_with_a_tag_is_refused() {
+        for key in SELECTORS {
+            for value in ["! follower", "!follower", "!example.com/follower"] {
+                let expect = format!("line 2, column 3: {key} starts with \"!\"");
+                refuse(&format!("a:\n  {key}: {value}\n  b: 1\n"), &expect);
+            }
+            check(&format!("{key}: '!a'\nb: ! c"), &[json!({key: "!a", "b": "c"})]);
+            check(&format!("{key}: !!str a"), &[json!({key: "a"})]);
+        }
     }
 
     #[test]

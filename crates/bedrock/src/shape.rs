@@ -55,7 +55,7 @@ pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistake
         let remedy = match (types[0], value) {
             _ if !choices.is_empty() => suggest("", &choices),
             ("string", Value::Null) => {
-                "Give it a value. Put quotes around one that starts with #.".to_owned()
+                "Give it a value. Put quotes around one that starts with # or !.".to_owned()
             }
             ("string", Value::Number(_) | Value::Bool(_)) => "Put quotes around it.".to_owned(),
             ("integer", Value::String(_)) => "Write digits only, without quotes or a unit.".into(),

@@ -118,6 +118,8 @@ fn the_order_of_a_stage_becomes_annotations_where_sluice_chooses_the_pods() {
     for (text, message, remedy) in [
         (with(&["update_by: a b"]), "update_by: \"a b\" is no label key", "Write the key"),
         (with(&["update_last: ''"]), "update_last: the value is empty", "role=primary"),
+        (with(&["update_last: ! follower"]), "put quotes around it", "quotes"),
+        (with(&["update_last: !follower"]), "put quotes around it", "quotes"),
         (deployment, "only applies to a StatefulSet", "Remove it"),
         (prevents.replace("strategy: OnDelete", ""), "by ordinal", "\"version_leak: Prevent\" or"),
         (text.replace("OnDelete", "RollingUpdate"), "by ordinal", "\"strategy: RollingUpdate\" or"),

@@ -98,8 +98,13 @@ fn read<T>(
     invalid: &mut Vec<InvalidRule>,
 ) -> Option<T> {
     let text = annotations.get(annotation)?;
-    let parsed =
-        if text.trim().is_empty() { Err("the value is empty".into()) } else { parse(text) };
+    let parsed = match text.trim() {
+        "" if annotation == UPDATE_LAST => {
+            Err("the value is empty (in YAML, put quotes around one that starts with \"!\")".into())
+        }
+        "" => Err("the value is empty".into()),
+        _ => parse(text),
+    };
     parsed.map_err(|problem| invalid.push(InvalidRule { annotation, problem })).ok()
 }
 

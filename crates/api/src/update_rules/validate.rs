@@ -59,7 +59,20 @@ pub fn misplaced(object: &Value, path: &str) -> Vec<Finding> {
             "has no effect here; move it to the metadata of the Rollout or StatefulsetRollout",
         )
     };
-    ANNOTATIONS.into_iter().filter(|name| has(object, name)).map(warning).collect()
+    let annotations = ANNOTATIONS.into_iter().filter(|name| has(object, name)).map(warning);
+    annotations.chain(as_labels(object, path)).collect()
+}
+
+fn as_labels(object: &Value, path: &str) -> Vec<Finding> {
+    let warning = |name| {
+        Finding::warning(
+            format!("{path}metadata.labels.{name}"),
+            "has no effect as a label; move it to metadata.annotations of the Rollout or \
+             StatefulsetRollout",
+        )
+    };
+    let labels = &object["metadata"]["labels"];
+    ANNOTATIONS.into_iter().filter(|name| labels.get(name).is_some()).map(warning).collect()
 }
 
 /// `no_choice` says why Sluice cannot choose the Pods, and `no_effect` why it cannot set their pace.
@@ -83,6 +96,7 @@ fn check(rollout: &Value, no_choice: Option<String>, no_effect: Option<String>) 
     }
     let keys = rollout["metadata"]["annotations"].as_object().into_iter().flatten();
     findings.extend(keys.filter_map(|(key, _)| misspelt(key)));
+    findings.extend(as_labels(rollout, ""));
     findings
 }
 

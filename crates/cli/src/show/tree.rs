@@ -144,10 +144,13 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
 }
 
-/// The header lines `Pace` and `Order`.
-pub(super) fn rule_lines(rules: &RulesView) -> [(&'static str, Cell); 2] {
-    [("Pace", &rules.pace), ("Order", &rules.order)]
-        .map(|(name, words)| (name, words.as_deref().unwrap_or_default().into()))
+/// The header lines `Pace`, `Order` and `Invalid`.
+pub(super) fn rule_lines(rules: &RulesView) -> [(&'static str, Cell); 3] {
+    [
+        ("Pace", rules.pace.as_deref().unwrap_or_default().into()),
+        ("Order", rules.order.as_deref().unwrap_or_default().into()),
+        ("Invalid", toned(Tone::Bad, rules.invalid_annotation.clone().unwrap_or_default())),
+    ]
 }
 
 /// The last lines of a header: block, warnings and age.

@@ -1,6 +1,8 @@
 //! What `plan` promises is what decisions then do.
 
-use engine::front::statefulset_rollout::plan::plan;
+use engine::front::statefulset_rollout::plan::{plan, return_to};
+use engine::history::ReleaseHistory;
+use engine::reason::Reason;
 use engine::world::PodManagement;
 
 use crate::fixture::{Fixture, moved, names, noon, world};
@@ -38,4 +40,30 @@ fn a_plan_says_what_paces_and_what_guards_it() {
     assert_eq!(blocked.now, 0);
     assert!(blocked.hold.is_some());
     names(&plan_of(&world().held(4)).guard, &["partition"]);
+}
+
+/// v1 is stable, and v2 has broken the three Pods of zone b.
+fn stuck() -> Fixture {
+    let history = ReleaseHistory { finished: vec!["v1".into()], attempted: "v2".into() };
+    let fixture = world().replicas(9).percent(75).budget(3).zones();
+    let fixture = [1, 4, 7].into_iter().fold(fixture, |it, pod| it.broken(pod, "CrashLoopBackOff"));
+    fixture.with(|world| world.status.history = history)
+}
+
+#[test]
+fn pods_that_a_fix_replaces_first_do_not_hold_it() {
+    let fix = plan(&stuck().build(), true, noon()).expect("a plan");
+    assert_eq!((fix.now, fix.hold, fix.percent.get()), (3, None, 75));
+    let unlabelled = plan(&stuck().budget(4).unlabelled(0).build(), true, noon()).expect("a plan");
+    assert_eq!(unlabelled.hold.map(|it| it.reason()), Some(Reason::DomainLabelMissing));
+}
+
+#[test]
+fn a_return_to_the_stable_revision_moves_only_the_pods_that_left_it() {
+    let mut world = stuck().with(|world| world.rollout.desired_hash = "hash-v1".into()).build();
+    return_to(&mut world, "v1");
+    let back = plan(&world, false, noon()).expect("a plan");
+    let names: Vec<&str> = back.order.iter().map(|pod| pod.name.as_str()).collect();
+    assert_eq!(names, ["web-7", "web-4", "web-1"]);
+    assert_eq!((back.now, back.hold, back.target, back.percent.get()), (3, None, 9, 100));
 }

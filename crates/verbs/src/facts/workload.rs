@@ -27,6 +27,8 @@ pub struct WorkloadFacts {
     pub raw: Value,
     /// Its Pods, by ordinal and name.
     pub pods: Vec<Pod>,
+    /// The labels of each Pod, in no particular order.
+    pub labels: Vec<BTreeMap<String, String>>,
     /// Its revisions, newest first.
     pub revisions: Vec<Revision>,
     /// A Deployment's ReplicaSets.
@@ -116,6 +118,7 @@ impl WorkloadFacts {
             .filter(|seen| seen.pod.revision == update && seen.marks.no_need_update.is_empty());
         let batches =
             batches.filter_map(|seen| Some((seen.pod.uid.0.clone(), seen.marks.batch?))).collect();
+        let labels = pods.iter().map(|seen| seen.labels.to_map()).collect();
         let mut pods: Vec<Pod> = pods.into_iter().map(|seen| seen.pod).collect();
         pods.sort_by(|a, b| a.ordinal.cmp(&b.ordinal).then_with(|| a.name.cmp(&b.name)));
         let (namespace, name) =
@@ -127,6 +130,7 @@ impl WorkloadFacts {
             uid,
             raw,
             pods,
+            labels,
             revisions,
             sets,
             budgets,

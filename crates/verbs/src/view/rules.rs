@@ -1,6 +1,8 @@
 //! What a rollout's annotations for pace and order mean, in words.
 
-use api::update_rules::{MAX_UNAVAILABLE, UpdateRules};
+use std::collections::BTreeMap;
+
+use api::update_rules::{MAX_UNAVAILABLE, PodSelector, UpdateRules};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -8,21 +10,32 @@ use crate::facts::workload::WorkloadFacts;
 
 /// The pace and the order of a rollout, where its budget and its kind do not tell them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub struct RulesView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pace: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
+    /// Which annotations cannot be read, and why. None of the three applies then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub invalid_annotation: Option<String>,
 }
 
 impl RulesView {
-    /// Empty if an annotation is invalid: none of them applies then.
-    pub(super) fn of(rollout: &Value, workload: Option<&WorkloadFacts>) -> Self {
-        let Ok(rules) = UpdateRules::read(rollout) else { return Self::default() };
+    pub fn of(rollout: &Value, workload: Option<&WorkloadFacts>) -> Self {
+        let rules = match UpdateRules::read(rollout) {
+            Ok(rules) => rules,
+            Err(invalid) => {
+                let each: Vec<String> = invalid.iter().map(ToString::to_string).collect();
+                let words = format!("{}. Until then, only a rollback moves Pods", each.join(". "));
+                return Self { invalid_annotation: Some(words), ..Self::default() };
+            }
+        };
         let set = workload.filter(|it| it.kind == cluster::Kind::StatefulSet);
         Self {
             pace: set.and_then(|it| pace(&rules, &it.raw, it.replicas(), !it.budgets.is_empty())),
-            order: order(&rules),
+            order: order(&rules, workload.map_or(&[], |it| &it.labels)),
+            invalid_annotation: None,
         }
     }
 }
@@ -54,11 +67,21 @@ pub fn pace(rules: &UpdateRules, set: &Value, replicas: u32, has_budget: bool) -
     })
 }
 
-/// `None` if the annotations ask for no order.
-pub fn order(rules: &UpdateRules) -> Option<String> {
+/// `None` if the annotations ask for no order. `labels` are those of each Pod, if they are known.
+pub fn order(rules: &UpdateRules, labels: &[BTreeMap<String, String>]) -> Option<String> {
     let by = rules.update_by.as_ref().map(|label| format!("one {label} at a time"));
-    let last =
-        rules.update_last.as_ref().map(|selector| format!("Pods that match {selector} last"));
+    let last = rules.update_last.as_ref().map(|selector| leaders(selector, labels));
     let parts: Vec<String> = by.into_iter().chain(last).collect();
     (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+/// A selector that singles out no Pod is probably a mistake, so that is said.
+fn leaders(selector: &PodSelector, labels: &[BTreeMap<String, String>]) -> String {
+    let remark = match (labels.iter().filter(|it| selector.matches(it)).count(), labels.len()) {
+        (_, 0 | 1) => String::new(),
+        (0, all) => format!(" (none of the {all} Pods does now)"),
+        (some, all) if some == all => format!(" (all {all} Pods do now, so they go one at a time)"),
+        _ => String::new(),
+    };
+    format!("Pods that match {selector} last{remark}")
 }

@@ -5,7 +5,7 @@ use fakeapi::web::{deployment, rollout};
 use serde_json::{Value, json};
 use verbs::find::find;
 use verbs::view::RolloutView;
-use verbs::view::rules::pace;
+use verbs::view::rules::{order, pace};
 
 #[tokio::test(start_paused = true)]
 async fn a_workload_scaled_down_to_one_pod_keeps_it_until_the_last_step() {
@@ -89,8 +89,31 @@ async fn the_domain_and_the_order_are_in_the_view() {
         rollout["status"]["domain"] = json!("r2");
         let view = view_of(api, &rollout).await;
         assert_eq!(view["domain"], "r2");
-        assert_eq!(view["order"], "one rack at a time; Pods that match leader last");
+        let order = view["order"].as_str().unwrap();
+        assert!(order.starts_with("one rack at a time; Pods that match leader last"), "{order}");
     }
+}
+
+#[test]
+fn the_order_says_if_no_pod_or_every_pod_goes_last() {
+    let labels = ["primary", "replica"].map(|role| [("role".to_owned(), role.to_owned())].into());
+    for (selector, remark) in [
+        ("role=primary", ""),
+        ("role=primry", " (none of the 2 Pods does now)"),
+        ("role", " (all 2 Pods do now, so they go one at a time)"),
+    ] {
+        let rules = UpdateRules::parse(&[(UPDATE_LAST.into(), selector.into())].into()).unwrap();
+        let expected = format!("Pods that match {selector} last{remark}");
+        assert_eq!(order(&rules, &labels), Some(expected));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_annotation_that_cannot_be_read_is_in_the_view_before_it_blocks() {
+    let mut rollout = rollout();
+    rollout["metadata"]["annotations"] = json!({MAX_UNAVAILABLE: "0"});
+    let view = view_of(FakeApi::in_steps(), &rollout).await;
+    assert!(view["invalidAnnotation"].as_str().unwrap().starts_with(MAX_UNAVAILABLE), "{view}");
 }
 
 #[test]

@@ -5,6 +5,7 @@
 use std::sync::LazyLock;
 
 use api::structural::{check_field, suggestion};
+use api::update_rules::{ANNOTATIONS, UpdateRules};
 use api::{Finding, FindingKind, Severity};
 use cluster::Kind;
 use k8s_openapi::api::apps::v1::{DaemonSetSpec, DeploymentSpec, StatefulSetSpec};
@@ -35,8 +36,24 @@ static KRUISE: LazyLock<Value> = LazyLock::new(|| {
 /// Checks the metadata of a rollout, and the Pod spec of a StatefulsetRollout.
 pub(super) fn rollout(object: &Value) -> Vec<Finding> {
     let mut findings = metadata(object);
+    for invalid in unquoted_rules(object) {
+        // Quotes would not make it valid.
+        findings.retain(|it| it.path != invalid.path);
+        findings.push(invalid);
+    }
     findings.extend(check(object, "spec.statefulset.spec.template.spec", template("spec")));
     findings
+}
+
+/// Judges the annotations for pace and order that are no strings by their text. `kubectl` sends null as "".
+fn unquoted_rules(object: &Value) -> Vec<Finding> {
+    let entry = |name: &str| match object["metadata"]["annotations"].get(name)? {
+        Value::Null => Some((name.to_owned(), String::new())),
+        value @ (Value::Number(_) | Value::Bool(_)) => Some((name.to_owned(), value.to_string())),
+        _ => None,
+    };
+    let rules = UpdateRules::parse(&ANNOTATIONS.into_iter().filter_map(entry).collect());
+    rules.err().into_iter().flatten().map(Finding::from).collect()
 }
 
 pub(super) fn workload(kind: Kind, object: &Value) -> Vec<Finding> {

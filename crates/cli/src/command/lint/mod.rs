@@ -399,6 +399,10 @@ spec: {replicas: 5}
             ),
             ("Policy: Parallel", "Policy: OrderedReady", "Pods always go one at a time"),
             ("\"25%\"", "3", "put quotes around it"),
+            ("role=primary", "! follower", "put quotes around it"),
+            ("role=primary", "null", "the value is empty (in YAML, put quotes"),
+            ("role=primary", "", "the value is empty"),
+            ("  annotations:", "  labels:", "has no effect as a label"),
             ("dev/update-last", "dev/update-lats", "did you mean"),
             (
                 "  labels:",
@@ -407,6 +411,10 @@ spec: {replicas: 5}
             ),
         ] {
             check(&example.replacen(from, to, 1), &[expect]);
+        }
+        for value in ["2.5", "true"] {
+            let said = report(&example.replacen("\"25%\"", value, 1));
+            assert!(said.contains("is no whole number") && !said.contains("quotes"), "{said}");
         }
     }
 

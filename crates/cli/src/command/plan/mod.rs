@@ -4,6 +4,7 @@
 
 mod pace;
 mod percent;
+mod revision;
 mod steps;
 
 use std::path::PathBuf;
@@ -65,9 +66,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
     match found.front {
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
-            // Everything is read once here for the sake of clear failures.
-            let facts = verbs::facts::PercentFacts::fetch(&session, found.raw).await?;
-            print_percent(flags, &percent::planned(&session, &facts.raw, &[]).await?, out)
+            print_percent(flags, &percent::planned(&session, &found.raw, &[]).await?, out)
         }
         Front::Rollout => {
             let facts = StepsFacts::fetch(&session, found.raw.clone()).await?;
@@ -77,6 +76,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
                 workload,
                 replicas: flags.replicas,
                 release: facts.release.as_ref(),
+                labels: facts.workload.as_ref().map_or(&[], |it| &it.labels),
             };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
             let planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
@@ -171,6 +171,7 @@ async fn of_manifest(
         workload: workload.as_ref(),
         replicas: flags.replicas,
         release: None,
+        labels: &[],
     };
     print_steps(flags, &steps::planned(&stored, &source, None, &budgets)?, out)
 }

@@ -1,5 +1,7 @@
 //! Describes the order and the availability bounds of a Rollout's steps.
 
+use std::collections::BTreeMap;
+
 use api::batches::StepPlan;
 use api::batches::names::DEPLOYMENT_STRATEGY;
 use api::update_rules::UpdateRules;
@@ -12,8 +14,12 @@ use serde_json::Value;
 use verbs::view;
 
 /// In which order Pods go.
-pub(super) fn order(kind: Option<Kind>, rules: &UpdateRules) -> String {
-    match view::rules::order(rules) {
+pub(super) fn order(
+    kind: Option<Kind>,
+    rules: &UpdateRules,
+    labels: &[BTreeMap<String, String>],
+) -> String {
+    match view::rules::order(rules, labels) {
         Some(words) => format!("old Pods that are down first; then {words}"),
         None => own_order(kind).to_owned(),
     }

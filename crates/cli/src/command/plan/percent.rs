@@ -8,16 +8,19 @@ use cluster::cached::CachedBudget;
 use cluster::{Caches, Clock, Front, Key, Kind};
 use engine::explain::Hold;
 use engine::front::statefulset_rollout::World;
-use engine::front::statefulset_rollout::plan::{Plan, plan};
+use engine::front::statefulset_rollout::plan::{Plan, plan, return_to};
 use engine::order::NodeAccess;
 use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};
-use verbs::facts::require_namespace;
+use verbs::facts::workload::WorkloadFacts;
+use verbs::facts::{PercentFacts, require_namespace};
+use verbs::view::rules::RulesView;
 use verbs::{Session, resource};
 
+use super::revision::is_same;
 use crate::command::lint::budgets::block;
 use crate::exit::Failure;
 use crate::show::paint::{Paint, Tone};
@@ -37,6 +40,9 @@ pub(super) struct PercentPlan {
     creates: bool,
     /// Whether a new template is applied first.
     applies: bool,
+    /// The earlier revision that has this template.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    returns_to: Option<String>,
     percent: u8,
     replicas: u32,
     target: u32,
@@ -48,6 +54,11 @@ pub(super) struct PercentPlan {
     /// How many may go right now.
     now: u32,
     pace: String,
+    /// The order that the annotations ask for, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ordering: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invalid_annotation: Option<String>,
     guard: String,
     paused: bool,
     /// The domain that is being updated, or comes first.
@@ -145,6 +156,8 @@ pub(super) async fn planned(
     object: &Value,
     budgets: &[CachedBudget],
 ) -> Result<PercentPlan, Failure> {
+    // Before the caches, which would only time out where this says what is wrong.
+    let workload = PercentFacts::fetch(session, object.clone()).await?.workload;
     let caches = filled(session).await?;
     let settings = Settings::default();
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
@@ -166,7 +179,13 @@ pub(super) async fn planned(
     for it in budgets {
         assume(&mut candidate.world, &it.budget);
     }
-    let mut plan = of(&key, &candidate.world, desired, live);
+    let returns_to = workload.as_ref().and_then(|it| earlier_revision(it, desired));
+    if let Some(revision) = &returns_to {
+        return_to(&mut candidate.world, revision);
+    }
+    let mut plan = of(&key, &candidate.world, desired, live, returns_to);
+    let rules = RulesView::of(object, workload.as_ref());
+    (plan.ordering, plan.invalid_annotation) = (rules.order, rules.invalid_annotation);
     // Such a budget is worth knowing of even if it only blocks the next change.
     let reason =
         if budgets.len() > 1 { Reason::AmbiguousBudget } else { Reason::BudgetNeverAllows };
@@ -175,6 +194,13 @@ pub(super) async fn planned(
         Some(Blocker { reason: reason.name().to_owned(), message, blocks: false })
     });
     Ok(plan)
+}
+
+/// The revision that has the desired template, unless that is the update revision.
+fn earlier_revision(workload: &WorkloadFacts, desired: &Desired) -> Option<String> {
+    let template = &desired.document()["spec"]["template"];
+    let revision = workload.revisions.iter().find(|it| is_same(&it.template, template))?;
+    (revision.hash != workload.update).then(|| revision.hash.clone())
 }
 
 /// Adds a new or changed budget, with the status that its controller would compute.
@@ -222,11 +248,18 @@ async fn filled(session: &Session) -> Result<Arc<Caches>, Failure> {
     }
 }
 
-fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> PercentPlan {
-    let fresh = live.is_some_and(|live| {
+fn of(
+    key: &Key,
+    world: &World,
+    desired: &Desired,
+    live: Option<&Value>,
+    returns_to: Option<String>,
+) -> PercentPlan {
+    let differs = live.is_some_and(|live| {
         let paths = drift(live, desired.document());
         paths.iter().any(|path| path.starts_with("spec.template"))
     });
+    let (applies, fresh) = (differs || returns_to.is_some(), differs && returns_to.is_none());
     let rollout = &world.rollout;
     let base = PercentPlan {
         namespace: key.namespace.clone(),
@@ -258,16 +291,18 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Perc
             ..base
         };
     };
-    let Plan { replicas, target, moved, order, at_once, now, hold, pace, guard } = plan;
+    let Plan { replicas, percent, target, moved, order, at_once, now, hold, pace, guard } = plan;
     let needed = !order.is_empty();
     PercentPlan {
-        applies: fresh,
+        applies,
+        returns_to,
+        percent: percent.get(),
         domain: world
             .status
             .domains
             .current
             .clone()
-            .filter(|_| !fresh)
+            .filter(|_| !applies)
             .or_else(|| order.iter().find(|pod| !pod.unready && !pod.leader)?.domain.clone()),
         replicas,
         target,
@@ -295,11 +330,14 @@ fn of(key: &Key, world: &World, desired: &Desired, live: Option<&Value>) -> Perc
 }
 
 pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
-    let first = match (plan.creates, plan.applies) {
+    let first = match (plan.creates, &plan.returns_to) {
         (true, _) => {
             format!("creates StatefulSet {} with {} Pods", plan.statefulset, plan.replicas)
         }
-        (_, true) => format!("applies a new template to StatefulSet {}", plan.statefulset),
+        (_, Some(revision)) => {
+            format!("returns StatefulSet {} to revision {revision}", plan.statefulset)
+        }
+        _ if plan.applies => format!("applies a new template to StatefulSet {}", plan.statefulset),
         _ => String::new(),
     };
     let all = plan.order.len();
@@ -331,6 +369,8 @@ pub(super) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
         ("Moves", moves.into()),
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
         ("Budget", plan.pace.as_str().into()),
+        ("Order", plan.ordering.as_deref().unwrap_or_default().into()),
+        ("Invalid", toned(Tone::Bad, plan.invalid_annotation.clone().unwrap_or_default())),
         (
             "Right now",
             if all == 0 { String::new() } else { format!("{} may be evicted", plan.now) }.into(),
@@ -424,6 +464,34 @@ mod tests {
         order.extend([pod("b", true), pod("b", true)]);
         let plan = PercentPlan { order, at_once: 2, ..PercentPlan::default() };
         assert_eq!(plan.groups(), [None, Some(1), Some(1), Some(2), Some(3), Some(4), Some(5)]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_template_that_all_pods_run_moves_none_and_the_annotations_are_shown() {
+        let session = fakeapi::embedded::embedded().await;
+        fakeapi::embedded::workload(&session, "StatefulSet").await;
+        let path = "/apis/apps/v1/namespaces/default/statefulsets/web";
+        let stable = session.get(path, "web").await.unwrap();
+        fakeapi::embedded::release(&session, "StatefulSet", "web:v2").await;
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        let text = fakeapi::rollout().to_string().replace("tester", "web");
+        let mut rollout: Value = serde_json::from_str(&text).unwrap();
+        rollout["status"] = Value::Null;
+        rollout["spec"]["statefulset"]["spec"]["replicas"] = json!(3);
+        rollout["spec"]["statefulset"]["spec"]["template"] = json!({
+            "metadata": {"labels": {"app": "web"}},
+            "spec": {"containers": [{"name": "a", "image": "web:v1"}]},
+        });
+        for (selector, expect) in
+            [("role=primry", "none of the 3 Pods"), ("app=web", "all 3 Pods"), ("a b", "Invalid:")]
+        {
+            rollout["metadata"]["annotations"] = json!({api::update_rules::UPDATE_LAST: selector});
+            let plan = planned(&session, &rollout, &[]).await.unwrap();
+            assert_eq!(plan.returns_to.as_deref(), stable["status"]["updateRevision"].as_str());
+            assert!(plan.order.is_empty(), "{plan:?}");
+            let text = render(&plan, Paint { on: false }, usize::MAX);
+            assert!(text.contains(expect), "{text}");
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,6 +1,7 @@
 //! The plan of a Rollout: for each step how many Pods, which ones as far as that is known, how many may
 //! be missing or too many meanwhile, and what is waited for.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, validate};
@@ -32,6 +33,8 @@ pub(super) struct ReplicaSource<'a> {
     pub(super) replicas: Option<u32>,
     /// The BatchRelease of a release in progress.
     pub(super) release: Option<&'a Value>,
+    /// The labels of each Pod, if the Pods were read.
+    pub(super) labels: &'a [BTreeMap<String, String>],
 }
 
 /// The output of `plan` for a Rollout.
@@ -145,13 +148,14 @@ pub(super) fn planned(
     }
     let rules = UpdateRules::read(rollout).unwrap_or_default();
     // The annotations choose among Pods that are not known here.
-    let by_ordinal = kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules).is_none();
+    let by_ordinal =
+        kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules, &[]).is_none();
     Ok(StepsPlan {
         blocked: refused_rule(rollout, source.workload).or_else(|| budgets::block(kind?, &resized)),
         domain: RolloutProgress::of(&seen).domain,
         workload: kind::argument(reference),
         steps: which(views, by_ordinal, workload, reference, replicas),
-        order: order(kind, &rules),
+        order: order(kind, &rules, source.labels),
         bounds: bounds(kind, workload, replicas, budgets, &rules),
         tolerates: tolerates(&asked, kind, workload),
         end: end(&asked, replicas, kind),
@@ -293,7 +297,8 @@ mod tests {
     }
 
     fn text(kind: &str, sizes: &[Value], workload: &Value) -> String {
-        let source = ReplicaSource { workload: Some(workload), replicas: None, release: None };
+        let source =
+            ReplicaSource { workload: Some(workload), replicas: None, release: None, labels: &[] };
         let planned = planned(&rollout(kind, sizes), &source, None, &[]).unwrap();
         render(&planned, Paint { on: false }, 100)
     }
@@ -325,7 +330,8 @@ mod tests {
         let [mut set, mut rollout] = objects.unwrap().try_into().unwrap();
         rollout["status"] = json!({"domain": "zone-b"});
         let plan = |set: &Value| {
-            let source = ReplicaSource { workload: Some(set), replicas: None, release: None };
+            let source =
+                ReplicaSource { workload: Some(set), replicas: None, release: None, labels: &[] };
             planned(&rollout, &source, None, &[]).unwrap()
         };
         insta::assert_snapshot!(render(&plan(&set), Paint { on: false }, 100));

@@ -4,19 +4,23 @@ use jiff::Timestamp;
 
 use super::advance::refusal;
 use super::limits::inputs;
+use super::rollback::percent;
 use super::{VersionLeak, World};
 use crate::account::{Account, PodState};
 use crate::budget;
-use crate::explain::{Hold, Pacing};
-use crate::mover::{MoveContext, Mover, evict, partition, slices};
+use crate::explain::{Cause, Hold, Pacing};
+use crate::mover::{Move, MoveContext, Mover, evict, partition, slices};
 use crate::order::{MAX_UNAVAILABLE, Sequence};
-use crate::world::{PodManagement, Workload};
+use crate::quantity::Percent;
+use crate::world::{Applied, PodManagement, Workload};
 
 /// What would move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// How many Pods the set ought to have.
     pub replicas: u32,
+    /// The share that ought to run the update revision: all in a rollback, whatever the spec says.
+    pub percent: Percent,
     /// How many ought to run the update revision.
     pub target: u32,
     /// How many do already, or will without our doing.
@@ -50,6 +54,17 @@ pub struct Planned {
     pub leader: bool,
 }
 
+/// Changes the world as applying the rollout's template would, if that is the template of `revision`.
+pub fn return_to(world: &mut World, revision: &str) {
+    let Some(workload) = &mut world.workload else { return };
+    revision.clone_into(&mut workload.update_revision);
+    world.outcome.applied = Some(Applied {
+        uid: workload.uid.clone(),
+        hash: world.rollout.desired_hash.clone(),
+        generation: workload.generation,
+    });
+}
+
 /// Plans from here. A template that has not been applied yet moves every Pod: `fresh`.
 /// `None` when there is no StatefulSet yet.
 pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
@@ -68,7 +83,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         Mover::Slices => slices::order(&context),
     };
     let left = usize::try_from(account.left()).unwrap_or(usize::MAX);
-    let order = slots
+    let order: Vec<Planned> = slots
         .into_iter()
         .take(left)
         .filter_map(|slot| {
@@ -86,11 +101,12 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
     let room = budget::allowance(&inputs, &account, now);
     let (room, hold) = match refusal(&context, mover) {
         Some(hold) => (0, Some(hold)),
-        None => sequence.narrow((room.pods, room.hold)),
+        None => unready_first(&context, &order, sequence.narrow((room.pods, room.hold))),
     };
     let (at_once, pace) = pace(&world, workload);
     Some(Plan {
         replicas: account.replicas(),
+        percent: percent(&world),
         target: account.target,
         moved: account.moved(),
         order,
@@ -100,6 +116,29 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         pace,
         guard: guard(world.rollout.version_leak),
     })
+}
+
+/// Corrects the room and the hold of the ready Pods for the unready ones that go before them.
+fn unready_first(
+    context: &MoveContext<'_>,
+    order: &[Planned],
+    (room, hold): (u32, Option<Hold>),
+) -> (u32, Option<Hold>) {
+    if !order.first().is_some_and(|pod| pod.unready) {
+        return (room, hold);
+    }
+    let going = match Mover::of(context.inputs).advance(context) {
+        Move::Act(action) if !action.victims().is_empty() => action.victims().len(),
+        Move::Wait(own) => return (0, Some(own)),
+        Move::Act(_) | Move::Rest => return (room, hold),
+    };
+    // Their replacement ends a wait for Pods that are down, unless the update itself is broken.
+    let outlasts = |hold: &Hold| {
+        let for_pods = hold.cause.pod().is_some() || matches!(hold.cause, Cause::BudgetUsed { .. });
+        !for_pods || budget::broken_update(context.inputs, context.account).is_some()
+    };
+    let hold = hold.filter(|hold| order.iter().any(|pod| !pod.unready) && outlasts(hold));
+    (u32::try_from(going).unwrap_or(u32::MAX), hold)
 }
 
 fn pace(world: &World, workload: &Workload) -> (u32, String) {
