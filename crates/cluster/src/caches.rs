@@ -172,7 +172,7 @@ impl Caches {
             let all = matches!(seen, WatchUpdate::All(..));
             match &mut seen {
                 WatchUpdate::All(rows, _) => {
-                    rows.iter_mut().for_each(|row| row.compact(&mut stores))
+                    rows.iter_mut().for_each(|row| row.compact(&mut stores));
                 }
                 WatchUpdate::Applied(row) => row.compact(&mut stores),
                 _ => {}

@@ -63,7 +63,7 @@ pub async fn act(
             writer.open(caches, *partition, *percent, pods).await;
         }
         Action::Move(PodAction::Evict { pods }) => {
-            writer.work.disrupt(caches, pods, Removal::Evict).await
+            writer.work.disrupt(caches, pods, Removal::Evict).await;
         }
         Action::Move(PodAction::Delete { pods }) => {
             writer.work.disrupt(caches, pods, Removal::Delete).await;

@@ -61,7 +61,7 @@ impl RolloutSummary {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub enum RolloutView {
-    Percent(PercentView),
+    Percent(Box<PercentView>),
     Steps(Box<StepsView>),
     Batch(BatchSummary),
 }
@@ -73,7 +73,7 @@ impl RolloutView {
         Ok(match found.front {
             Front::StatefulsetRollout => {
                 let mut facts = PercentFacts::fetch(session, raw).await?;
-                Self::Percent(diagnosis::percent(session, found, &mut facts).await)
+                Self::Percent(Box::new(diagnosis::percent(session, found, &mut facts).await))
             }
             Front::Rollout => {
                 let mut facts = StepsFacts::fetch(session, raw).await?;

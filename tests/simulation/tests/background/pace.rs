@@ -37,7 +37,7 @@ async fn release(eviction: Duration, label: Duration) -> Duration {
     let operator = harness.operator(slow, "one", ControllerSettings::default());
     harness.admit_by(operator.admission.clone()).await;
     let start = Start {
-        kind: Kind::named("StatefulSet").unwrap(),
+        kind: Kind::named("StatefulSet").expect("a kind"),
         replicas: 100,
         management: "Parallel",
         strategy: json!({"type": "RollingUpdate"}),
@@ -53,7 +53,7 @@ async fn release(eviction: Duration, label: Duration) -> Duration {
     };
     let client = harness.client();
     let request = async |method: &str, path: &str, body: Value| {
-        send(&client, method, path, &body).await.unwrap();
+        send(&client, method, path, &body).await.expect("the cluster takes it");
     };
     request("POST", &start.kind.path(), script::workload(&start, "app:v1")).await;
     request("POST", BUDGETS, script::budget(&start, &json!("25%"))).await;
@@ -66,7 +66,7 @@ async fn release(eviction: Duration, label: Duration) -> Duration {
         let snapshot = Snapshot::read(harness.cluster.server());
         (snapshot.updated(), snapshot.ready()) == (100, 100)
     };
-    wait_for(Duration::from_secs(600), done).await.unwrap();
+    wait_for(Duration::from_secs(600), done).await.expect("the release ends");
     assert!((90..=100).contains(&evictions.load(Ordering::Relaxed)), "none is repeated");
     began.elapsed()
 }
@@ -89,7 +89,7 @@ async fn gap(interval: SignedDuration) -> Duration {
     let (sent, mut times) = tokio::sync::mpsc::unbounded_channel();
     let router = harness.router().layer(from_fn(move |request: Request, next: Next| {
         if request.uri().path().ends_with("/eviction") {
-            sent.send(tokio::time::Instant::now()).unwrap();
+            sent.send(tokio::time::Instant::now()).expect("the test listens");
         }
         next.run(request)
     }));
@@ -101,8 +101,8 @@ async fn gap(interval: SignedDuration) -> Duration {
     let (path, update) = (format!("{}/web", crate::PERCENT), crate::by_percent("app:v2"));
     crate::request(&harness, "PATCH", &path, update).await;
     crate::wait(60).await;
-    let first = times.try_recv().unwrap();
-    times.try_recv().unwrap() - first
+    let first = times.try_recv().expect("an eviction");
+    times.try_recv().expect("an eviction") - first
 }
 
 #[test]
