@@ -63,7 +63,7 @@ impl RolloutSummary {
 pub enum RolloutView {
     Percent(Box<PercentView>),
     Steps(Box<StepsView>),
-    Batch(BatchSummary),
+    Batch(Box<BatchSummary>),
 }
 
 impl RolloutView {
@@ -83,10 +83,10 @@ impl RolloutView {
                 let release: BatchRelease = decoded(&raw, "batchrelease")?;
                 let reference = release.spec.workload_ref.clone().unwrap_or_default();
                 let workload = crate::find::workload(session, &found.namespace, &reference).await?;
-                Self::Batch(
+                Self::Batch(Box::new(
                     diagnosis::batch(session, found, BatchSummary::of(&release, workload.as_ref()))
                         .await,
-                )
+                ))
             }
         })
     }
