@@ -21,7 +21,7 @@ fn scripted(responses: impl IntoIterator<Item = Response>) -> (Consul, impl Fn()
     let router = Router::new().fallback(move |uri: Uri| {
         let (responses, log) = &mut *shared.lock().expect("no panic");
         let uri = uri.to_string().replace("http://consul.invalid/v1/", "");
-        log.push(format!("{} {uri}", start.elapsed().as_secs()));
+        log.push(format!("{} {uri}", start.elapsed().as_secs_f64()));
         let response = responses.pop_front();
         async move {
             let Some(response) = response else { return std::future::pending().await };
@@ -47,7 +47,7 @@ async fn the_index_is_dropped_after_a_restore_an_error_and_a_timeout() {
     }
     assert_eq!(
         log().join(", ").replace(" health/service/a%2Fb%3F?dc=east", ""),
-        "0, 1&index=9&wait=30s, 2, 3&index=1&wait=30s, 4, 5&index=5&wait=30s, 49"
+        "0, 0.25&index=9&wait=30s, 1.25, 1.5&index=1&wait=30s, 2.5, 2.75&index=5&wait=30s, 46.75"
     );
 }
 

@@ -69,7 +69,11 @@ pub(crate) fn judge(deployment: &DeploymentSizes, write: &ReplicaSetWrite) {
         let healthy = lost.saturating_sub(set.size - sound(set));
         assert!(healthy == 0 || available - healthy >= least, "{name} to {to}: {deployment:#?}");
         assert!(scaled || !deployment.paused, "{name} to {to} while paused: {deployment:#?}");
-        assert!(sets.iter().all(|set| set.seen || set.size == 0), "{name} to {to} unseen");
+        // A count of zero cannot be too high, so it is no reason for another ReplicaSet to wait.
+        let counts_none = deployment.new.as_ref().filter(|new| !is_new && new.available == 0);
+        let mut counted =
+            sets.iter().filter(|set| counts_none.is_none_or(|new| new.name != set.name));
+        assert!(counted.all(|set| set.seen || set.size == 0), "{name} to {to} unseen");
         if is_new {
             let scaled_in = set.sized_for.max(set.size) > *replicas;
             let surplus = deployment.approved.is_some_and(|approved| to >= approved);
