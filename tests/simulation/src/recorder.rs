@@ -83,6 +83,13 @@ impl RequestRecorder {
         })
     }
 
+    fn step(&self) -> u64 {
+        let view = self.server.view();
+        let step = rollout(&*view)
+            .and_then(|it| it["status"]["canaryStatus"]["currentStepIndex"].as_u64());
+        step.unwrap_or(0)
+    }
+
     /// Notes that somebody other than the operator removed a Pod.
     pub fn note_disruption(&self) {
         self.recording().disrupted_at = Some(self.clock.now());
@@ -103,6 +110,9 @@ impl RequestRecorder {
 /// The header of a write that was sent before a pause. Nobody can call it back.
 const BEFORE_PAUSE: &str = "sent-before-pause";
 
+/// The header with the Rollout's step when a write was sent. A jump back cannot call it back either.
+const SENT_AT_STEP: &str = "sent-at-step";
+
 async fn stamp(
     State(recorder): State<RequestRecorder>,
     mut request: Request,
@@ -110,6 +120,9 @@ async fn stamp(
 ) -> Response {
     if request.method() != "GET" && !recorder.is_paused() {
         request.headers_mut().insert(BEFORE_PAUSE, HeaderValue::from_static("true"));
+    }
+    if request.method() != "GET" {
+        request.headers_mut().insert(SENT_AT_STEP, recorder.step().into());
     }
     next.run(request).await
 }
@@ -120,11 +133,14 @@ async fn watch(State(recorder): State<RequestRecorder>, request: Request, next: 
     let path = uri.path().to_owned();
     let after_write = recorder.check.and_then(|check| check(&recorder, &method, &path));
     let in_flight = request.headers().contains_key(BEFORE_PAUSE);
+    let sent_at = request.headers().get(SENT_AT_STEP).and_then(|it| it.to_str().ok()?.parse().ok());
+    let jumped_back = sent_at.is_some_and(|step: u64| step > recorder.step());
     let response = next.run(request).await;
     let status = response.status().as_u16();
     let after_write = after_write.filter(|_| response.status().is_success());
     let mut broken = after_write.map(|after_write| after_write(&recorder)).unwrap_or_default();
     broken.retain(|message| !(in_flight && message.starts_with("pause:")));
+    broken.retain(|message| !(jumped_back && message.starts_with("target:")));
     let now = recorder.clock.now();
     let mut recording = recorder.recording();
     if recorder.check.is_some() && path.ends_with("/status") {
