@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::work::{ActionRun, Object, managed};
 use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
+use crate::observe::rollout::marks::WRITTEN_BY_ROLLOUT;
 use crate::observe::rollout::{LiveWorkload, Observed, marks};
 use crate::rollback;
 use crate::subject::{Front, Subject};
@@ -142,7 +143,9 @@ impl Writer<'_> {
         let (front, namespace) = (Front::BatchRelease, &self.observed.key.namespace);
         let (version, plural) = (front.api_version(), front.plural());
         let path = managed(&format!("/apis/{version}/namespaces/{namespace}/{plural}"));
-        self.write("create", Method::POST, path, body).await
+        let mut body = body.clone();
+        body["metadata"]["annotations"][WRITTEN_BY_ROLLOUT] = json!("true");
+        self.write("create", Method::POST, path, &body).await
     }
 
     async fn delete_release(&mut self, uid: &Uid) -> Result<(), Error> {

@@ -25,14 +25,19 @@ pub(crate) fn controlled(object: &Value) -> bool {
     controller(object).is_some()
 }
 
+/// Sluice's annotation on a BatchRelease that a Rollout has written. Unlike the owner, it survives a restore.
+pub(crate) const WRITTEN_BY_ROLLOUT: &str = "sluice.dev/written-by-rollout";
+
 /// Whether a BatchRelease is a restored copy of the one through which a Rollout was releasing the workload: it
 /// has that one's name, but neither its UID nor its owner.
 pub(crate) fn is_restored_copy(release: &Meta, object: &Value) -> bool {
     let names_it = |mark, key| field(object, mark, key).as_ref() == Some(&release.name);
-    release.owner.is_none()
-        && names_it(IN_PROGRESSING, "rolloutName")
-        && names_it(CONTROL_INFO, "name")
-        && controller(object).is_some_and(|uid| uid != release.uid)
+    let was_rollouts = match controller(object) {
+        Some(uid) => uid != release.uid && names_it(CONTROL_INFO, "name"),
+        // The backup was taken before it took the workload over.
+        None => release.annotations.contains_key(WRITTEN_BY_ROLLOUT),
+    };
+    release.owner.is_none() && names_it(IN_PROGRESSING, "rolloutName") && was_rollouts
 }
 
 /// UID of the BatchRelease that control-info names.

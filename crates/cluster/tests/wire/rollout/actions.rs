@@ -123,6 +123,7 @@ async fn writes_to_a_batch_release_target_the_observed_object() {
     let (line, body) = written(of_deployment(deployment()), &Action::Create(plan())).await;
     assert_eq!(line, format!("POST {RELEASES}?fieldManager=sluice"));
     assert_eq!(body["metadata"]["ownerReferences"][0]["uid"], "uid-of-web");
+    assert_eq!(body["metadata"]["annotations"]["sluice.dev/written-by-rollout"], "true");
     assert_eq!(
         body["spec"]["releasePlan"],
         json!({
