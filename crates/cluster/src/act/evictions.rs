@@ -2,8 +2,8 @@
 //!
 //! The API server charges each eviction to the budget's status. If anyone else has just written that, it
 //! sleeps for 500 ms and tries again. Evictions sent all at once would collide with each other, and sent one
-//! after another they would each wait for the sleepers. So the next one leaves when the last is answered, or
-//! has taken longer than one that does not sleep.
+//! after another they would each wait for those that sleep. So the next one is sent when the previous one is
+//! answered, or after 40 ms at the latest.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::caches::Caches;
 use crate::disrupt::{Disruption, Removal, disrupt};
 use crate::subject::WorkloadKey;
 
-/// How long an eviction holds up the next one.
+/// The longest wait for an answer before the next eviction is sent: about the time of one that does not sleep.
 const STRIDE: Duration = Duration::from_millis(40);
 
 /// With this many evictions unanswered, the server is not asleep but overloaded, and the next one waits.
@@ -44,7 +44,7 @@ impl ActionRun<'_> {
             while self.report.late.len() >= MOST_UNANSWERED {
                 self.next_answer().await;
             }
-            // The budget would be charged before the UID is found to be stale.
+            // Evicting a Pod that was replaced would cost the budget a slot, although the request fails.
             if caches.has_left(&namespace, pod) {
                 continue;
             }
@@ -62,6 +62,7 @@ impl ActionRun<'_> {
     }
 
     /// Evicts the Pods that a write to the workload has opened, once its controller has seen that write.
+    /// `generation` is the workload's after the write; `None` if the write was not made.
     pub(super) async fn evict_opened(
         &mut self,
         caches: &Caches,

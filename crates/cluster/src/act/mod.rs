@@ -64,7 +64,7 @@ pub struct ActReport {
     pub unanswered: BTreeSet<Uid>,
     /// Those requests. They only go on while they are polled.
     pub late: LateAnswers,
-    /// In the report of such a request, its Pod.
+    /// Set only in the report that one of those requests yields: the Pod that it was for.
     pub answered: Option<Uid>,
     /// Until when to back off from the API server.
     pub hold_until: Option<Timestamp>,
