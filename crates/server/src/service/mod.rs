@@ -1,11 +1,14 @@
 //! The release service: what the HTTP API and the page call.
 
+mod callback;
 mod change;
 mod error;
+mod launch;
 mod read;
 mod refusals;
 mod turns;
 mod retire;
+mod verb;
 mod versions;
 
 use std::collections::BTreeMap;

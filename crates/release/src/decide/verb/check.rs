@@ -1,0 +1,187 @@
+//! Whether a verb applies, and the words of its refusal.
+
+use bedrock::ServiceKind;
+
+use super::may_overwrite;
+use crate::decide::clusters_of;
+use crate::model::{ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, VerbRequest};
+use crate::record::{ReleaseRecord, TargetRecord};
+use crate::{ErrorCode, Refusal};
+
+pub(super) fn check_request(
+    release: &ReleaseRecord,
+    verb: ReleaseVerb,
+    request: &VerbRequest,
+) -> Result<(), Refusal> {
+    for (field, misplaced) in [
+        ("clusters", !request.clusters.is_empty() && verb == ReleaseVerb::Promote),
+        ("toPhase", request.to_phase.is_some() && verb != ReleaseVerb::Promote),
+        ("toVersion", request.to_version.is_some() && verb != ReleaseVerb::Rollback),
+        ("overwrites", request.overwrites.is_some() && !may_overwrite(verb)),
+    ] {
+        if misplaced {
+            return Err(Refusal::invalid(
+                &format!("/{field}"),
+                format!("{verb} takes no {field}."),
+            )
+            .with_remedy("Leave it out."));
+        }
+    }
+    if let Some(unknown) = request.clusters.iter().find(|name| release.target(name).is_none()) {
+        return Err(Refusal::invalid(
+            "/clusters",
+            format!("The release has no cluster {unknown:?}."),
+        )
+        .with_remedy(format!("Choose from {}.", clusters_of(&release.targets))));
+    }
+    if release.outcome().is_some() && verb != ReleaseVerb::Rollback {
+        return Err(refusal(release, ErrorCode::Finished));
+    }
+    let phase = release.phase();
+    match request.from_phase {
+        None if matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Retry) => {
+            Err(Refusal::invalid("/fromPhase", format!("{verb} needs fromPhase."))
+                .with_remedy("Send the phase that you saw."))
+        }
+        Some(seen) if seen != phase => Err(outdated(
+            release,
+            ErrorCode::PhaseChanged,
+            &format!("The release is at {phase}%, not {seen}%."),
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Says who was faster.
+pub(super) fn outdated(release: &ReleaseRecord, code: ErrorCode, fact: &str) -> Refusal {
+    let promotion = release
+        .asked
+        .iter()
+        .find(|ask| code == ErrorCode::PhaseChanged && ask.phase == release.phase());
+    let ask = promotion.unwrap_or(release.last_ask());
+    let detail = format!(
+        "{fact} {} asked to {} at {}, and it is now {}.",
+        ask.by,
+        ask.verb_name(),
+        ask.at,
+        release.state()
+    );
+    Refusal::new(code, detail).with_remedy("Look at the release again before you decide.")
+}
+
+/// Why a verb doesn't apply to a target.
+pub(super) fn objection(
+    release: &ReleaseRecord,
+    target: &TargetRecord,
+    verb: ReleaseVerb,
+) -> Option<ErrorCode> {
+    use ReleaseVerb::{Pause, Promote, Resume, Retry, Rollback};
+    let finished = target.outcome.is_some();
+    Some(match verb {
+        Rollback if !target.latest => ErrorCode::NotLatest,
+        Rollback if target.outcome == Some(ReleaseOutcome::RolledBack) => ErrorCode::Finished,
+        Rollback if finished && !target.is_touched() => ErrorCode::Finished,
+        Rollback if target.is_touched() && target.earlier_objects.is_none() => {
+            ErrorCode::NoEarlierVersion
+        }
+        Rollback if finished => return None,
+        _ if finished => ErrorCode::Finished,
+        Promote | Rollback if target.rolling_back => ErrorCode::RollingBack,
+        Pause if target.paused => ErrorCode::AlreadyPaused,
+        Resume if !target.paused && target.known_state() != ReleaseState::Paused => {
+            ErrorCode::NotPaused
+        }
+        Retry if !can_retry(release, target) => ErrorCode::NotFailed,
+        _ => return None,
+    })
+}
+
+fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
+    use ReasonCode::{ChangedSincePlan, HoldLost, InvalidManifest, LeakFound, WorkloadDeleted};
+    match target.known_reason().map(|reason| reason.code) {
+        _ if target.attempts.is_empty() => false,
+        _ if target.observed.foreign.is_some() => true,
+        Some(ReasonCode::UnknownRelease) => true,
+        Some(LeakFound | HoldLost | ChangedSincePlan | WorkloadDeleted | InvalidManifest) => true,
+        // A Rollout never gives up on its Pods.
+        _ => {
+            target.known_state() == ReleaseState::Failed
+                && release.details.kind == ServiceKind::StatefulSet
+        }
+    }
+}
+
+/// The phase to promote to.
+pub(super) fn promotion(
+    release: &ReleaseRecord,
+    request: &VerbRequest,
+    has_note: bool,
+) -> Result<u8, Refusal> {
+    if release.state() == ReleaseState::Failed {
+        return Err(refusal(release, ErrorCode::ClusterFailed));
+    }
+    let waits = release.targets.iter().any(|target| target.known_state() == ReleaseState::Waiting);
+    let next = release
+        .next_phase()
+        .filter(|_| waits)
+        .ok_or_else(|| refusal(release, ErrorCode::NothingReached))?;
+    match request.to_phase.unwrap_or(next) {
+        to if to < next || !release.phases.contains(&to) => Err(Refusal::invalid(
+            "/toPhase",
+            format!("{to}% is not a later phase of this release."),
+        )
+        .with_remedy(format!("Its phases are {:?}.", release.phases))),
+        to if to > next && !has_note => {
+            Err(Refusal::new(ErrorCode::NoteRequired, format!("Going to {to}% skips {next}%."))
+                .with_remedy("Say why in a note."))
+        }
+        to => Ok(to),
+    }
+}
+
+pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
+    let refuse = |detail: &str, remedy: &str| Refusal::new(code, detail).with_remedy(remedy);
+    let launch = "Launch the version that you want.";
+    match (code, release.state()) {
+        (ErrorCode::ClusterFailed, _) => {
+            let failed =
+                clusters_of(release.targets.iter().filter(|it| it.state() == ReleaseState::Failed));
+            refuse(&format!("It failed in {failed}."), "Retry, roll back or cancel there first.")
+        }
+        (ErrorCode::NothingReached, ReleaseState::Paused) => {
+            refuse("It is paused.", "Resume it first.")
+        }
+        (ErrorCode::NothingReached, _) if release.next_phase().is_none() => {
+            refuse("It is in its last phase.", "Wait until it is done.")
+        }
+        (ErrorCode::NothingReached, _) => refuse(
+            &format!("No cluster has reached {}% yet.", release.phase()),
+            "Wait until one has.",
+        ),
+        (ErrorCode::RollingBack, _) => refuse("It is rolling back.", "Let the rollback finish."),
+        (ErrorCode::AlreadyPaused, _) => {
+            Refusal::new(code, "It is already paused.").with_remedy("Resume it to continue.")
+        }
+        (ErrorCode::NotPaused, _) => Refusal::new(code, "It isn't paused.")
+            .with_remedy("If it waits at a phase, promote it."),
+        (ErrorCode::NotFailed, ReleaseState::Failed)
+            if release.details.kind == ServiceKind::Deployment =>
+        {
+            refuse(
+                "A Deployment goes on by itself once its Pods are ready.",
+                "Fix them, or roll back.",
+            )
+        }
+        (ErrorCode::NotFailed, ReleaseState::Failed) => {
+            Refusal::new(code, "It has not failed there.")
+        }
+        (ErrorCode::NotFailed, _) => Refusal::new(code, "No cluster has failed.")
+            .with_remedy("Its state says what it waits for."),
+        (ErrorCode::NoEarlierVersion, _) => refuse("No earlier version ran here.", launch),
+        (ErrorCode::NotLatest, _) => {
+            refuse("A newer release was launched here.", "Roll that one back.")
+        }
+        (_, ReleaseState::Done) => refuse("The release is over.", launch),
+        _ => refuse("The release is over in these clusters.", launch),
+    }
+}
