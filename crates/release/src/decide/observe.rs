@@ -6,7 +6,7 @@ use super::reasons::ReasonScope;
 use super::status::report;
 use super::{foreign, pods, total};
 use crate::Claim;
-use crate::live::{AnyRollout, ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
+use crate::live::{AnyRollout, FleetCache, NamespaceCache, ObjectKind, WorkloadObjects};
 use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode};
 use crate::record::{
     AttemptResult, ClusterReport, ForeignChange, ReleaseRecord, Sighting, TargetRecord,
@@ -224,8 +224,8 @@ pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(&
     }
 }
 
-fn cache_of<'a>(fleet: &'a FleetCache, target: &TargetRecord) -> Option<&'a ClusterCache> {
-    fleet.get(&target.cluster).filter(|cache| cache.namespace == target.setup.namespace)
+fn cache_of<'a>(fleet: &'a FleetCache, target: &TargetRecord) -> Option<&'a NamespaceCache> {
+    fleet.get(&target.cluster)?.namespace(&target.setup.namespace)
 }
 
 fn count(target: &mut TargetRecord, live: WorkloadObjects<'_>) {
@@ -236,7 +236,7 @@ fn count(target: &mut TargetRecord, live: WorkloadObjects<'_>) {
     observed.startup_seconds = pods::startup_seconds(live).or(observed.startup_seconds);
 }
 
-fn note_missing(target: &mut TargetRecord, cache: &ClusterCache, scope: &ReasonScope) {
+fn note_missing(target: &mut TargetRecord, cache: &NamespaceCache, scope: &ReasonScope) {
     // Until then, the objects may still be on their way to the caches.
     let existed = target.attempts.iter().any(|it| match target.setup.first_install {
         true => matches!(it.result, Some(AttemptResult::Reached | AttemptResult::Failed)),

@@ -7,7 +7,7 @@ use bedrock::{SERVICE_LABEL, workload_name};
 
 use super::listed;
 use super::view::Viewer;
-use crate::live::{ClusterCache, FleetCache, LiveMetadata, aliases};
+use crate::live::{FleetCache, LiveMetadata, aliases};
 use crate::model::{AccessRole, ClusterResult, KeptWorkload, ReleaseVerb, TakesEffect};
 use crate::record::ReleaseRecord;
 use crate::{Claim, ErrorCode, Refusal};
@@ -92,7 +92,7 @@ impl<'a> Ownership<'a> {
             // A retry overwrites what it finds, so it needs to know what that is.
             let is_blind = verb == ReleaseVerb::Retry
                 && !self.may_adopt()
-                && !self.fleet.get(cluster).is_some_and(ClusterCache::is_listed);
+                && !self.fleet.get(cluster).is_some_and(|it| it.own.is_listed());
             if is_blind {
                 let detail = format!("{cluster} has not said whose {} it has.", self.name());
                 return Err(Refusal::new(ErrorCode::NotOwner, detail)
@@ -144,7 +144,7 @@ impl<'a> Ownership<'a> {
         if let Some(claim) = others.find(|it| is_here(it.cluster.as_str())) {
             return Some(Barrier::Claimed(claim));
         }
-        let objects = self.fleet.get(cluster)?.holders(&self.name());
+        let objects = self.fleet.get(cluster)?.own.holders(&self.name());
         let mut labelled = objects.iter().filter_map(|object| object.owner());
         let other = labelled.find(|(service, _)| {
             *service != self.service
@@ -202,7 +202,7 @@ impl<'a> Ownership<'a> {
 
 /// The workload of a claim, unless its cluster says that it is gone.
 pub(super) fn running(claim: &Claim, fleet: &FleetCache) -> Option<KeptWorkload> {
-    let (cache, name) = (fleet.get(&claim.cluster)?, claim.workload());
+    let (cache, name) = (&fleet.get(&claim.cluster)?.own, claim.workload());
     let live = cache.find(&name);
     (live.is_some() || !cache.is_listed()).then(|| KeptWorkload {
         cluster: claim.cluster.clone(),

@@ -1,4 +1,4 @@
-//! What is known about each cluster.
+//! What is known about one namespace of a cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,18 +12,6 @@ use super::{
 };
 use crate::model::Moment;
 
-/// By cluster.
-pub type FleetCache = BTreeMap<String, ClusterCache>;
-
-/// The other names that the fleet has for a cluster's API server and namespace.
-pub fn aliases<'a>(fleet: &'a FleetCache, cluster: &'a str) -> impl Iterator<Item = &'a String> {
-    let own = fleet.get(cluster).filter(|own| own.address.is_some());
-    let is_same = move |it: &ClusterCache| {
-        own.is_some_and(|own| own.address == it.address && own.namespace == it.namespace)
-    };
-    fleet.iter().filter(move |(name, it)| *name != cluster && is_same(it)).map(|(name, _)| name)
-}
-
 /// The objects of one kind by name; `None` until they have been listed.
 pub type ObjectIndex<T> = Option<BTreeMap<String, Arc<T>>>;
 
@@ -32,12 +20,8 @@ pub type PodIndex = BTreeMap<String, Arc<BTreeMap<String, Pod>>>;
 
 /// A clone shares the objects, so that long work can do without the caches' lock.
 #[derive(Clone, Default)]
-pub struct ClusterCache {
+pub struct NamespaceCache {
     pub namespace: String,
-    pub context: String,
-    /// The API server's URL, normalised. `None` for a cluster inside this process.
-    pub address: Option<String>,
-    pub dc: Option<String>,
     pub statefulset_rollouts: ObjectIndex<LiveStatefulsetRollout>,
     pub rollouts: ObjectIndex<LiveRollout>,
     pub statefulsets: ObjectIndex<LiveWorkload>,
@@ -45,11 +29,9 @@ pub struct ClusterCache {
     pub budgets: ObjectIndex<LiveBudget>,
     /// `None` while Pods are not watched.
     pub pods: Option<PodIndex>,
-    /// The cluster doesn't serve StatefulsetRollouts.
-    pub lacks_crds: bool,
-    /// The current error of each watch and of the probe.
+    /// The current error of each watch and of the cluster's probe.
     pub errors: BTreeMap<&'static str, String>,
-    /// When everything last worked, or else when the cluster was added.
+    /// When everything last worked, or else when the watches were first started.
     pub last_answer: Moment,
     pub silent: bool,
 }
@@ -85,7 +67,12 @@ impl<'a> TemplateSource<'a> {
     }
 }
 
-impl ClusterCache {
+impl NamespaceCache {
+    /// A cache that is still to be filled.
+    pub fn new(namespace: &str, now: Moment) -> Self {
+        Self { namespace: namespace.to_owned(), last_answer: now, ..Self::default() }
+    }
+
     pub fn is_listed(&self) -> bool {
         self.statefulset_rollouts.is_some()
             && self.rollouts.is_some()

@@ -4,15 +4,15 @@
 //! objects, so a type keeps only what decisions need, and the spec as text.
 
 mod cache;
+mod cluster;
 mod kind;
 mod metadata;
 mod rollout;
 mod template;
 mod workload;
 
-pub use cache::{
-    ClusterCache, FleetCache, ObjectIndex, PodIndex, TemplateSource, WorkloadObjects, aliases,
-};
+pub use cache::{NamespaceCache, ObjectIndex, PodIndex, TemplateSource, WorkloadObjects};
+pub use cluster::{ClusterCache, FleetCache, aliases};
 pub use kind::ObjectKind;
 pub use metadata::{CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveCondition, LiveMetadata};
 pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};

@@ -185,7 +185,7 @@ impl ReleaseDriver {
             &releases
                 .clone()
                 .flat_map(|it| it.unfinished())
-                .map(|it| it.cluster.as_str())
+                .map(|it| (it.cluster.as_str(), it.setup.namespace.as_str()))
                 .collect(),
         );
         let changes = service.fleet().take_changes();
@@ -207,6 +207,7 @@ impl ReleaseDriver {
     async fn record_silence(&mut self) -> Result<(), StoreError> {
         let mut news = Vec::new();
         for (name, cache) in self.service.fleet().caches().iter() {
+            let cache = &cache.own;
             if (cache.silent || cache.answers()) && self.silent.get(name) != Some(&cache.silent) {
                 news.push((name.clone(), cache.silent));
             }

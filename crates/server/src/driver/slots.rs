@@ -71,7 +71,7 @@ impl WriteSlots {
                 }
                 outcome => debug!(release, cluster, ?outcome, "write ended"),
             }
-            let answers = service.fleet().caches().get(cluster).is_some_and(|it| it.answers());
+            let answers = service.fleet().caches().get(cluster).is_some_and(|it| it.own.answers());
             results.entry(release.clone()).or_default().push(WriteResult {
                 cluster: cluster.clone(),
                 wanted: slot.wanted,

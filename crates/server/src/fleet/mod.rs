@@ -1,6 +1,8 @@
 //! The clusters: a client and watch caches for each.
 
 mod connect;
+mod link;
+mod namespace;
 mod revisions;
 mod source;
 mod watch;
@@ -11,14 +13,13 @@ use std::time::Duration;
 
 use cluster::Clock;
 use kube::Client;
-use release::live::{ClusterCache, FleetCache, aliases};
+use release::live::{ClusterCache, FleetCache, NamespaceCache, aliases};
 use release::model::Moment;
 use release::settings::{ClusterSettings, ReleaseTimings};
-use tokio::sync::watch::Sender;
-use tokio::task::AbortHandle;
 use verbs::Session;
 
 pub use connect::ConnectError;
+use link::ClusterLink;
 pub(crate) use source::collection;
 
 const POISONED: &str = "no holder of the lock panics";
@@ -48,18 +49,6 @@ pub(crate) struct FleetChanges {
     pub pods_of: BTreeSet<String>,
 }
 
-struct ClusterLink {
-    client: Client,
-    wants_pods: Sender<bool>,
-    task: AbortHandle,
-}
-
-impl Drop for ClusterLink {
-    fn drop(&mut self) {
-        self.task.abort();
-    }
-}
-
 impl Fleet {
     /// A fleet without clusters.
     pub fn new(clock: Clock, timings: ReleaseTimings) -> Self {
@@ -81,17 +70,15 @@ impl Fleet {
         links.remove(&name);
         let mut caches = self.shared.caches.write().expect(POISONED);
         // Rotated credentials keep what is known until the new watches have listed.
-        let known =
-            caches.remove(&name).filter(|it| it.namespace == namespace && it.address == address);
+        let known = caches
+            .remove(&name)
+            .filter(|it| it.own.namespace == namespace && it.address == address);
         let cache = known.unwrap_or_else(|| ClusterCache {
-            last_answer: self.shared.clock.now().into(),
+            own: NamespaceCache::new(&namespace, self.shared.clock.now().into()),
             ..ClusterCache::default()
         });
         let context = context.unwrap_or_else(|| name.clone());
-        caches.insert(
-            name.clone(),
-            ClusterCache { namespace: namespace.clone(), context, address, dc, ..cache },
-        );
+        caches.insert(name.clone(), ClusterCache { context, address, dc, ..cache });
         for alias in aliases(&caches, &name) {
             tracing::warn!(
                 cluster = name,
@@ -100,15 +87,11 @@ impl Fleet {
                 "two clusters have the same API server and namespace; remove one"
             );
         }
-        let wants_pods = Sender::new(false);
-        let watcher = watch::ClusterWatcher {
-            fleet: Arc::clone(&self.shared),
-            name: name.clone(),
-            namespace,
-            client: client.clone(),
-        };
-        let task = tokio::spawn(watcher.run(wants_pods.subscribe())).abort_handle();
-        links.insert(name, ClusterLink { client, wants_pods, task });
+        let mut link = ClusterLink::open(&self.shared, &name, client);
+        for cache in caches[&name].namespaces() {
+            link.watch(&cache.namespace);
+        }
+        links.insert(name, link);
     }
 
     fn remove(&self, cluster: &str) {
@@ -138,18 +121,20 @@ impl Fleet {
         std::mem::take(&mut self.shared.changes.lock().expect(POISONED))
     }
 
-    /// Watches Pods in these clusters and no others.
-    pub(crate) fn watch_pods(&self, clusters: &BTreeSet<&str>) {
-        for (name, link) in self.links.lock().expect(POISONED).iter() {
-            let wanted = clusters.contains(name.as_str());
-            link.wants_pods.send_if_modified(|old| std::mem::replace(old, wanted) != wanted);
+    /// Watches Pods in these clusters and namespaces, and no others.
+    pub(crate) fn watch_pods(&self, places: &BTreeSet<(&str, &str)>) {
+        for (cluster, link) in self.links.lock().expect(POISONED).iter() {
+            for (namespace, link) in &link.namespaces {
+                let wanted = places.contains(&(cluster.as_str(), namespace.as_str()));
+                link.wants_pods.send_if_modified(|old| std::mem::replace(old, wanted) != wanted);
+            }
         }
     }
 
     /// The clusters that were just added, and have neither answered nor failed yet.
     pub(crate) fn starting(&self) -> BTreeSet<String> {
         let (now, caches) = (Moment::from(self.shared.clock.now()), self.caches());
-        let starting = caches.iter().filter(|(_, it)| {
+        let starting = caches.iter().filter(|(_, ClusterCache { own: it, .. })| {
             !it.is_listed() && it.errors.is_empty() && now.since(it.last_answer) < WARM_UP
         });
         starting.map(|(name, _)| name.clone()).collect()

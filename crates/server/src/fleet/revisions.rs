@@ -35,13 +35,13 @@ impl Fleet {
     fn stable_revisions(&self, request: &LaunchRequest) -> Vec<StableRevision> {
         let (name, caches) = (workload_name(&request.service, &request.stage), self.caches());
         let chosen =
-            caches.iter().filter(|(name, it)| it.answers() && passes(&request.clusters, *name));
+            caches.iter().filter(|(name, it)| it.own.answers() && passes(&request.clusters, *name));
         let revisions = chosen.filter_map(|(cluster, cache)| {
-            let live = cache.find(&name)?;
+            let live = cache.own.find(&name)?;
             let revision = live.stable_revision()?;
             Some(StableRevision {
                 cluster: cluster.clone(),
-                namespace: cache.namespace.clone(),
+                namespace: cache.own.namespace.clone(),
                 revision: revision.to_owned(),
                 object: match live.kind {
                     ServiceKind::StatefulSet => format!("controllerrevisions/{revision}"),

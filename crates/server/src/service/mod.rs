@@ -158,7 +158,7 @@ impl Releases {
         ReleaseStats {
             leader: self.is_leader(),
             clusters: caches.len(),
-            silent_clusters: caches.values().filter(|cache| cache.silent).count(),
+            silent_clusters: caches.values().filter(|cache| cache.own.silent).count(),
             pending_writes: catalog
                 .active
                 .values()

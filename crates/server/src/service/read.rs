@@ -7,7 +7,7 @@ use cluster::chain;
 use release::decide::overview::{Catalog, Survey};
 use release::decide::ownership::Ownership;
 use release::decide::{observe, pods, view};
-use release::live::{AnyRollout, aliases};
+use release::live::{AnyRollout, ClusterCache, aliases};
 use release::model::{
     AccessRole, ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView,
     ServiceView, VersionView, WorkloadView, passes,
@@ -108,6 +108,7 @@ impl Releases {
         let ownership =
             Ownership::of(&release, claims, &caches, self.viewer(caller), AccessRole::View);
         let cache = caches.get(cluster).filter(|_| ownership.reaches(cluster));
+        let cache = cache.and_then(|it| it.namespace(&target.setup.namespace));
         let live = cache.map(|cache| cache.workload(&name, release.details.kind));
         Ok(pods::grid(name, target, live.unwrap_or_default(), nodes, self.now()))
     }
@@ -167,18 +168,23 @@ impl Releases {
         });
         let clusters = wanted.map(|(name, cache)| {
             let patience = self.settings().timings.no_operator_after;
-            let ignored = cache.all_rollouts().map(AnyRollout::common).any(|it| {
+            let ignored = cache.own.all_rollouts().map(AnyRollout::common).any(|it| {
                 !it.has_phase && it.metadata.changed.is_some_and(|time| now.since(time) >= patience)
             });
             ClusterView {
                 name: name.clone(),
-                namespace: cache.namespace.clone(),
+                namespace: cache.own.namespace.clone(),
                 dc: cache.dc.clone(),
                 aliases: aliases(&caches, name).cloned().collect(),
-                answers: cache.answers(),
-                has_operator: cache.is_listed() && !cache.lacks_crds && !ignored,
-                last_seen: cache.silent_since(),
-                message: cache.errors.iter().next().map(|(what, error)| format!("{what}: {error}")),
+                answers: cache.own.answers(),
+                has_operator: cache.own.is_listed() && !cache.lacks_crds && !ignored,
+                last_seen: cache.own.silent_since(),
+                message: cache
+                    .own
+                    .errors
+                    .iter()
+                    .next()
+                    .map(|(what, error)| format!("{what}: {error}")),
             }
         });
         Ok(query.page_of(clusters, |cluster| cluster.name.clone()))
@@ -236,6 +242,7 @@ impl Releases {
                 .fleet()
                 .caches()
                 .values()
+                .flat_map(ClusterCache::namespaces)
                 .filter_map(|cache| cache.find(&workload))
                 .any(|live| live.version() == Some(&name));
         }

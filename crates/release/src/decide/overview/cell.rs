@@ -7,14 +7,14 @@ use bedrock::workload_name;
 use crate::decide::advance::destination;
 use crate::decide::view::{release_reason, target_reason};
 use crate::decide::{earlier_version, most_common};
-use crate::live::{ClusterCache, ObjectKind, WorkloadObjects};
+use crate::live::{NamespaceCache, ObjectKind, WorkloadObjects};
 use crate::model::{OtherCluster, OverviewCell, ReleaseState, StateReason, WorkloadView};
 use crate::record::{ReleaseRecord, TargetRecord};
 
 /// A service in one cluster of a stage.
 pub(super) struct Placement<'a> {
     pub cluster: &'a str,
-    pub cache: Option<&'a ClusterCache>,
+    pub cache: Option<&'a NamespaceCache>,
     pub live: WorkloadObjects<'a>,
     pub target: Option<(&'a ReleaseRecord, &'a TargetRecord)>,
     pub state: ReleaseState,

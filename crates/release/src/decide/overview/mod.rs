@@ -13,7 +13,7 @@ use super::reasons::ReasonScope;
 use super::view::{Viewer, needs_person};
 use super::{narrow, status};
 use crate::Claim;
-use crate::live::{AnyRollout, ClusterCache, FleetCache, WorkloadObjects};
+use crate::live::{AnyRollout, FleetCache, NamespaceCache, WorkloadObjects};
 use crate::model::{
     AccessRole, ListQuery, Listing, Overview, OverviewCell, OverviewCounts, OverviewRow,
     ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
@@ -157,7 +157,8 @@ impl<'a> Survey<'a> {
             if named.is_none() && ownership.is_retired(cluster) {
                 return None;
             }
-            let (cache, target) = (self.fleet.get(cluster), targets.get(cluster).copied());
+            let (cache, target) =
+                (self.fleet.get(cluster).map(|it| &it.own), targets.get(cluster).copied());
             let live = cache.and_then(|cache| cache.find(&name));
             let live = live.filter(|_| ownership.reaches(cluster));
             let is_expected = || {
@@ -187,13 +188,13 @@ impl<'a> Survey<'a> {
         self,
         name: &str,
         cluster: &str,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
     ) -> (ReleaseState, Option<StateReason>) {
         let scope = || ReasonScope {
             service: None,
             cluster: cluster.to_owned(),
-            context: cache.context.clone(),
+            context: self.fleet[cluster].context.clone(),
             namespace: cache.namespace.clone(),
             name: name.to_owned(),
             kind: live.kind,

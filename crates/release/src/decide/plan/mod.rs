@@ -18,7 +18,7 @@ use super::view::Viewer;
 use super::{diff, earlier_version, estimate, listed, total};
 use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
-use crate::live::{ClusterCache, FleetCache, ObjectKind, WorkloadObjects};
+use crate::live::{ClusterCache, FleetCache, NamespaceCache, ObjectKind, WorkloadObjects};
 use crate::model::{LaunchPlan, LaunchRequest, PlannedRollback, PlannedTarget, ReasonCode, passes};
 use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, VersionRecord};
 use obstacle::evicts;
@@ -129,7 +129,7 @@ fn no_way_back(cluster: &str, origin: Origin<'_>) -> Option<(ReasonCode, String)
 impl Planner<'_> {
     fn add(&mut self, cluster: &str) -> Result<(), Refusal> {
         let PlanInput { fleet, latest, viewer, .. } = self.input;
-        let cache = fleet.get(cluster).ok_or_else(|| {
+        let entry = fleet.get(cluster).ok_or_else(|| {
             let known = if fleet.is_empty() { "none".to_owned() } else { listed(fleet.keys()) };
             Refusal::invalid(
                 "/clusters",
@@ -139,14 +139,15 @@ impl Planner<'_> {
         })?;
         check_cluster(viewer.settings, &self.release, cluster)?;
         self.input.ownership.check_launch(cluster)?;
+        let cache = &entry.own;
         self.check_takeover(cluster, cache)?;
         let live = cache.workload(&self.name, self.release.details.kind);
         let previous = latest
             .iter()
             .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
-        let objects = self.render(cache, live)?;
+        let objects = self.render(entry, cache, live)?;
         check_containers(cluster, live, &objects)?;
-        let origin = self.origin(cluster, live, previous);
+        let origin = self.origin(cluster, cache, live, previous);
         let mut target = self.target(cluster, cache, live, previous.map(|(_, it)| it), origin);
         target.objects = self.store(&objects);
         if !target.setup.first_install {
@@ -191,7 +192,7 @@ impl Planner<'_> {
     fn compare(
         &mut self,
         cluster: &str,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
         objects: &Objects,
     ) {
@@ -207,7 +208,12 @@ impl Planner<'_> {
         }
     }
 
-    fn render(&self, cache: &ClusterCache, live: WorkloadObjects<'_>) -> Result<Objects, Refusal> {
+    fn render(
+        &self,
+        entry: &ClusterCache,
+        cache: &NamespaceCache,
+        live: WorkloadObjects<'_>,
+    ) -> Result<Objects, Refusal> {
         let VersionRecord { service, name, images, git, .. } = self.input.version;
         let manifest = live.workload.map(|it| it.metadata.manifest()).unwrap_or_default();
         let input = RenderInput {
@@ -220,7 +226,7 @@ impl Planner<'_> {
             origin: git.origin.as_deref(),
             phases: &self.release.phases,
             namespace: &cache.namespace,
-            dc: cache.dc.as_deref(),
+            dc: entry.dc.as_deref(),
             live_pod_management_policy: manifest["spec"]["podManagementPolicy"].as_str(),
         };
         Ok(bedrock::render(self.input.file, &input)?)

@@ -6,7 +6,7 @@ use engine::front::rollout::Phase;
 use super::Planner;
 use crate::Refusal;
 use crate::decide::adopt::workload_of;
-use crate::live::{AnyRollout, ClusterCache, ObjectKind, WorkloadObjects};
+use crate::live::{AnyRollout, NamespaceCache, ObjectKind, WorkloadObjects};
 use crate::model::ReasonCode;
 use crate::record::TargetRecord;
 
@@ -15,7 +15,7 @@ impl Planner<'_> {
     pub(super) fn check_takeover(
         &self,
         cluster: &str,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
     ) -> Result<(), Refusal> {
         let Some(live) = cache.find(&self.name) else { return Ok(()) };
         if live.kind != self.release.details.kind {
@@ -47,14 +47,14 @@ impl Planner<'_> {
     /// What would stop the release in a cluster that answers.
     pub(super) fn obstacle(
         &self,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
         objects: &Objects,
         target: &TargetRecord,
         at_once: u32,
     ) -> Option<(ReasonCode, String)> {
         let (name, desired) = (self.name.as_str(), workload_of(objects));
-        if cache.lacks_crds {
+        if self.input.fleet[&target.cluster].lacks_crds {
             return Some((
                 ReasonCode::NoOperator,
                 format!("Sluice is not installed in {}", target.cluster),

@@ -5,14 +5,14 @@ use bedrock::ServiceKind;
 use super::Planner;
 use super::way_back::{Origin, stopped_halfway};
 use crate::decide::{foreign, pods};
-use crate::live::{AnyRollout, ClusterCache, WorkloadObjects};
+use crate::live::{AnyRollout, NamespaceCache, WorkloadObjects};
 use crate::record::{TargetProgress, TargetRecord, TargetSetup};
 
 impl Planner<'_> {
     pub(super) fn target(
         &self,
         cluster: &str,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
         previous: Option<&TargetRecord>,
         origin: Origin<'_>,
@@ -51,7 +51,7 @@ impl Planner<'_> {
             wanted: inherits_rollout.into(),
             setup: TargetSetup {
                 namespace: cache.namespace.clone(),
-                context: cache.context.clone(),
+                context: self.input.fleet[cluster].context.clone(),
                 goes_first: orchestration.first_clusters.iter().any(|name| name == cluster),
                 first_install,
                 inherits_rollout,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::Planner;
 use crate::decide::adopt::as_found;
 use crate::decide::foreign;
-use crate::live::{ClusterCache, WorkloadObjects, template_hash};
+use crate::live::{NamespaceCache, WorkloadObjects, template_hash};
 use crate::model::{ReasonCode, ReleaseOutcome};
 use crate::record::{ReleaseRecord, TargetRecord};
 
@@ -44,16 +44,16 @@ impl<'a> Planner<'a> {
     pub(super) fn origin<'b>(
         &self,
         cluster: &str,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'b>,
         previous: Option<(&'b ReleaseRecord, &'b TargetRecord)>,
     ) -> Origin<'b>
     where
         'a: 'b,
     {
-        let is_listed = self.input.fleet.get(cluster).is_some_and(ClusterCache::is_listed);
         if let Some((release, target)) = previous
             && (target.is_touched() || target.earlier_objects.is_some())
-            && !(is_listed && is_replaced(release, target, live))
+            && !(cache.is_listed() && is_replaced(release, target, live))
         {
             return Origin::Release(release, target);
         }
@@ -69,7 +69,7 @@ impl<'a> Planner<'a> {
     /// The version and document for a rollback.
     pub(super) fn way_back(
         &mut self,
-        cache: &ClusterCache,
+        cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
         origin: Origin<'_>,
         new: &Objects,

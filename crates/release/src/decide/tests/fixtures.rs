@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::decide::advance::advance;
 use crate::decide::{launch, observe, verb};
-use crate::live::{ClusterCache, LiveObject, ObjectIndex};
+use crate::live::{ClusterCache, LiveObject, NamespaceCache, ObjectIndex};
 use crate::model::{
     GitSource, Moment, ReleaseState, ReleaseVerb, TakesEffect, Through, VerbRequest,
 };
@@ -102,14 +102,15 @@ pub(super) fn cluster(objects: &[Value]) -> ClusterCache {
         let read = objects.iter().filter(|it| it["kind"] == kind).map(T::read);
         Some(read.map(|it| (it.metadata().name.to_string(), it.into())).collect())
     }
-    ClusterCache {
+    let own = NamespaceCache {
         statefulset_rollouts: index(objects, "StatefulsetRollout"),
         rollouts: index(objects, "Rollout"),
         statefulsets: index(objects, "StatefulSet"),
         deployments: index(objects, "Deployment"),
         budgets: index(objects, "PodDisruptionBudget"),
-        ..ClusterCache::default()
-    }
+        ..NamespaceCache::default()
+    };
+    ClusterCache { own, ..ClusterCache::default() }
 }
 
 /// Merges like a JSON merge patch, except that null stays.

@@ -77,7 +77,8 @@ fn pending() -> ReleaseRecord {
     let mut release = launched(&["a"], "");
     release.details.kind = KIND;
     let cache = Objects::planned().cache();
-    release.targets[0].setup.baseline = foreign::baseline(Some(cache.workload(NAME, KIND)), None);
+    release.targets[0].setup.baseline =
+        foreign::baseline(Some(cache.own.workload(NAME, KIND)), None);
     release
 }
 
@@ -97,13 +98,13 @@ fn doubted() -> ReleaseRecord {
 }
 
 fn next_in_b(release: &ReleaseRecord) -> NextWrite<'_> {
-    write::next(release, &release.targets[1], Objects::planned().cache().workload(NAME, KIND))
+    write::next(release, &release.targets[1], Objects::planned().cache().own.workload(NAME, KIND))
 }
 
 fn written() -> ReleaseRecord {
     let mut release = pending();
     let cache = Objects::of(&release).cache();
-    let found = foreign::sighting(cache.workload(NAME, KIND)).template.unwrap();
+    let found = foreign::sighting(cache.own.workload(NAME, KIND)).template.unwrap();
     let receipt = WriteReceipt {
         generation: 1,
         pod_spec: found.pod_spec,
@@ -126,7 +127,7 @@ fn record(release: &mut ReleaseRecord, result: Result<Option<WriteReceipt>, Writ
 }
 
 fn next<'a>(release: &'a ReleaseRecord, cache: &ClusterCache) -> NextWrite<'a> {
-    write::next(release, &release.targets[0], cache.workload(NAME, KIND))
+    write::next(release, &release.targets[0], cache.own.workload(NAME, KIND))
 }
 
 /// Lets the writer try, and records a refusal.
@@ -223,7 +224,7 @@ fn a_stop_never_writes_a_template_nor_touches_another_release() {
 #[test]
 fn a_launch_may_replace_the_write_that_is_on_its_way_unless_it_was_edited() {
     let (before, stale) = (pending(), Objects::planned().cache());
-    for live in [Some(stale.workload(NAME, KIND)), None] {
+    for live in [Some(stale.own.workload(NAME, KIND)), None] {
         let mut release = ReleaseRecord { id: "next".into(), ..pending() };
         let target = &mut release.targets[0];
         (target.attempts[0].id, target.attempts[0].identity) = ("x".into(), "y".into());
@@ -240,7 +241,7 @@ fn a_launch_replaces_the_edit_that_its_plan_showed_but_not_the_one_before() {
     let (earlier, shown) = (Objects::planned(), Objects::planned().with_image("app:x"));
     let (mut release, cache) = (pending(), shown.cache());
     release.targets[0].setup.baseline =
-        foreign::baseline(Some(cache.workload(NAME, KIND)), Some(&pending().targets[0]));
+        foreign::baseline(Some(cache.own.workload(NAME, KIND)), Some(&pending().targets[0]));
     let found = [shown, earlier].map(|it| refusal(&mut release.clone(), &it.cache()));
     assert_eq!(found, [None, Some(ChangedSincePlan)]);
 }
@@ -289,7 +290,7 @@ fn a_pending_write_waits_for_a_retry_if_another_cluster_shows_lost_requests() {
     let in_b = |release: &ReleaseRecord| match write::next(
         release,
         &release.targets[1],
-        unchanged.workload(NAME, KIND),
+        unchanged.own.workload(NAME, KIND),
     ) {
         NextWrite::Doubt(cluster) => Some(cluster),
         NextWrite::Spec(..) => None,

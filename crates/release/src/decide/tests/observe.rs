@@ -217,7 +217,7 @@ fn only_fatal_pod_trouble_takes_a_reached_phase_back() {
         let mut cache =
             cluster(&[statefulset_rollout(&release, &json!({"status": {"phase": phase}}))]);
         let pods = std::sync::Arc::new([(pod.name.clone(), pod)].into());
-        cache.pods = Some([(NAME.to_owned(), pods)].into());
+        cache.own.pods = Some([(NAME.to_owned(), pods)].into());
         assert_eq!(state_after(release, cache, 0), expected, "{phase} {revision} {reason}");
     }
 }
@@ -225,11 +225,9 @@ fn only_fatal_pod_trouble_takes_a_reached_phase_back() {
 #[test]
 fn a_cluster_that_does_not_answer_is_not_judged_by_its_cache() {
     for (silent, expected) in [(false, Running), (true, Silent)] {
-        let cache = ClusterCache {
-            errors: [("watch", "refused".to_owned())].into(),
-            silent,
-            ..cluster(&[])
-        };
+        let mut cache = cluster(&[]);
+        cache.own.errors.insert("watch", "refused".to_owned());
+        cache.own.silent = silent;
         assert_eq!(state_after(written(ServiceKind::StatefulSet), cache, 600).0, expected);
     }
 }

@@ -139,10 +139,10 @@ fn a_verb_writes_only_to_the_services_own_workload_but_may_always_stop() {
 
 #[test]
 fn a_second_name_for_a_cluster_opens_nothing() {
-    let at = |address: Option<&str>, namespace: &str| ClusterCache {
-        address: address.map(str::to_owned),
-        namespace: namespace.into(),
-        ..cluster(&[])
+    let at = |address: Option<&str>, namespace: &str| {
+        let mut cache = ClusterCache { address: address.map(str::to_owned), ..cluster(&[]) };
+        cache.own.namespace = namespace.into();
+        cache
     };
     let (here, there) = (Some("https://a.invalid"), Some("https://b.invalid"));
     let (reserved, taken) = (Some("of a, which the server reserves"), Some("another service"));
@@ -158,7 +158,7 @@ fn a_second_name_for_a_cluster_opens_nothing() {
     ] {
         let (caller, mut settings) = (limited(), ReleaseSettings::new(""));
         settings.stages[2].clusters = Some(listed.iter().map(|it| (*it).to_owned()).collect());
-        let case = format!("{:?} {} {listed:?}", copy.address, copy.namespace);
+        let case = format!("{:?} {} {listed:?}", copy.address, copy.own.namespace);
         let ownership = Ownership {
             service: "web",
             stage: "eu-prod",
