@@ -4,9 +4,13 @@
 //! express. [`render`] builds the objects for one cluster. Nothing here does I/O.
 
 pub mod limits;
+mod merge;
+mod misplaced;
 mod origin;
+mod pod;
 mod render;
 mod rules;
+mod schema;
 mod shape;
 mod spec;
 mod suggest;
@@ -20,12 +24,14 @@ use serde_json::Value;
 use suggest::{nearest, suggest};
 
 pub use origin::{clean_origins, without_credentials};
+pub use pod::PodSpecs;
 pub use render::{
     ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, Objects, RenderError, RenderInput,
-    SERVICE_LABEL, Stamp, VERSION_ANNOTATIONS, VERSION_LABEL, render, workload_name,
+    SERVICE_LABEL, SURGE_ANNOTATION, Stamp, VERSION_ANNOTATIONS, VERSION_LABEL, render,
+    workload_name,
 };
 pub use rules::{DNS_LABEL_REMEDY, check_phases, is_dns_label};
-pub use shape::schema;
+pub use schema::schema;
 pub use spec::{Bedrock, ImageSpec, Orchestration, ServiceKind, ServiceSpec, StageSpec};
 
 /// The published example.
@@ -81,7 +87,7 @@ pub fn no_break_space(text: &str, line: usize) -> Option<String> {
     Some(format!("Replace the no-break space (U+00A0) in line {line}."))
 }
 
-/// What is valid in a parsed file but will block a release.
+/// What is valid in a parsed file but will block a release, or let a bad one pass.
 pub fn warnings(bedrock: &Bedrock, text: &str) -> Vec<BedrockError> {
     let mut mistakes = Mistakes::default();
     rules::warn(bedrock, &mut mistakes);

@@ -8,5 +8,7 @@ pub const STAGES: usize = 100;
 pub const CONTAINERS: usize = 100;
 /// Clusters in a list.
 pub const CLUSTERS: usize = 1000;
+/// Bytes of the Pods that all `pod_spec`s of a file are merged into.
+pub const MERGED_BYTES: usize = 16 << 20;
 /// Mistakes that are reported.
 pub const MISTAKES: usize = 50;

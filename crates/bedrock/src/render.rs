@@ -8,6 +8,7 @@ use api::update_rules::{UPDATE_BY, UPDATE_LAST};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::merge::CONTAINER_LISTS;
 use super::spec::StageStrategy;
 use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, clean_origins, names, suggest};
 
@@ -19,9 +20,20 @@ pub const ATTEMPT_ANNOTATION: &str = "sluice.dev/attempt";
 /// The identity of the attempt that wrote the object's spec.
 pub const IDENTITY_ANNOTATION: &str = "sluice.dev/release-identity";
 
+/// Says that a Deployment's `maxSurge` is from `bedrock.yaml`, and so goes when the file drops it.
+pub const SURGE_ANNOTATION: &str = "sluice.dev/release-max-surge";
+
 /// Annotations that describe one version. One that the next version lacks has to be removed.
-pub const VERSION_ANNOTATIONS: [&str; 7] =
-    [GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, slack::CHANNEL, slack::LEVEL, UPDATE_BY, UPDATE_LAST];
+pub const VERSION_ANNOTATIONS: [&str; 8] = [
+    GIT_BRANCH,
+    GIT_COMMIT,
+    GIT_ORIGIN,
+    slack::CHANNEL,
+    slack::LEVEL,
+    UPDATE_BY,
+    UPDATE_LAST,
+    SURGE_ANNOTATION,
+];
 /// Those of them that change how Pods are updated. A launch treats them as part of the spec.
 pub const ORDER_ANNOTATIONS: [&str; 2] = [UPDATE_BY, UPDATE_LAST];
 
@@ -30,6 +42,7 @@ pub const ORDER_ANNOTATIONS: [&str; 2] = [UPDATE_BY, UPDATE_LAST];
 pub struct RenderInput<'a> {
     pub service: &'a str,
     pub stage: &'a str,
+    pub cluster: &'a str,
     pub version: &'a str,
     /// References, by the names under `images`.
     pub images: &'a BTreeMap<String, String>,
@@ -37,6 +50,7 @@ pub struct RenderInput<'a> {
     pub commit: Option<&'a str>,
     pub origin: Option<&'a str>,
     pub phases: &'a [u8],
+    /// The service's own, or else the cluster's.
     pub namespace: &'a str,
     /// The cluster's Consul datacenter. Without one, only a stage that names services has service discovery.
     pub dc: Option<&'a str>,
@@ -221,25 +235,23 @@ impl Renderer<'_> {
     }
 
     fn template(&self) -> Value {
-        let containers = self.service.containers.iter().map(|spec| {
-            let mut container = json!(spec);
-            container["name"] = spec.name().into();
-            container["image"] = json!(self.input.images.get(&spec.image).unwrap_or(&spec.image));
-            container
-        });
-        let mut metadata = json!({"labels": {"app": self.name}});
+        let mut spec = self.service.pod_specs(self.stage, self.input.cluster).merged;
+        for list in CONTAINER_LISTS {
+            for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten()
+            {
+                let built = container["image"].as_str().and_then(|it| self.input.images.get(it));
+                if let Some(reference) = built {
+                    container["image"] = reference.as_str().into();
+                }
+            }
+        }
+        let mut metadata = json!({"labels": self.service.pod_labels});
+        metadata["labels"]["app"] = self.name.as_str().into();
         for (key, value) in &self.service.pod_annotations {
             annotate(&mut metadata, key, Some(value));
         }
         annotate(&mut metadata, GIT_ORIGIN, self.input.origin);
-        json!({
-            "metadata": metadata,
-            "spec": {
-                "containers": containers.collect::<Value>(),
-                "serviceAccountName": self.service.service_account,
-                "volumes": self.service.volumes,
-            },
-        })
+        json!({"metadata": metadata, "spec": spec})
     }
 
     fn statefulset_rollout(&self) -> Value {
@@ -274,7 +286,9 @@ impl Renderer<'_> {
                     "kind": "StatefulSet",
                     "metadata": metadata,
                     "spec": {
-                        "replicas": self.stage.replicas,
+                        "replicas": self.stage.replicas_in(self.input.cluster),
+                        "serviceName": self.service.service_name,
+                        "minReadySeconds": self.service.min_ready_seconds,
                         "podManagementPolicy": policy,
                         "selector": self.selector(),
                         "template": self.template(),
@@ -290,23 +304,31 @@ impl Renderer<'_> {
     /// in silence: the operator asks its own agent, or reports that it has none.
     fn service_discovery(&self) -> Option<Value> {
         let dc = self.input.dc;
-        match &self.stage.consul_services {
+        match self.stage.consul_services.as_ref().or(self.service.consul_services.as_ref()) {
             Some(names) => (!names.is_empty()).then(|| json!({"dc": dc, "serviceNames": names})),
             None => dc.map(|dc| json!({"dc": dc, "serviceNames": [self.input.service]})),
         }
     }
 
-    /// Leaves `strategy` and `paused` out: the operator holds the Deployment with them.
+    /// Leaves `paused` out, and `strategy` unless the file sets it: the operator holds the Deployment with
+    /// them.
     fn deployment(&self) -> Value {
+        let surge = self.service.max_surge.as_ref();
+        let strategy =
+            surge.map(|it| json!({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": it}}));
         // A Rollout only takes its steps when the template changes.
         let mut template = self.template();
         template["metadata"]["labels"][VERSION_LABEL] = self.input.version.into();
+        let mut metadata = self.versioned_metadata();
+        annotate(&mut metadata, SURGE_ANNOTATION, surge.map(|_| "true"));
         json!({
             "apiVersion": "apps/v1",
             "kind": "Deployment",
-            "metadata": self.versioned_metadata(),
+            "metadata": metadata,
             "spec": {
-                "replicas": self.stage.replicas,
+                "replicas": self.stage.replicas_in(self.input.cluster),
+                "minReadySeconds": self.service.min_ready_seconds,
+                "strategy": strategy,
                 "progressDeadlineSeconds": self.stage.orchestration.progress_deadline_seconds,
                 "selector": self.selector(),
                 "template": template,
@@ -342,7 +364,7 @@ fn annotate(metadata: &mut Value, key: &str, value: Option<&str>) {
     }
 }
 
-fn without_nulls(value: Value) -> Value {
+pub(crate) fn without_nulls(value: Value) -> Value {
     match value {
         Value::Object(map) => map
             .into_iter()

@@ -1,57 +1,20 @@
-//! The JSON Schema of `bedrock.yaml`, and the check against it, so editors and the server agree.
+//! Checks a file against its JSON Schema, so that editors and the server agree.
 
-use std::sync::LazyLock;
+use serde_json::{Map, Value};
 
-use schemars::Schema;
-use schemars::generate::SchemaSettings;
-use schemars::transform::RecursiveTransform;
-use serde_json::{Map, Value, json};
-
-use super::{Bedrock, Mistakes, SAMPLE, limits, names, nearest, suggest};
-
-/// The JSON Schema for editors, with the published example.
-pub fn schema() -> &'static Value {
-    static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
-        let mut schema = SchemaSettings::draft07()
-            .with(|settings| settings.inline_subschemas = true)
-            .with_transform(RecursiveTransform(tighten))
-            .into_generator()
-            .into_root_schema_for::<Bedrock>()
-            .to_value();
-        schema["examples"] = json!(api::parse(SAMPLE).expect("the sample is YAML"));
-        schema
-    });
-    &SCHEMA
-}
-
-/// Forbids unknown keys and nulls, and puts Kubernetes's extensions in standard terms.
-fn tighten(schema: &mut Schema) {
-    let Some(schema) = schema.as_object_mut() else { return };
-    schema.retain(|_, value| !value.is_null());
-    if schema.contains_key("properties") {
-        schema.insert("additionalProperties".into(), false.into());
-    }
-    if schema.remove("x-kubernetes-int-or-string").is_some() {
-        schema.insert("type".into(), json!(["number", "string"]));
-    }
-    if schema.get("format").is_some_and(|format| format == "uint32" || format == "int32") {
-        schema.insert("maximum".into(), i32::MAX.into());
-    }
-    for keyword in ["type", "enum"] {
-        if let Some(Value::Array(choices)) = schema.get_mut(keyword) {
-            choices.retain(|choice| !choice.is_null() && choice != "null");
-        }
-    }
-}
+use super::schema::{resolved, strings};
+use super::{Mistakes, limits, misplaced, names, nearest, suggest};
 
 /// Reports where `value` departs from `schema`.
 pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistakes) {
     if out.is_full() {
         return;
     }
+    let schema = resolved(schema);
     let key = path.rsplit('.').next().unwrap_or_default();
-    let (types, choices) = (strings(&schema["type"]), strings(&schema["enum"]));
+    let (mut types, choices) = (strings(&schema["type"]), strings(&schema["enum"]));
     let found = type_of(value);
+    types.retain(|it| *it != "null" || value.is_null());
     let fits = |wanted: &&str| *wanted == found || (*wanted, found) == ("number", "integer");
     if !types.is_empty() && !types.iter().any(fits) {
         let wanted = types.iter().map(|name| noun(name)).collect::<Vec<_>>().join(" or ");
@@ -66,6 +29,7 @@ pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistake
             ("object", _) => "Write \"key: value\" lines below it.".to_owned(),
             _ => format!("Write {wanted}."),
         };
+        let remedy = misplaced::value(key, value).unwrap_or(remedy);
         return out.add(path, format!("{key} must be {wanted}, but is {}", noun(found)), remedy);
     }
     match value {
@@ -76,7 +40,8 @@ pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistake
             }
         }
         Value::String(text) if !choices.is_empty() && !choices.contains(&text.as_str()) => {
-            out.add(path, format!("unknown {key} {text:?}"), suggest(text, &choices));
+            let remedy = misplaced::value(key, value).unwrap_or_else(|| suggest(text, &choices));
+            out.add(path, format!("unknown {key} {text:?}"), remedy);
         }
         Value::Number(number) => {
             let (least, most) = (&schema["minimum"], &schema["maximum"]);
@@ -91,8 +56,12 @@ pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistake
 }
 
 fn check_map(map: &Map<String, Value>, schema: &Value, path: &str, out: &mut Mistakes) {
-    let known = names(schema["properties"].as_object().into_iter().flat_map(Map::keys));
+    let mut known = names(schema["properties"].as_object().into_iter().flat_map(Map::keys));
+    known.retain(|key| !key.starts_with('$'));
     let mut missing = strings(&schema["required"]);
+    if schema["if"]["const"].as_object() != Some(map) {
+        missing.extend(strings(&schema["else"]["required"]));
+    }
     missing.retain(|key| !map.contains_key(*key));
     for (key, value) in map {
         if out.is_full() {
@@ -103,13 +72,14 @@ fn check_map(map: &Map<String, Value>, schema: &Value, path: &str, out: &mut Mis
             return out.add(path, format!("a key has {} bytes", key.len()), remedy);
         }
         let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-        let schema = schema["properties"].get(key).unwrap_or(&schema["additionalProperties"]);
-        if schema == false {
+        let field = schema["properties"].get(key).unwrap_or(&schema["additionalProperties"]);
+        if field == false {
             // A misspelt key is one mistake, not two.
             missing.retain(|missing| Some(*missing) != nearest(key, &known));
-            out.add(path, format!("unknown key {key:?}"), suggest(key, &known));
+            let remedy = misplaced::key(key, schema).unwrap_or_else(|| suggest(key, &known));
+            out.add(path, format!("unknown key {key:?}"), remedy);
         } else {
-            check(value, schema, &path, out);
+            check(value, field, &path, out);
         }
     }
     for key in missing {
@@ -119,12 +89,6 @@ fn check_map(map: &Map<String, Value>, schema: &Value, path: &str, out: &mut Mis
         };
         out.add(path, format!("missing key {key:?}"), remedy);
     }
-}
-
-/// A keyword that holds one string or a list of them.
-fn strings(value: &Value) -> Vec<&str> {
-    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-    values.iter().filter_map(Value::as_str).collect()
 }
 
 fn type_of(value: &Value) -> &'static str {

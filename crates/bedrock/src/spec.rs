@@ -13,6 +13,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::schema::PodSpecPatch;
+
 /// The images and services of one repository.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
 #[schemars(title = "bedrock.yaml")]
@@ -34,6 +36,18 @@ pub struct ImageSpec {
 pub struct ServiceSpec {
     /// The kind of workload.
     pub kind: ServiceKind,
+    /// One that the server's settings allow for the stage. The default is each cluster's own. It cannot
+    /// change after the first launch.
+    pub namespace: Option<String>,
+    /// The headless Service that gives a StatefulSet's Pods their DNS names. Sluice does not write it. It
+    /// cannot change after the first launch.
+    pub service_name: Option<String>,
+    /// How long a new Pod must be ready before it counts as available.
+    pub(crate) min_ready_seconds: Option<u32>,
+    /// The number or percentage of Pods that a Deployment may add during a release. The default is 25%.
+    pub(crate) max_surge: Option<IntOrString>,
+    /// The Consul services of every stage that names none of its own.
+    pub(crate) consul_services: Option<BTreeSet<String>>,
     /// Where releases are announced.
     #[serde(default)]
     pub(crate) notify_settings: NotifySettings,
@@ -46,6 +60,13 @@ pub struct ServiceSpec {
     /// Annotations of the Pods.
     #[serde(default)]
     pub(crate) pod_annotations: BTreeMap<String, String>,
+    /// Labels of the Pods.
+    #[serde(default)]
+    pub(crate) pod_labels: BTreeMap<String, String>,
+    /// Any fields of a PodSpec, as Kubernetes spells them. They merge as a strategic merge patch does.
+    #[serde(default)]
+    #[schemars(with = "PodSpecPatch")]
+    pub(crate) pod_spec: Option<Value>,
     /// The volumes of each Pod, as in Kubernetes.
     #[schemars(with = "Option<Vec<core::Volume>>")]
     pub(crate) volumes: Option<Value>,
@@ -91,8 +112,8 @@ pub(crate) struct DisruptionPolicy {
 pub(crate) struct ContainerSpec {
     /// A name under images, or a reference with a tag or digest.
     pub(crate) image: String,
-    /// The default is the name of the image.
-    name: Option<String>,
+    /// The default is the name of the image, with dashes for underscores and dots.
+    pub(crate) name: Option<String>,
     /// Replaces the image's entrypoint.
     command: Option<Vec<String>>,
     /// The arguments of the entrypoint.
@@ -128,10 +149,27 @@ pub struct StageSpec {
     /// The clusters, by their names in the server's settings.
     pub clusters: Vec<String>,
     /// Pods in each cluster. Leave it out if an autoscaler sets it.
-    pub replicas: Option<u32>,
+    pub(crate) replicas: Option<u32>,
+    /// Fields of a PodSpec for this stage, merged after the service's.
+    #[serde(default)]
+    #[schemars(with = "PodSpecPatch")]
+    pub(crate) pod_spec: Option<Value>,
+    /// What differs in single clusters, by their names.
+    #[serde(default)]
+    pub(crate) cluster_overrides: BTreeMap<String, ClusterOverride>,
     /// The Consul services in which a StatefulSet's updated Pods must pass; empty for none. The default is
-    /// the service's own name, in clusters that have a datacenter.
+    /// the service's list, or else its own name in clusters that have a datacenter.
     pub(crate) consul_services: Option<BTreeSet<String>>,
+}
+
+#[derive(Debug, Clone, Deserialize, JsonSchema)]
+pub(crate) struct ClusterOverride {
+    /// Pods in this cluster.
+    pub(crate) replicas: Option<u32>,
+    /// Fields of a PodSpec for this cluster, merged after the stage's.
+    #[serde(default)]
+    #[schemars(with = "PodSpecPatch")]
+    pub(crate) pod_spec: Option<Value>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -186,6 +224,11 @@ impl Orchestration {
 }
 
 impl StageSpec {
+    /// The Pods in a cluster, unless an autoscaler decides.
+    pub fn replicas_in(&self, cluster: &str) -> Option<u32> {
+        self.cluster_overrides.get(cluster).and_then(|it| it.replicas).or(self.replicas)
+    }
+
     /// Whether a StatefulSet of this stage is held by a partition.
     pub(crate) fn prevents_leaks(&self) -> bool {
         self.strategy == Some(StageStrategy::RollingUpdate)
@@ -196,8 +239,7 @@ impl StageSpec {
 impl Bedrock {
     /// The images that a version of this service has to supply.
     pub fn built_images<'a>(&self, service: &'a ServiceSpec) -> BTreeSet<&'a str> {
-        let used = service.containers.iter().map(|container| container.image.as_str());
-        used.filter(|image| self.images.contains_key(*image)).collect()
+        service.images().filter(|image| self.images.contains_key(*image)).collect()
     }
 }
 
@@ -206,13 +248,15 @@ impl ServiceSpec {
         self.notify_settings.launch.channel.as_deref()
     }
 
+    /// How many Pods a Deployment replaces at a time: its surge, and the quarter that may be unavailable.
+    pub fn replaced_at_once(&self, replicas: u32) -> u32 {
+        let surge = pods(self.max_surge.as_ref(), replicas).unwrap_or(replicas.div_ceil(4));
+        surge.saturating_add(replicas / 4).max(1).min(replicas)
+    }
+
     /// How many Pods the budget lets go while all are healthy.
     pub fn allowed_disruptions(&self, replicas: u32) -> u32 {
-        // The disruption controller rounds both kinds of percentage up.
-        let pods = |value: &Option<IntOrString>| match value.as_ref()?.read().ok()? {
-            IntOrPercent::Int(count) => Some(count),
-            IntOrPercent::Percent(percent) => Some(replicas.saturating_mul(percent).div_ceil(100)),
-        };
+        let pods = |value: &Option<IntOrString>| pods(value.as_ref(), replicas);
         let allowed = self.disruption_policy.as_ref().and_then(|policy| {
             let spare = pods(&policy.min_available).map(|least| replicas.saturating_sub(least));
             pods(&policy.max_unavailable).or(spare)
@@ -221,11 +265,20 @@ impl ServiceSpec {
     }
 }
 
+/// Kubernetes rounds a percentage up, in a surge and in both limits of a budget.
+fn pods(value: Option<&IntOrString>, replicas: u32) -> Option<u32> {
+    match value?.read().ok()? {
+        IntOrPercent::Int(count) => Some(count),
+        IntOrPercent::Percent(percent) => Some(replicas.saturating_mul(percent).div_ceil(100)),
+    }
+}
+
 impl ContainerSpec {
-    pub(crate) fn name(&self) -> &str {
-        self.name.as_deref().unwrap_or_else(|| {
+    pub(crate) fn name(&self) -> String {
+        self.name.clone().unwrap_or_else(|| {
             let last = self.image.rsplit('/').next().unwrap_or_default();
-            last.split([':', '@']).next().unwrap_or_default()
+            let name = last.split([':', '@']).next().unwrap_or_default();
+            name.to_ascii_lowercase().replace(['_', '.'], "-")
         })
     }
 }

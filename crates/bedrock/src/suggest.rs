@@ -10,7 +10,6 @@ pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     if name.len() > LONGEST_COMPARED || known.len() > MOST_COMPARED {
         return None;
     }
-    let fold = |text: &str| text.to_lowercase().replace(['_', '-'], "");
     let name = fold(name);
     known
         .iter()
@@ -19,6 +18,11 @@ pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
         .filter(|(edits, other)| *edits <= (other.len() / 3).max(1))
         .min()
         .map(|(_, other)| other)
+}
+
+/// A name without its style, so that `node_selector` equals `nodeSelector`.
+pub(crate) fn fold(name: &str) -> String {
+    name.to_lowercase().replace(['_', '-'], "")
 }
 
 /// The remedy for an unknown name.

@@ -114,6 +114,7 @@ fn api_server(stage: &str) -> Result<Router, Box<dyn Error>> {
         let input = RenderInput {
             service,
             stage,
+            cluster: "",
             version: "v1",
             images,
             branch: None,

@@ -93,5 +93,8 @@ pub(super) fn as_found(
     workload["spec"].as_object_mut()?.retain(|key, _| {
         !(key == "paused" || key == "strategy" || (autoscaled && key == "replicas"))
     });
+    if let Some(strategy) = live.source()?.metadata.surge.as_ref().and_then(|it| it.restoring()) {
+        workload["spec"]["strategy"] = strategy;
+    }
     Some(found)
 }

@@ -60,7 +60,15 @@ impl Changes {
             let wanted = &desired["metadata"]["annotations"][name];
             compare(&pointer("/metadata/annotations", name), &value.into(), wanted, &mut add);
         }
-        compare("/spec", &live.manifest()["spec"], &desired["spec"], &mut add);
+        let mut found = live.manifest()["spec"].take();
+        if let Some(surge) = &live.surge {
+            // The rest of a Deployment's strategy stays as it is.
+            found["strategy"] = desired["spec"]["strategy"].clone();
+            if let Some(after) = surge.change(desired) {
+                add("/spec/strategy/rollingUpdate/maxSurge", &surge.max_surge, &after);
+            }
+        }
+        compare("/spec", &found, &desired["spec"], &mut add);
         if count > LISTED_CHANGES {
             // With their hash, the plan's hash covers them too.
             let (more, hash) = (count - LISTED_CHANGES, short_hash(&unlisted.into()));
@@ -118,7 +126,7 @@ fn compare(path: &str, before: &Value, after: &Value, add: &mut impl FnMut(&str,
     match (before, after) {
         (Value::Object(old), Value::Object(new)) => {
             for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
-                if new.contains_key(key) || !is_implied(key, &before[key]) {
+                if new.contains_key(key) || !is_implied(path, key, &before[key]) {
                     compare(&pointer(path, key), &before[key], &after[key], add);
                 }
             }
@@ -133,8 +141,10 @@ fn compare(path: &str, before: &Value, after: &Value, add: &mut impl FnMut(&str,
     }
 }
 
-fn is_implied(key: &str, value: &Value) -> bool {
-    KEPT.contains(&key) || is_default(key, value)
+fn is_implied(path: &str, key: &str, value: &Value) -> bool {
+    // In a Pod template, a label may have any name. And `Always` makes an init container a sidecar.
+    let is_sidecar = key == "restartPolicy" && path.contains("/initContainers/");
+    (KEPT.contains(&key) && !path.contains("/template/")) || (is_default(key, value) && !is_sidecar)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use bedrock::{IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, SERVICE_LABEL};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{TEMPLATE_ANNOTATION, items, text};
+use super::{LiveSurge, TEMPLATE_ANNOTATION, items, text};
 use crate::model::{Moment, ReasonCode};
 
 /// Names the release whose cancellation last wrote to the object.
@@ -35,6 +35,8 @@ pub struct LiveMetadata {
     service: Option<Box<str>>,
     /// The [`FENCE_ANNOTATION`].
     pub fence: Option<Box<str>>,
+    /// Only a Deployment has one.
+    pub(crate) surge: Option<Box<LiveSurge>>,
     manifest: Box<str>,
     /// The values of [`ORDER_ANNOTATIONS`].
     order: [Option<Box<str>>; 2],
@@ -63,6 +65,7 @@ impl LiveMetadata {
             cancelled: text(&annotations[CANCELLED_ANNOTATION]),
             service: text(&metadata["labels"][SERVICE_LABEL]),
             fence: text(&annotations[FENCE_ANNOTATION]),
+            surge: LiveSurge::read(object).map(Box::new),
             manifest: json!({"spec": object["spec"]}).to_string().as_str().into(),
             order: ORDER_ANNOTATIONS.map(|name| text(&annotations[name])),
         }

@@ -8,6 +8,7 @@ mod cluster;
 mod kind;
 mod metadata;
 mod rollout;
+mod surge;
 mod template;
 mod workload;
 
@@ -16,6 +17,7 @@ pub use cluster::{ClusterCache, FleetCache, aliases};
 pub use kind::ObjectKind;
 pub use metadata::{CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveCondition, LiveMetadata};
 pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};
+pub use surge::LiveSurge;
 pub(crate) use template::is_default;
 pub use template::{TEMPLATE_ANNOTATION, template_hash};
 pub use workload::{LiveBudget, LiveWorkload, PodSet};

@@ -145,7 +145,7 @@ impl Planner<'_> {
         let previous = latest
             .iter()
             .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
-        let objects = self.render(entry, cache, live)?;
+        let objects = self.render(cluster, entry, cache, live)?;
         check_containers(cluster, live, &objects)?;
         let origin = self.origin(cluster, cache, live, previous);
         let mut target = self.target(cluster, cache, live, previous.map(|(_, it)| it), origin);
@@ -210,6 +210,7 @@ impl Planner<'_> {
 
     fn render(
         &self,
+        cluster: &str,
         entry: &ClusterCache,
         cache: &NamespaceCache,
         live: WorkloadObjects<'_>,
@@ -219,6 +220,7 @@ impl Planner<'_> {
         let input = RenderInput {
             service,
             stage: &self.release.stage,
+            cluster,
             version: name,
             images,
             branch: git.branch.as_deref(),

@@ -19,7 +19,8 @@ impl Planner<'_> {
     ) -> TargetRecord {
         let orchestration = &self.stage.orchestration;
         let known = live.replicas().or(previous.map(|it| it.observed.replicas));
-        let replicas = self.stage.replicas.or(known).unwrap_or(1);
+        let fixed = self.stage.replicas_in(cluster);
+        let replicas = fixed.or(known).unwrap_or(1);
         let inherits_rollout = origin.is_halfway();
         let never_came_up = live.ready() == 0
             && matches!(origin, Origin::Release(_, it) if it.setup.first_install && stopped_halfway(it));
@@ -29,8 +30,7 @@ impl Planner<'_> {
         });
         let at_once = match (first_install, live.kind) {
             (true, _) => replicas,
-            // The default maxSurge and maxUnavailable.
-            (false, ServiceKind::Deployment) => replicas.div_ceil(4) + replicas / 4,
+            (false, ServiceKind::Deployment) => self.service.replaced_at_once(replicas),
             (false, ServiceKind::StatefulSet) => {
                 self.service.allowed_disruptions(replicas).min(if ordered { 1 } else { replicas })
             }
@@ -56,7 +56,7 @@ impl Planner<'_> {
                 first_install,
                 inherits_rollout,
                 baseline,
-                replicas: self.stage.replicas,
+                replicas: fixed,
                 earlier_replicas,
                 at_once,
                 eviction_interval: orchestration

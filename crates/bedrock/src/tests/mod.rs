@@ -1,3 +1,7 @@
+mod like_kubectl;
+mod pod_spec;
+mod same_objects;
+
 use std::collections::BTreeMap;
 
 use api::bedrock::{Capabilities, GIT_ORIGIN, denies, validate};
@@ -8,7 +12,39 @@ use serde_json::json;
 use super::*;
 
 const SERVICE: &str = "bedrock-tester-sts";
-const MANUAL: &str = include_str!("../../../docs/releases/bedrock-yaml.md");
+const MANUAL: &str = include_str!("../../../../docs/releases/bedrock-yaml.md");
+
+const PRODUCTION: &str = include_str!("../../../../examples/production.bedrock.yaml");
+
+/// The objects of a file, by `SERVICE STAGE CLUSTER`.
+fn all_objects(text: &str) -> Value {
+    let file = parse(text).unwrap();
+    let mut all = json!({});
+    for (service, spec) in &file.services {
+        let built = file.built_images(spec).into_iter();
+        let images = built.map(|it| (it.to_owned(), format!("example.com/{it}:v1"))).collect();
+        for (stage, stage_spec) in &spec.stages {
+            for cluster in &stage_spec.clusters {
+                let input = RenderInput {
+                    service,
+                    stage,
+                    cluster,
+                    version: "v1",
+                    images: &images,
+                    branch: Some("main"),
+                    commit: Some("0123abc"),
+                    origin: Some("https://example.com/shop.git"),
+                    phases: &stage_spec.orchestration.phases,
+                    namespace: "default",
+                    dc: Some("east"),
+                    live_pod_management_policy: None,
+                };
+                all[format!("{service} {stage} {cluster}")] = json!(render(&file, &input).unwrap());
+            }
+        }
+    }
+    all
+}
 
 fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Objects, RenderError> {
     let image = "account-id.dkr.ecr.us-east-1.amazonaws.com/bedrock-tester@sha256:SHA";
@@ -16,6 +52,7 @@ fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Obje
     let mut input = RenderInput {
         service: SERVICE,
         stage: "dev",
+        cluster: "playground",
         version: "v1.custom-1709074522",
         images: &images,
         branch: Some("master"),
@@ -42,7 +79,7 @@ fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Obje
 
 #[test]
 fn the_published_file_becomes_the_published_resource() {
-    let published = include_str!("../../api/tests/manifests/published.yaml");
+    let published = include_str!("../../../api/tests/manifests/published.yaml");
     let mut expected = api::parse(published).unwrap().remove(0);
     // The published resource has two slips: 4 replicas for the file's 2, and a map for a list.
     let set = &mut expected["spec"]["statefulset"]["spec"];
@@ -162,7 +199,8 @@ fn the_manual_names_every_key() {
     let service = &schema()["properties"]["services"]["additionalProperties"]["properties"];
     let stage = &service["stages"]["additionalProperties"]["properties"];
     let container = &service["containers"]["items"]["properties"];
-    for properties in [service, stage, container, &stage["orchestration"]["properties"]] {
+    let cluster = &stage["cluster_overrides"]["additionalProperties"]["properties"];
+    for properties in [service, stage, cluster, container, &stage["orchestration"]["properties"]] {
         for key in properties.as_object().unwrap().keys() {
             assert!(MANUAL.contains(&format!("`{key}")), "{key}");
         }
@@ -267,7 +305,12 @@ fn a_budget_that_allows_nothing_is_a_warning() {
         let text = SAMPLE.replace("max_unavailable: 50%", policy);
         let bedrock = parse(&text).unwrap();
         assert_eq!(bedrock.services[SERVICE].allowed_disruptions(5), of_five, "{policy}");
-        assert_eq!(warnings(&bedrock, &text).len(), warned, "{policy}");
+        let about_budget = |it: &&BedrockError| it.path.ends_with("disruption_policy");
+        assert_eq!(
+            warnings(&bedrock, &text).iter().filter(about_budget).count(),
+            warned,
+            "{policy}"
+        );
     }
 }
 

@@ -1,11 +1,16 @@
 //! The rules of `bedrock.yaml` that its schema cannot express.
 
+mod faults;
+mod layers;
+mod workload;
+
 use std::collections::BTreeSet;
 
 use api::bedrock::VersionLeakPolicy;
 use api::update_rules::UpdateRules;
 use engine::quantity::IntOrPercent;
 
+use self::layers::Pods;
 use super::spec::{DisruptionPolicy, StageStrategy};
 use super::{
     Bedrock, Mistakes, ServiceKind, ServiceSpec, StageSpec, limits, names, nearest, suggest,
@@ -31,10 +36,14 @@ pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
     if bedrock.services.is_empty() {
         out.add("services", "there is no service", "Add one, with kind, containers and stages.");
     }
+    let mut pods = Pods::new(bedrock);
     for (name, service) in &bedrock.services {
         let path = format!("services.{name}");
         dns_label(name, &path, out);
         containers(bedrock, service, &format!("{path}.containers"), out);
+        workload::check(service, &path, out);
+        pods.check(service, &path, out);
+        consul_services(service.kind, service.consul_services.as_ref(), &path, out);
         if let Some(policy) = &service.disruption_policy {
             disruption_policy(policy, &format!("{path}.disruption_policy"), out);
         }
@@ -50,7 +59,7 @@ pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
             dns_label(stage_name, &path, out);
             clusters(stage, &path, out);
             strategy(service.kind, stage, &path, out);
-            consul_services(service.kind, stage, &path, out);
+            consul_services(service.kind, stage.consul_services.as_ref(), &path, out);
             order(service.kind, stage, &format!("{path}.orchestration"), out);
             if let Err(message) = check_phases(&stage.orchestration.phases) {
                 let remedy = "Write rising percentages, such as [1, 50, 100].";
@@ -62,10 +71,13 @@ pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
 }
 
 pub(crate) fn warn(bedrock: &Bedrock, out: &mut Mistakes) {
+    let mut pods = Pods::new(bedrock);
     for (name, service) in &bedrock.services {
+        pods.warn(service, &format!("services.{name}"), out);
         for (stage_name, stage) in &service.stages {
-            if let Some(replicas @ 1..) = stage.replicas
-                && service.allowed_disruptions(replicas) == 0
+            let mut counts = stage.clusters.iter().filter_map(|it| stage.replicas_in(it));
+            if let Some(replicas) =
+                counts.find(|it| *it > 0 && service.allowed_disruptions(*it) == 0)
             {
                 out.add(
                     format!("services.{name}.disruption_policy"),
@@ -129,17 +141,19 @@ fn containers(bedrock: &Bedrock, service: &ServiceSpec, path: &str, out: &mut Mi
             return;
         }
         let (image, name) = (&container.image, container.name());
-        if !bedrock.images.contains_key(image) && api::bedrock::image_version(image).is_empty() {
-            let remedy = match nearest(image, &names(bedrock.images.keys())) {
-                Some(near) => format!("Write {near:?}."),
-                None => "Add it under \"images\", or give it a tag or digest.".to_owned(),
-            };
-            out.add(format!("{path}[{index}].image"), format!("unknown image {image:?}"), remedy);
+        let image_path = format!("{path}[{index}].image");
+        if !known_image(bedrock, image, &image_path, out) {
             continue;
         }
         let path = format!("{path}[{index}].name");
-        dns_label(name, &path, out);
-        if !seen.insert(name) {
+        if container.name.is_some() {
+            dns_label(&name, &path, out);
+        } else if !is_dns_label(&name) {
+            let message =
+                format!("the container is named after its image, but {name:?} is not a valid name");
+            out.add(image_path, message, "Give it a \"name\".");
+        }
+        if !seen.insert(name.clone()) {
             out.add(
                 path,
                 format!("two containers are named {name:?}"),
@@ -147,6 +161,20 @@ fn containers(bedrock: &Bedrock, service: &ServiceSpec, path: &str, out: &mut Mi
             );
         }
     }
+}
+
+/// Checks that a launch supplies the image, or that it has a version of its own.
+fn known_image(bedrock: &Bedrock, image: &str, path: &str, out: &mut Mistakes) -> bool {
+    let is_known =
+        bedrock.images.contains_key(image) || !api::bedrock::image_version(image).is_empty();
+    if !is_known && !out.is_full() {
+        let remedy = match nearest(image, &names(bedrock.images.keys())) {
+            Some(near) => format!("Write {near:?}."),
+            None => "Add it under \"images\", or give it a tag or digest.".to_owned(),
+        };
+        out.add(path, format!("unknown image {image:?}"), remedy);
+    }
+    is_known
 }
 
 fn disruption_policy(policy: &DisruptionPolicy, path: &str, out: &mut Mistakes) {
@@ -178,11 +206,17 @@ fn clusters(stage: &StageSpec, path: &str, out: &mut Mistakes) {
             out.add(format!("{path}.clusters[{index}]"), message, "Remove one.");
         }
     }
-    if let Some((index, cluster)) = first.iter().enumerate().find(|(_, it)| !seen.contains(it))
-        && !out.is_full()
+    let first = first.iter().enumerate().find(|(_, it)| !seen.contains(it));
+    let first = first.map(|(index, it)| (format!("orchestration.first_clusters[{index}]"), it));
+    let overridden = stage.cluster_overrides.keys().filter(|it| !seen.contains(it));
+    for (key, cluster) in
+        first.into_iter().chain(overridden.map(|it| (format!("cluster_overrides.{it}"), it)))
     {
+        if out.is_full() {
+            return;
+        }
         out.add(
-            format!("{path}.orchestration.first_clusters[{index}]"),
+            format!("{path}.{key}"),
             format!("{cluster:?} is not a cluster of this stage"),
             suggest(cluster, &names(&stage.clusters)),
         );
@@ -211,8 +245,13 @@ fn strategy(kind: ServiceKind, stage: &StageSpec, path: &str, out: &mut Mistakes
     }
 }
 
-fn consul_services(kind: ServiceKind, stage: &StageSpec, path: &str, out: &mut Mistakes) {
-    let Some(names) = &stage.consul_services else { return };
+fn consul_services(
+    kind: ServiceKind,
+    names: Option<&BTreeSet<String>>,
+    path: &str,
+    out: &mut Mistakes,
+) {
+    let Some(names) = names else { return };
     if kind == ServiceKind::Deployment {
         stateful_only("consul_services", path, out);
     } else if names.contains("") {
