@@ -58,6 +58,9 @@ pub(crate) enum Failure {
     /// The arguments contradict each other.
     #[error("{0}")]
     Usage(String),
+    /// It is refused until something else changes.
+    #[error("{0}")]
+    Blocked(String),
     /// There is no such object.
     #[error("{0}")]
     NotFound(String),
@@ -75,6 +78,7 @@ impl Failure {
         match self {
             Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Done,
             Self::Usage(_) | Self::Verb(VerbError::BadName(_)) => Exit::Usage,
+            Self::Blocked(_) => Exit::Blocked,
             Self::NotFound(_)
             | Self::Verb(
                 VerbError::NotFound(_) | VerbError::NotServed(_) | VerbError::Forbidden(_),

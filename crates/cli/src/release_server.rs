@@ -77,7 +77,11 @@ impl ReleaseServer {
 
     /// A `sluice releases` command to copy, with the flags that the environment does not cover.
     pub(crate) fn command(&self, arguments: &str) -> String {
-        let mut command = format!("{} releases {arguments}", crate::invocation::program());
+        self.command_of("releases", arguments)
+    }
+
+    pub(crate) fn command_of(&self, name: &str, arguments: &str) -> String {
+        let mut command = format!("{} {name} {arguments}", crate::invocation::program());
         if self.server != std::env::var("SLUICE_SERVER").as_deref().unwrap_or(DEFAULT_URL) {
             command += &format!(" --server {}", self.server);
         }
@@ -112,6 +116,7 @@ impl From<ClientError> for Failure {
                 Some("Finish it first. To launch over it, add --supersede.")
             }
             ErrorCode::PlanChanged => Some("Run the command again to see the new plan."),
+            ErrorCode::Frozen => Some("Try again later, or add --pass-freeze and --note."),
             ErrorCode::NoteRequired => Some("Add --note."),
             _ if problem.errors.iter().any(|error| error.pointer == "/images") => {
                 Some("Give --image NAME=IMAGE for each entry under `images` that the service uses.")
@@ -121,6 +126,7 @@ impl From<ClientError> for Failure {
         let mut message = printable(&format!("{} ({})", problem.detail, problem.code));
         message.extend(remedy.map(|remedy| format!("\n  {}", printable(remedy))));
         match problem.status {
+            _ if problem.code == ErrorCode::Frozen => Self::Blocked(message),
             401 | 403 | 404 => Self::NotFound(message),
             500.. => {
                 Self::Failed(format!("{message}\n  Request id: {}", printable(&problem.request_id)))

@@ -15,6 +15,17 @@ pub trait Permissions: Send + Sync {
 
     /// Refuses with `RoleMissing` unless the caller has the role for every service and stage.
     fn require_unlimited(&self, role: AccessRole) -> Result<(), Refusal>;
+
+    /// Whether the caller may see any service in the stage.
+    fn may_view_stage(&self, _stage: &str) -> bool {
+        self.require_unlimited(AccessRole::View).is_ok()
+    }
+
+    /// Refuses with `RoleMissing` unless the caller may freeze the service, or with `None` all
+    /// services of the stage.
+    fn may_freeze(&self, _service: Option<&str>, _stage: &str) -> Result<(), Refusal> {
+        self.require_unlimited(AccessRole::Admin)
+    }
 }
 
 struct Unrestricted;

@@ -15,6 +15,15 @@ pub const LARGE_BODIES_WITHOUT_ROLE: usize = 20;
 /// Characters in a note, a title or a field of `git`.
 pub const TEXT_CHARACTERS: usize = 1000;
 
+/// Characters in the reason of a freeze.
+pub const FREEZE_REASON_CHARACTERS: usize = 200;
+/// Services that one freeze names.
+pub const FREEZE_SERVICES: usize = 100;
+/// Freezes of one stage that are in force or still to come.
+pub const FREEZES_PER_STAGE: usize = 100;
+/// How many days a freeze may last, and how many ahead it may start.
+pub const FREEZE_DAYS: u64 = 366;
+
 /// Bytes of JSON in one cluster's objects. Kubernetes stores less by default.
 pub const OBJECT_BYTES: usize = 2 << 20;
 /// Bytes of JSON in all different objects of a launch, with those for its rollback.

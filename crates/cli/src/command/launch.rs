@@ -10,7 +10,7 @@ use super::releases::wait::WaitFlags;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};
 use crate::release_server::ReleaseServer;
-use crate::show::releases as show;
+use crate::show::{freezes, releases as show};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -52,6 +52,10 @@ pub(crate) struct LaunchArgs {
     /// End unfinished releases that are in the way
     #[arg(long)]
     supersede: bool,
+
+    /// Start the first phase in spite of the freezes in the plan; needs --note
+    #[arg(long, requires = "note")]
+    pass_freeze: bool,
 
     /// Why, for the audit trail
     #[arg(long, value_name = "TEXT")]
@@ -118,10 +122,11 @@ pub(crate) async fn run(flags: &LaunchArgs, out: &mut Out) -> CommandResult {
     let client = flags.server.client()?;
     let trial = LaunchRequest { validate_only: true, ..request.clone() };
     let plan: LaunchPlan = client.post("/v1/releases", &trial).await?;
+    let describe = |paint| show::plan(paint, &plan) + &freezes::of_plan(&plan, flags.pass_freeze);
     if flags.dry_run || flags.output == PlainFormat::Text {
-        out.document(flags.output.into(), &plan, |paint| show::plan(paint, &plan))?;
+        out.document(flags.output.into(), &plan, describe)?;
     } else if !flags.yes {
-        print_error(&show::plan(Default::default(), &plan));
+        print_error(&describe(Default::default()));
     }
     if flags.dry_run {
         return Ok(Exit::Done);
@@ -160,6 +165,7 @@ impl LaunchArgs {
             clusters: self.cluster.clone(),
             phases: self.phases.clone(),
             supersede: self.supersede,
+            pass_freeze: self.pass_freeze,
             note: self.note.clone(),
             ..LaunchRequest::default()
         };

@@ -12,6 +12,7 @@ mod crds;
 mod database;
 mod demo;
 mod describe;
+mod freezes;
 mod get;
 mod history;
 mod install;
@@ -74,6 +75,7 @@ enum Command {
     Adopt(adopt::AdoptArgs),
     Launch(Box<launch::LaunchArgs>),
     Releases(Box<releases::ReleasesArgs>),
+    Freezes(Box<freezes::FreezesArgs>),
     Crds(crds::CrdsArgs),
     Install(install::InstallArgs),
     // It has many times the flags of the others.
@@ -108,6 +110,7 @@ impl CommandLine {
             Command::Adopt(flags) => adopt::run(&flags, out).await,
             Command::Launch(flags) => launch::run(&flags, out).await,
             Command::Releases(flags) => releases::run(&flags, out).await,
+            Command::Freezes(flags) => freezes::run(&flags, out).await,
             Command::Crds(flags) => crds::run(&flags, out),
             Command::Install(flags) => install::run(&flags, out).await,
             Command::Operator(flags) => operator::run(*flags).await,

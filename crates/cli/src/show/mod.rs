@@ -12,6 +12,7 @@ pub(crate) mod line;
 pub(crate) mod list;
 pub(crate) mod mark;
 pub(crate) mod paint;
+pub(crate) mod freezes;
 pub(crate) mod releases;
 pub(crate) mod rollout;
 pub(crate) mod row;

@@ -59,7 +59,7 @@ pub(crate) fn details(release: &ReleaseView, server: &ReleaseServer) -> String {
         if let (Some(ErrorCode::RoleMissing), Some(why)) = (offer.code, &offer.message) {
             return format!("{text}\n{}\n", printable(why));
         }
-        if offer.allowed {
+        if offer.allowed || offer.frozen {
             let mut arguments = format!("{verb} {}", release.id);
             if matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Retry) {
                 arguments += &format!(" --from-phase {}", release.phase);
@@ -67,7 +67,13 @@ pub(crate) fn details(release: &ReleaseView, server: &ReleaseServer) -> String {
             if let Some(fingerprint) = &offer.overwrites {
                 arguments += &format!(" --overwrites {}", printable(fingerprint));
             }
+            if !offer.allowed {
+                arguments += " --pass-freeze --note REASON";
+            }
             commands += &format!("  {}\n", server.command(&arguments));
+            if let Some(freeze) = offer.message.as_ref().filter(|_| offer.allowed && offer.frozen) {
+                commands += &format!("    ! It will be held. {}\n", printable(freeze));
+            }
             for effect in &offer.side_effects {
                 commands += &format!("    ! {}\n", printable(&effect.message));
             }
@@ -129,7 +135,7 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
     let table = columns(paint, &["CLUSTER", "FROM", "PODS", "AT ONCE", "TIME", ""], &rows);
     let changes = paragraph(plan.changes.iter().flat_map(|it| change(it, plan.targets.len())));
     let obstacles = plan.targets.iter().filter_map(|target| {
-        let reason = target.reason.as_ref()?;
+        let reason = target.reason.as_ref().filter(|it| !it.code.is_freeze())?;
         let remedy = reason.remedy.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
         Some(format!("! {}: {}{remedy}", target.cluster, reason.message))
     });

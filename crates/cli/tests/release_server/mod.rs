@@ -3,6 +3,7 @@
 
 mod backup;
 mod demo;
+mod freezes;
 mod kubeconfigs;
 mod roles;
 mod stack;

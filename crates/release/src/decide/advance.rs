@@ -1,7 +1,7 @@
 //! Draws the conclusions from a release's record. Running it twice changes nothing more.
 
 use super::reasons::or_roll_back;
-use super::{clusters_of, pods_at};
+use super::{clusters_of, freeze, pods_at};
 use crate::ids::{derived_uuid, sha256_hex};
 use crate::model::{
     Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
@@ -27,6 +27,7 @@ pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment)
             finish(target, outcome, StateReason::new(code, label, now, message));
         }
     }
+    freeze::stop_writes(release, now);
     for index in 0..release.targets.len() {
         let target = &release.targets[index];
         if let Some(phase) =
@@ -101,7 +102,7 @@ pub(super) fn destination<'a>(version: &'a str, target: &'a TargetRecord) -> &'a
 }
 
 /// The current attempt got there, and nothing has gone wrong since.
-fn has_reached(target: &TargetRecord) -> bool {
+pub(super) fn has_reached(target: &TargetRecord) -> bool {
     target.attempt().is_some_and(|attempt| attempt.result == Some(AttemptResult::Reached))
         && matches!(target.observed.report, ClusterReport::Reached | ClusterReport::Moving)
         && target.observed.foreign.is_none()
@@ -141,6 +142,9 @@ fn hold(
     phase: u8,
     now: Moment,
 ) -> Option<StateReason> {
+    if let Some(reason) = freeze::hold(release, target, phase, now) {
+        return Some(reason);
+    }
     if let Some(TargetRecord { cluster, .. }) = release.unfinished().find(|other| is_failing(other))
     {
         let message = format!("{cluster} failed, so this cluster has not started.");
@@ -182,7 +186,7 @@ fn status(
     target: &TargetRecord,
     now: Moment,
 ) -> (ReleaseState, StateReason) {
-    use ReleaseState::{Blocked, Failed, Held, Paused, Running, Waiting};
+    use ReleaseState::{Blocked, Failed, Running, Waiting};
     let (observed, percent) = (&target.observed, target.percent());
     if let Some(ForeignChange { reason, .. }) = &observed.foreign {
         let state = if reason.code == ReasonCode::WorkloadDeleted { Failed } else { Blocked };
@@ -196,7 +200,7 @@ fn status(
         (_, ClusterReport::Failed(reason)) => return (Failed, reason.clone()),
         (Some(reason), _) => return (Blocked, reason.clone()),
         (_, report) if target.paused || *report == ClusterReport::Paused => {
-            return (Paused, paused(release, target, now));
+            return paused(release, target, now);
         }
         (_, ClusterReport::Blocked(reason)) => return (Blocked, reason.clone()),
         (_, ClusterReport::PodsInTrouble(reason)) => return (Running, reason.clone()),
@@ -205,7 +209,7 @@ fn status(
     if let Some(reason) =
         due_phase(release, target).and_then(|phase| hold(release, target, phase, now))
     {
-        return (Held, reason);
+        return held(reason);
     }
     if has_reached(target) {
         let promote = format!("Promote to {}%", release.next_phase().unwrap_or(100));
@@ -246,7 +250,24 @@ fn status(
     )
 }
 
-fn paused(release: &ReleaseRecord, target: &TargetRecord, now: Moment) -> StateReason {
+/// After a freeze, a target is as good as paused: it needs a person, and `resume` lets it go on.
+fn held(reason: StateReason) -> (ReleaseState, StateReason) {
+    match reason.code {
+        ReasonCode::FreezeEnded => (ReleaseState::Paused, reason),
+        _ => (ReleaseState::Held, reason),
+    }
+}
+
+fn paused(
+    release: &ReleaseRecord,
+    target: &TargetRecord,
+    now: Moment,
+) -> (ReleaseState, StateReason) {
+    if target.setup.freeze.paused
+        && let Some(reason) = freeze::hold(release, target, release.phase(), now)
+    {
+        return held(reason);
+    }
     let percent = target.percent();
     let ask =
         release.asked.iter().rfind(|ask| target.paused && ask.verb == Some(ReleaseVerb::Pause));
@@ -256,8 +277,9 @@ fn paused(release: &ReleaseRecord, target: &TargetRecord, now: Moment) -> StateR
         None => format!("Somebody paused it directly in {}.", target.cluster),
     };
     let back = target.from_version.as_deref().filter(|_| !target.rolling_back);
-    StateReason::new(ReasonCode::Paused, format!("paused at {percent}%"), now, message)
-        .with_remedy(or_roll_back("Resume", back))
+    let reason =
+        StateReason::new(ReasonCode::Paused, format!("paused at {percent}%"), now, message);
+    (ReleaseState::Paused, reason.with_remedy(or_roll_back("Resume", back)))
 }
 
 /// The type, phase, message and reason of each event between two records of a target.
@@ -289,6 +311,8 @@ fn news(
     }
     let kind = match state {
         _ if was == *state && same_code => return events,
+        _ if reason.code == ReasonCode::Frozen => "target.frozen",
+        _ if reason.code == ReasonCode::FreezeEnded => "target.freezeEnded",
         ReleaseState::Blocked => "target.blocked",
         ReleaseState::Failed if was != ReleaseState::Failed => ReleaseEvent::TARGET_FAILED,
         ReleaseState::Done => "target.finished",

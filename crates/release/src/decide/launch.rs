@@ -1,8 +1,8 @@
 //! Starts a planned release, and ends those that it replaces.
 
 use super::advance::{advance, finish};
-use super::listed;
 use super::verb::pause_where;
+use super::{freeze, listed};
 use crate::model::{GitSource, ReasonCode, ReleaseOutcome, ReleaseState, StateReason};
 use crate::record::{AcceptedRequest, ReleaseRecord, TargetProgress};
 use crate::{Refusal, ReleaseSettings};
@@ -17,6 +17,9 @@ pub fn start(
     let mut release = ReleaseRecord { id, ..draft.clone() };
     release.details.git = super::git::links(git, earlier);
     release.emit_ask("release.launched", draft.launch(), format!("launched {}", draft.version));
+    if draft.targets.iter().any(|it| !it.setup.freeze.cleared.is_empty()) {
+        freeze::emit_pass(&mut release, draft.launch());
+    }
     advance(draft, &mut release, draft.launch().at);
     release
 }
@@ -53,7 +56,7 @@ pub fn supersede(old: &ReleaseRecord, new: &ReleaseRecord) -> ReleaseRecord {
         .any(|it| it.latest && it.is_ahead() && new.target(&it.cluster).is_some());
     let note = Some(format!("{} replaced it in other clusters", new.version));
     pause_where(&mut release, &AcceptedRequest { phase: old.phase(), note, ..ask.clone() }, |it| {
-        (was_in_the_way && it.known_state() == ReleaseState::Held)
+        (was_in_the_way && (it.known_state() == ReleaseState::Held || freeze::is_held(it)))
             || (was_ahead && !it.rolling_back)
     });
     advance(old, &mut release, ask.at);

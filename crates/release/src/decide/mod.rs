@@ -9,6 +9,7 @@ mod adopt;
 pub mod advance;
 mod diff;
 mod foreign;
+pub mod freeze;
 mod git;
 pub mod launch;
 pub mod observe;

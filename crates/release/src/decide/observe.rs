@@ -194,7 +194,8 @@ pub fn caches(
 pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(&str) -> bool) {
     for index in 0..release.targets.len() {
         let target = &release.targets[index];
-        let Some(since) = target.finished.filter(|_| target.latest && target.is_touched()) else {
+        let Some(since) = target.finished.filter(|_| target.is_current() && target.is_touched())
+        else {
             continue;
         };
         let cache = cache_of(fleet, target).filter(|it| it.answers() && reaches(&target.cluster));

@@ -190,7 +190,7 @@ impl ReasonScope {
             WorkloadDeleted => pair("deleted", "Retry to create it again."),
             InvalidManifest => pair("refused as invalid", "Correct bedrock.yaml and launch again."),
             Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters | StoppedByFailure
-            | Succeeded | RolledBack | Superseded | Cancelled | Other => {
+            | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded | Cancelled | Other => {
                 pair("see details", &or_roll_back("Fix the cause", back))
             }
         }

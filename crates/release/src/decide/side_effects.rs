@@ -2,6 +2,7 @@
 
 use super::advance::destination;
 use super::foreign::doubts;
+use super::freeze;
 use crate::live::ObjectKind;
 use crate::model::{ReleaseState, ReleaseVerb, SideEffect, SideEffectKind};
 use crate::record::{ReleaseRecord, TargetRecord};
@@ -26,7 +27,7 @@ pub(super) fn of(
     (before, after): (&TargetRecord, &TargetRecord),
     is_addressed: bool,
 ) -> Vec<SideEffect> {
-    use SideEffectKind::{Creates, Overwrites, Pauses, Scales, Starts};
+    use SideEffectKind::{Creates, Overwrites, Pauses, Scales, Starts, Supersedes};
     let (name, cluster) = (release.workload(), &after.cluster);
     let (version, pods) = (destination(&release.version, after), after.observed.replicas);
     let mut effects = Vec::new();
@@ -42,11 +43,18 @@ pub(super) fn of(
                 Pauses,
                 format!("{cluster} is paused, or it would go on with {version} by itself."),
             );
-        } else if after.attempts.len() > before.attempts.len() || (is_trusted && has_write) {
+        } else if after.attempts.len() > before.attempts.len()
+            || ((is_trusted || before.paused) && has_write)
+        {
             add(Starts, format!("{cluster} starts moving to {version}, to {}%.", after.percent()));
-        } else if frees && after.known_state() == ReleaseState::Held {
+        } else if frees && after.known_state() == ReleaseState::Held && !freeze::is_held(after) {
             add(Starts, format!("{cluster} moves to {version} as soon as nothing holds it."));
         }
+    }
+    if let Some(held) = before.held_successor.as_ref().filter(|_| after.latest) {
+        let message =
+            format!("{held} has not started in {cluster}. This rollback takes its place.");
+        add(Supersedes, message);
     }
     if recreates(before, after) {
         let kind = ObjectKind::workload(release.details.kind);

@@ -3,7 +3,7 @@
 use super::advance::{destination, runs_on};
 use super::ownership::Ownership;
 use super::reasons::silence;
-use super::{clusters_of, earlier_version, estimate, narrow, pods_at, total, verb};
+use super::{clusters_of, earlier_version, estimate, freeze, narrow, pods_at, total, verb};
 use crate::live::{FleetCache, ObjectKind};
 use crate::model::{
     AccessRole, GitLinks, LastRequest, LaunchInfo, Moment, PhaseView, ReasonCode, ReleaseState,
@@ -11,7 +11,7 @@ use crate::model::{
     VerbOffers, VerbRequest,
 };
 use crate::record::{ForeignChange, ReleaseRecord, TargetRecord};
-use crate::{Caller, Claim, ReleaseSettings};
+use crate::{Caller, Claim, ErrorCode, ReleaseSettings};
 
 /// Who is looking, and when.
 #[derive(Clone, Copy)]
@@ -31,7 +31,9 @@ impl Viewer<'_> {
         let (launch, ask) = (release.launch(), release.last_ask());
         let also = release.targets.iter().filter(|target| {
             target.state() != release.state()
-                && (target.state() <= ReleaseState::Silent || has_pod_trouble(target))
+                && (target.state() <= ReleaseState::Silent
+                    || has_pod_trouble(target)
+                    || freeze::is_held(target))
         });
         ReleaseView {
             id: release.id.clone(),
@@ -119,12 +121,22 @@ impl Viewer<'_> {
                 return VerbOffer {
                     code: Some(refusal.code),
                     message: Some(refusal.to_string()),
+                    frozen: refusal.code == ErrorCode::Frozen,
                     ..VerbOffer::default()
                 };
             }
         };
         let side_effects = effect.results.iter().flat_map(|it| it.side_effects.clone()).collect();
-        let allowed = VerbOffer { allowed: true, side_effects, ..VerbOffer::default() };
+        let after = &effect.release;
+        let held_by = after.unfinished().find_map(|it| freeze::in_force(after, it, self.now));
+        let message = held_by.filter(|_| verb == ReleaseVerb::Promote).map(freeze::sentence);
+        let allowed = VerbOffer {
+            allowed: true,
+            frozen: message.is_some(),
+            message,
+            side_effects,
+            ..VerbOffer::default()
+        };
         if !matches!(verb, ReleaseVerb::Promote | ReleaseVerb::Rollback | ReleaseVerb::Retry) {
             return allowed;
         }
@@ -154,6 +166,10 @@ pub fn needs_person(release: &ReleaseRecord, settings: &ReleaseSettings, now: Mo
         .unfinished()
         .filter(|it| it.state() == ReleaseState::Blocked || has_pod_trouble(it));
     matches!(release.state(), ReleaseState::Failed | ReleaseState::Waiting | ReleaseState::Paused)
+        || release
+            .unfinished()
+            .filter_map(TargetRecord::known_reason)
+            .any(|it| it.code == ReasonCode::FreezeEnded)
         || troubled
             .filter_map(TargetRecord::known_reason)
             .any(|it| now.since(it.since) >= settings.timings.needs_you_after)

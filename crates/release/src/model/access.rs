@@ -30,6 +30,21 @@ pub struct RoleGrant {
     pub stages: Option<Vec<String>>,
 }
 
+impl RoleGrant {
+    /// Whether it holds for every service and stage.
+    pub fn is_unlimited(&self) -> bool {
+        self.has_all_services() && is_all(self.stages.as_deref())
+    }
+
+    pub fn has_all_services(&self) -> bool {
+        is_all(self.services.as_deref())
+    }
+}
+
+fn is_all(patterns: Option<&[String]>) -> bool {
+    patterns.is_none_or(|all| all.iter().any(|pattern| pattern == "*"))
+}
+
 impl fmt::Display for RoleGrant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.role)?;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Moment, StateReason, Through, named_enum};
 
-/// Something that happened to a version, release, target or cluster.
+/// Something that happened to a version, release, target, cluster or freeze.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ReleaseEvent {
@@ -17,6 +17,9 @@ pub struct ReleaseEvent {
     pub time: Moment,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<String>,
+    /// The id of the freeze that was created or lifted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub freeze: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -44,6 +47,8 @@ impl ReleaseEvent {
     pub const RELEASE_FINISHED: &str = "release.finished";
     /// The type of the event with which a target fails.
     pub const TARGET_FAILED: &str = "target.failed";
+    /// The type of the event with which a request passes freezes.
+    pub const FREEZE_PASSED: &str = "release.passedFreeze";
 }
 
 named_enum! {

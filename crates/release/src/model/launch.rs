@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
-use super::{ClusterObject, Moment, ReleaseView, StateReason};
+use super::{ClusterObject, FreezeView, Moment, ReleaseView, StateReason};
 
 /// The commit that a version was built from.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -106,6 +106,9 @@ pub struct LaunchRequest {
     /// Ends unfinished releases that are in the way.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub supersede: bool,
+    /// Starts the first phase in spite of the freezes in the plan. It needs a note.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub pass_freeze: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -136,6 +139,9 @@ pub struct LaunchPlan {
     /// What goes on running in clusters that this version no longer names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<KeptWorkload>,
+    /// The freezes in force. They hold the launch, unless it has `passFreeze`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub freezes: Vec<FreezeView>,
 }
 
 /// A workload that is left as it is.

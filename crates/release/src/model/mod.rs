@@ -3,6 +3,7 @@
 mod access;
 mod error;
 mod event;
+mod freeze;
 mod launch;
 mod moment;
 mod overview;
@@ -16,6 +17,7 @@ mod verb;
 pub use access::*;
 pub use error::*;
 pub use event::*;
+pub use freeze::*;
 pub use launch::*;
 pub use moment::*;
 pub use overview::*;

@@ -41,6 +41,8 @@ pub enum ReasonCode {
     HoldLost,
     WaitsForClusters,
     StoppedByFailure,
+    Frozen,
+    FreezeEnded,
     BudgetExhausted,
     UnhealthyPodsHoldBudget,
     BudgetNeverAllows,
@@ -123,6 +125,11 @@ impl ReasonCode {
         self.culprit() == Culprit::NewPods
     }
 
+    /// Whether a freeze holds the target, or has left it waiting. Only a person ends either.
+    pub fn is_freeze(self) -> bool {
+        matches!(self, Self::Frozen | Self::FreezeEnded)
+    }
+
     #[rustfmt::skip]
     pub(crate) fn culprit(self) -> Culprit {
         use ReasonCode::*;
@@ -137,6 +144,7 @@ impl ReasonCode {
             | CannotHold | DiscoveryUnreachable | ServiceVanished | ServiceUnmatched | NoOperator
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
+            | Frozen | FreezeEnded
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
     }

@@ -17,6 +17,13 @@ named_enum! {
     }
 }
 
+impl ReleaseVerb {
+    /// Whether it asks for the new version to go on, which a freeze does not allow.
+    pub fn goes_on(self) -> bool {
+        matches!(self, Self::Promote | Self::Resume | Self::Retry)
+    }
+}
+
 /// The arguments of a verb.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
@@ -37,6 +44,10 @@ pub struct VerbRequest {
     /// Only these clusters. Not for promote.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clusters: Vec<String>,
+    /// For promote, resume and retry: goes on with this phase in spite of the freezes that are in
+    /// force. It needs a note.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub pass_freeze: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Says what would happen and changes nothing.
@@ -97,6 +108,7 @@ pub enum SideEffectKind {
     Scales,
     Creates,
     Overwrites,
+    Supersedes,
     #[serde(other)]
     Other,
 }
@@ -136,6 +148,9 @@ pub struct VerbOffer {
     pub code: Option<ErrorCode>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// Without `passFreeze`, a freeze holds the verb or refuses it. `message` names the freeze.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub frozen: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to_phase: Option<u8>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -2,6 +2,7 @@
 //! new field needs a default.
 
 mod baseline;
+mod freeze;
 mod release;
 mod target;
 
@@ -10,6 +11,7 @@ use std::collections::BTreeMap;
 use crate::model::{GitSource, Moment};
 
 pub use baseline::{Baseline, ForeignChange, Sighting, TemplateId};
+pub use freeze::{Freeze, FreezeStanding};
 pub use release::{AcceptedRequest, ReleaseDetails, ReleaseRecord};
 pub use target::{
     Attempt, AttemptResult, ClusterReport, TargetProgress, TargetRecord, TargetSetup, WriteReceipt,

@@ -3,7 +3,7 @@
 use bedrock::{ServiceKind, workload_name};
 use serde::{Deserialize, Serialize};
 
-use super::TargetRecord;
+use super::{Freeze, TargetRecord};
 use crate::model::{
     GitLinks, Moment, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, Through,
 };
@@ -19,6 +19,9 @@ pub struct ReleaseRecord {
     pub asked: Vec<AcceptedRequest>,
     pub details: ReleaseDetails,
     pub targets: Vec<TargetRecord>,
+    /// The freezes that cover it and were not over at its launch. They are stored on their own, and
+    /// loaded with an active release so that no decision can overlook one.
+    pub freezes: Vec<Freeze>,
     pub event_count: u32,
     /// Events that the next save will store.
     pub new_events: Vec<ReleaseEvent>,

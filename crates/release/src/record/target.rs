@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Baseline, ForeignChange, TemplateId};
+use super::{Baseline, ForeignChange, FreezeStanding, TemplateId};
 use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason};
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -18,6 +18,9 @@ pub struct TargetRecord {
     pub setup: TargetSetup,
     /// Nothing newer was launched here.
     pub latest: bool,
+    /// The version of the newer launch, if a freeze held that and it has written nothing here. Not
+    /// stored with the target.
+    pub held_successor: Option<String>,
     pub rolling_back: bool,
     pub paused: bool,
     /// Raised whenever the cluster has to be written to.
@@ -57,6 +60,8 @@ pub struct TargetSetup {
     pub earlier_replicas: Option<u32>,
     /// The rollback has said that it returns to that number.
     pub scales_back: bool,
+    #[serde(skip_serializing_if = "FreezeStanding::is_empty")]
+    pub freeze: FreezeStanding,
 }
 
 /// The last known facts about a target.
@@ -237,6 +242,20 @@ impl TargetRecord {
     /// Whether the cluster may have anything but the earlier version.
     pub(crate) fn is_touched(&self) -> bool {
         !self.attempts.is_empty() || self.setup.inherits_rollout
+    }
+
+    /// Whether no newer release has a say in what runs here.
+    pub(crate) fn is_current(&self) -> bool {
+        self.latest || self.held_successor.is_some()
+    }
+
+    /// The release that can still be rolled back here, because this one has written nothing.
+    pub fn follows(&self) -> Option<&str> {
+        self.setup.freeze.follows.as_deref().filter(|_| self.wanted == 0)
+    }
+
+    pub(crate) fn is_paused_by_person(&self) -> bool {
+        self.paused && !self.setup.freeze.paused
     }
 
     pub fn needs_write(&self) -> bool {

@@ -10,9 +10,6 @@ pub(super) fn check_roles(roles: &[RoleGrant]) -> Result<(), String> {
     }
     for grant in roles {
         for patterns in grant.services.iter().chain(&grant.stages) {
-            if grant.role == AccessRole::Admin {
-                return Err("admin can't be limited to services or stages; use release".to_owned());
-            }
             if patterns.is_empty() {
                 return Err("an empty list allows nothing; leave it out to allow all".to_owned());
             }
@@ -33,13 +30,10 @@ pub(crate) struct Roles {
 
 impl Roles {
     fn allow(&self, role: AccessRole, service: &str, stage: Option<&str>) -> bool {
-        let covers = |patterns: &Option<Vec<String>>, name| {
-            patterns.as_ref().is_none_or(|all| all.iter().any(|pattern| matches(pattern, name)))
-        };
         self.grants.iter().any(|grant| {
             grant.role >= role
-                && covers(&grant.services, service)
-                && stage.is_none_or(|stage| covers(&grant.stages, stage))
+                && covers(grant.services.as_deref(), service)
+                && stage.is_none_or(|stage| covers(grant.stages.as_deref(), stage))
         })
     }
 
@@ -72,11 +66,31 @@ impl Permissions for Roles {
     }
 
     fn require_unlimited(&self, role: AccessRole) -> Result<(), Refusal> {
-        let is_all = |patterns: &Option<Vec<String>>| {
-            patterns.as_ref().is_none_or(|all| all.iter().any(|pattern| pattern == "*"))
-        };
-        let suffices =
-            |it: &RoleGrant| it.role >= role && is_all(&it.services) && is_all(&it.stages);
+        let suffices = |it: &RoleGrant| it.role >= role && it.is_unlimited();
         if self.grants.iter().any(suffices) { Ok(()) } else { Err(self.missing(role.name())) }
     }
+
+    fn may_view_stage(&self, stage: &str) -> bool {
+        self.grants.iter().any(|grant| covers(grant.stages.as_deref(), stage))
+    }
+
+    fn may_freeze(&self, service: Option<&str>, stage: &str) -> Result<(), Refusal> {
+        let has_stage = |it: &RoleGrant| {
+            it.role == AccessRole::Admin
+                && it.has_all_services()
+                && covers(it.stages.as_deref(), stage)
+        };
+        let allowed = match service {
+            Some(service) => self.allow(AccessRole::Admin, service, Some(stage)),
+            None => self.grants.iter().any(has_stage),
+        };
+        if allowed {
+            return Ok(());
+        }
+        Err(self.missing(&format!("admin for {} in {stage}", service.unwrap_or("all services"))))
+    }
+}
+
+fn covers(patterns: Option<&[String]>, name: &str) -> bool {
+    patterns.is_none_or(|all| all.iter().any(|pattern| matches(pattern, name)))
 }

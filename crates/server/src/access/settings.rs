@@ -166,7 +166,7 @@ mod tests {
         };
         for (text, expect) in [
             (token(""), "tokens[0].roles: give at least one"),
-            (token("{role: admin, stages: [dev]}"), "admin can't be limited"),
+            (token("{role: admin, stages: []}"), "an empty list"),
             (token("{role: release, stages: []}"), "an empty list"),
             (token("{role: view, services: ['*-db']}"), "followed by one *"),
             (token("{role: view}"), "tokens[0].file: "),

@@ -81,6 +81,8 @@ struct ReleaseDriver {
     silent: BTreeMap<String, bool>,
     /// The releases that needed a person at the last tick.
     urgent: BTreeSet<String>,
+    /// The freezes that were in force at the last tick.
+    freezes: BTreeSet<String>,
     next_prune: Moment,
     rewinds: Rewinds,
 }
@@ -92,6 +94,7 @@ impl ReleaseDriver {
             failures: Failures::default(),
             silent: BTreeMap::new(),
             urgent: BTreeSet::new(),
+            freezes: BTreeSet::new(),
             next_prune: service.now(),
             rewinds: service.rewinds(),
             service,
@@ -189,7 +192,11 @@ impl ReleaseDriver {
                 .collect(),
         );
         let changes = service.fleet().take_changes();
-        if changes.objects {
+        let in_force = catalog.freezes.iter().filter(|it| it.is_active(service.now()));
+        let were_in_force =
+            std::mem::replace(&mut self.freezes, in_force.map(|it| it.id.clone()).collect());
+        let freezes_changed = were_in_force != self.freezes;
+        if changes.objects || freezes_changed {
             service.publish(LiveUpdate::Fleet);
         }
         let was_urgent = std::mem::take(&mut self.urgent);
@@ -197,6 +204,7 @@ impl ReleaseDriver {
             let urgent = needs_person(release, service.settings(), service.now());
             self.urgent.extend(urgent.then(|| release.id.clone()));
             if urgent != was_urgent.contains(&release.id)
+                || freezes_changed
                 || changes.pods_of.contains(&release.workload())
             {
                 service.publish(LiveUpdate::of(release));

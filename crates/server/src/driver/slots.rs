@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use cluster::chain;
 use futures::FutureExt;
+use release::decide::freeze;
 use release::decide::observe::WriteResult;
 use release::decide::overview::Catalog;
 use release::model::Moment;
@@ -114,7 +115,9 @@ impl WriteSlots {
                 // The person's verb makes a new slot, which tries at least once.
                 let given_up = slot.is_recorded && target.write_waits_for_person();
                 let moves_on = target.outcome.is_none() && !target.paused && !target.rolling_back;
-                let waits = given_up || (moves_on && is_unheard);
+                let waits = given_up
+                    || (moves_on && is_unheard)
+                    || freeze::holds_write(release, target, now);
                 if slot.task.is_none() && now >= slot.next_try && !waits {
                     let write = write::deliver(service.clone(), Arc::clone(release), index);
                     slot.task = Some(tokio::spawn(write.instrument(span(release))));

@@ -28,6 +28,8 @@ fn intent(path: &str) -> Option<(&str, Option<&str>)> {
         ["releases" | "launch"] => "launch",
         ["versions"] => "register",
         ["services", _, "retire"] => "retire",
+        ["freezes"] => "freeze",
+        ["freezes", _, "lift"] => "liftFreeze",
         ["tokens"] => "createToken",
         ["tokens", _] => "revokeToken",
         ["stages", _, "callback"] => "callback",

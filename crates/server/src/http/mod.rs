@@ -7,6 +7,7 @@ mod cookies;
 mod errors;
 mod etag;
 mod extract;
+mod freezes;
 mod guard;
 mod metrics;
 mod middleware;

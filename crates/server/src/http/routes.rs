@@ -2,22 +2,27 @@
 
 use axum::{Json, Router};
 use release::model::{
-    AuditPage, CallbackRequest, CallerView, ClusterView, LaunchPlan, LaunchRequest, Listing,
-    NewToken, Overview, PodGrid, ReleaseEvent, ReleaseView, RetireRequest, Retirement, ServiceView,
-    TokenView, VerbRequest, VerbResponse, VersionRequest, VersionView, WorkloadView,
+    AuditPage, CallbackRequest, CallerView, ClusterView, FreezeView, LaunchPlan, LaunchRequest,
+    LiftRequest, Listing, NewFreeze, NewToken, Overview, PodGrid, ReleaseEvent, ReleaseView,
+    RetireRequest, Retirement, ServiceView, TokenView, VerbRequest, VerbResponse, VersionRequest,
+    VersionView, WorkloadView,
 };
 use serde_json::Value;
 
 use super::audit::{self, NDJSON};
 use super::openapi::{self, Operation};
 use super::stream::EVENT_STREAM;
-use super::{Server, changes, errors, reads};
+use super::{Server, changes, errors, freezes, reads};
 
 pub(super) fn router() -> Router<Server> {
     operations().into_iter().fold(Router::new(), |router, operation| operation.add_to(router))
 }
 
 pub(super) fn operations() -> Vec<Operation> {
+    [of_releases(), of_freezes(), of_the_server()].into_iter().flatten().collect()
+}
+
+fn of_releases() -> Vec<Operation> {
     vec![
         Operation::post("/v1/releases", changes::launch)
             .named("launch", "Plan a launch (200), or launch with the plan's hash (201)")
@@ -87,6 +92,36 @@ pub(super) fn operations() -> Vec<Operation> {
             .named("reportAttempt", "Report the end of an attempt, as an operator")
             .secured_by(&["token", "signature"])
             .takes::<CallbackRequest>(),
+    ]
+}
+
+fn of_freezes() -> Vec<Operation> {
+    vec![
+        Operation::get("/v1/freezes", freezes::list)
+            .named(
+                "listFreezes",
+                "List the freezes in force or to come; with since, also past ones",
+            )
+            .query("service stage since limit pageToken")
+            .returns::<Listing<FreezeView>>(200),
+        Operation::post("/v1/freezes", freezes::create)
+            .named("createFreeze", "Freeze a stage, or some services in it")
+            .headers(&["Idempotency-Key"])
+            .takes::<NewFreeze>()
+            .returns::<FreezeView>(201),
+        Operation::get("/v1/freezes/{freeze}", freezes::read)
+            .named("getFreeze", "Read a freeze")
+            .returns::<FreezeView>(200),
+        Operation::post("/v1/freezes/{freeze}/lift", freezes::lift)
+            .named("liftFreeze", "End a freeze early; what it held then needs a resume")
+            .headers(&["Idempotency-Key", "If-Match"])
+            .takes::<LiftRequest>()
+            .returns::<FreezeView>(200),
+    ]
+}
+
+fn of_the_server() -> Vec<Operation> {
+    vec![
         Operation::get("/v1/audit", audit::list)
             .named("listAudit", "List or export the audit trail")
             .query("q by service stage release since outcome limit pageToken export")

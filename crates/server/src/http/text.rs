@@ -20,6 +20,7 @@ pub fn summary(release: &ReleaseView) -> String {
     let state = release.outcome.map_or(state.name(), |outcome| outcome.name());
     let mut lines = vec![format!("{service} in {stage}, {from}{version}: {state}")];
     lines.extend(explain(reason, ""));
+    let mut has_freeze = reason.code.is_freeze();
     for target in &release.targets {
         let domain =
             target.domain.as_ref().map(|it| format!("; updating {it}")).unwrap_or_default();
@@ -34,7 +35,11 @@ pub fn summary(release: &ReleaseView) -> String {
         lines.extend(
             target.missing.iter().map(|kind| format!("    {kind} {} is missing.", target.name)),
         );
-        if target.state <= ReleaseState::Silent && target.reason != *reason {
+        let is_news = match target.reason.code.is_freeze() {
+            true => !std::mem::replace(&mut has_freeze, true),
+            false => target.state <= ReleaseState::Silent && target.reason != *reason,
+        };
+        if is_news {
             lines.extend(explain(&target.reason, "    "));
         }
     }

@@ -46,6 +46,8 @@ impl ReleaseButtons for ReleaseView {
             from_phase: matches!(verb, Promote | Retry).then_some(self.phase),
             to_version: self.offer(verb).and_then(|offer| offer.to_version.clone()),
             overwrites: self.offer(verb).and_then(|offer| offer.overwrites.clone()),
+            // Without a pass, this verb would only be refused.
+            pass_freeze: self.offer(verb).is_some_and(|offer| offer.frozen && !offer.allowed),
             ..VerbRequest::default()
         }
     }
@@ -56,6 +58,11 @@ impl ReleaseButtons for ReleaseView {
 
     fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
         match (verb, request.to_version.as_ref().or(self.from.as_ref())) {
+            (Promote, _) if request.pass_freeze => {
+                let phase = request.to_phase.or(self.next_phase()).unwrap_or(100);
+                format!("Pass the freeze and promote to {phase}%")
+            }
+            (Resume | Retry, _) if request.pass_freeze => format!("Pass the freeze and {verb}"),
             (Promote, _) => {
                 format!("Promote to {}%", request.to_phase.or(self.next_phase()).unwrap_or(100))
             }
@@ -80,7 +87,7 @@ impl ReleaseButtons for ReleaseView {
             let offer = self.offer(verb)?;
             let message = offer.message.as_deref().unwrap_or_default();
             let refusal = match offer.code {
-                _ if offer.allowed => None,
+                _ if offer.allowed || offer.frozen => None,
                 _ if !self.expects(verb) => return None,
                 Some(ErrorCode::RoleMissing) => Some(message.to_owned()),
                 // It keeps its place, so that no other verb slides under the pointer.
@@ -91,8 +98,9 @@ impl ReleaseButtons for ReleaseView {
                 verb,
                 label: self.verb_label(verb, &self.request(verb)),
                 url: self.verb_url(verb),
-                primary: main == Some(verb),
-                confirms: !offer.side_effects.is_empty()
+                primary: main == Some(verb) && !offer.frozen,
+                confirms: offer.frozen
+                    || !offer.side_effects.is_empty()
                     || (self.production && matches!(verb, Promote | Rollback | Cancel)),
                 refusal,
             })

@@ -24,6 +24,7 @@ impl LaunchChoice {
     /// Stops at the first problem, with the options up to there filled in.
     pub(super) async fn fill(&mut self, frame: &Frame, form: &FormFields) -> Result<(), Problem> {
         self.request.note = form.filled("note");
+        self.request.pass_freeze = form.get("passFreeze") == "true";
         self.request.plan = form.filled("plan");
         let pasted = form.all("bedrock").pop().or_else(|| match form.get("paste") {
             "" => None,

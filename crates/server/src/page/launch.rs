@@ -11,6 +11,7 @@ use release::{Call, FieldError};
 use super::choice::LaunchChoice;
 use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
+use super::freezes::FreezeBands;
 use super::prelude::*;
 use super::text::{self, Figure};
 use crate::Problem;
@@ -20,6 +21,7 @@ use crate::Problem;
 struct LaunchScreen<'a> {
     frame: &'a Frame,
     form: &'a FormFields,
+    bands: FreezeBands,
     choice: LaunchChoice,
     plan: Result<LaunchPlan, Problem>,
     /// Why the last press launched nothing.
@@ -69,7 +71,11 @@ async fn plan(
     };
     match plan.await {
         Err(problem) if problem.status >= 500 => Err(problem),
-        plan => render(&LaunchScreen { frame, form, choice, plan, refusal }),
+        plan => {
+            let bands =
+                FreezeBands::of(frame, &choice.request.service, &choice.request.stage).await?;
+            render(&LaunchScreen { frame, form, bands, choice, plan, refusal })
+        }
     }
 }
 
@@ -84,6 +90,14 @@ impl LaunchScreen<'_> {
         };
         let located: Vec<_> = problem.errors.iter().filter_map(located).collect();
         if located.is_empty() { vec![(problem.to_string(), "")] } else { located }
+    }
+
+    fn is_frozen(&self) -> bool {
+        self.plan.as_ref().is_ok_and(|plan| !plan.freezes.is_empty())
+    }
+
+    fn passes_freeze(&self) -> bool {
+        self.is_frozen() && self.choice.request.pass_freeze
     }
 
     fn version(&self) -> &str {
@@ -141,7 +155,8 @@ impl LaunchScreen<'_> {
             words.extend([&request.service, self.version()]);
         }
         words.extend(request.supersede.then_some("--supersede"));
-        self.frame.command(&words, flags)
+        words.extend(self.passes_freeze().then_some("--pass-freeze"));
+        self.frame.command(&words, flags.and("--note", self.passes_freeze().then_some("REASON")))
     }
 }
 
@@ -157,6 +172,7 @@ impl PlanText for LaunchPlan {
         self.targets
             .iter()
             .filter_map(|it| Some((it.cluster.as_str(), it.reason.as_ref()?)))
+            .filter(|(_, reason)| !reason.code.is_freeze())
             .take(3)
     }
 

@@ -9,6 +9,7 @@ mod buttons;
 mod choice;
 mod fields;
 mod frame;
+mod freezes;
 mod launch;
 mod overview;
 mod pods;
@@ -34,6 +35,8 @@ pub(crate) fn router() -> Router<Server> {
         .route("/releases/{id}", get(release::show))
         .route("/releases/{id}/{verb}", get(verb::confirm).post(verb::submit))
         .route("/launch", get(launch::show).post(launch::submit))
+        .route("/freezes", get(freezes::show).post(freezes::create))
+        .route("/freezes/{freeze}/lift", get(freezes::confirm).post(freezes::lift))
         .route("/audit", get(audit::show))
         .route("/sign-in", get(sign_in::show))
         .route("/assets/{name}", get(assets::serve))

@@ -9,6 +9,7 @@ use release::model::{
 
 use super::fields::{FormFields, Tab};
 use super::frame::{Frame, render};
+use super::freezes::FreezeBands;
 use super::prelude::*;
 use super::text::{self, FEW_CLUSTERS, Figure};
 use crate::Problem;
@@ -18,6 +19,7 @@ use crate::http::Filters;
 #[template(path = "overview.html")]
 struct OverviewScreen {
     frame: Frame,
+    bands: FreezeBands,
     overview: Overview,
     /// The clusters of the open cell.
     opened: Listing<WorkloadView>,
@@ -31,6 +33,7 @@ pub(super) async fn show(
 ) -> Result<Response, Problem> {
     let (releases, caller) = (frame.releases(), &frame.caller);
     let overview = releases.overview(caller, &query).await?;
+    let bands = FreezeBands::matching(&frame, &query).await?;
     let mut opened = Listing { items: Vec::new(), next_page_token: None };
     if let Some((service, stage)) = open_cell(&frame) {
         let (service, stage) = (vec![service.to_owned()], vec![stage.to_owned()]);
@@ -43,7 +46,7 @@ pub(super) async fn show(
         let latest = ListQuery { service: query.service, limit: Some(20), ..ListQuery::default() };
         history = releases.releases(caller, &latest).await?.items;
     }
-    render(&OverviewScreen { frame, overview, opened, history })
+    render(&OverviewScreen { frame, bands, overview, opened, history })
 }
 
 /// Service and stage, from `?open=SERVICE.STAGE`.

@@ -9,6 +9,7 @@ use release::model::{ListQuery, Listing, ReleaseEvent, ReleaseVerb, ReleaseView,
 use super::buttons::VerbButton;
 use super::fields::PageUrl;
 use super::frame::{Frame, render};
+use super::freezes::FreezeBands;
 use super::pods::PodSection;
 use super::prelude::*;
 use super::text::{self, FEW_CLUSTERS, Figure};
@@ -18,6 +19,7 @@ use crate::Problem;
 #[template(path = "release.html")]
 struct ReleaseScreen<'a> {
     frame: Frame,
+    bands: FreezeBands,
     /// With the troubled clusters first.
     release: &'a ReleaseView,
     buttons: Vec<VerbButton>,
@@ -49,7 +51,11 @@ pub(super) async fn show(frame: Frame, Path(id): Path<String>) -> Result<Respons
     };
     let events = releases.events(caller, &events).await?;
     let buttons = release.buttons();
-    render(&ReleaseScreen { frame, release: &release, buttons, selected, pods, events })
+    let bands = match release.outcome {
+        None => FreezeBands::of(&frame, &release.service, &release.stage).await?,
+        Some(_) => FreezeBands::default(),
+    };
+    render(&ReleaseScreen { frame, bands, release: &release, buttons, selected, pods, events })
 }
 
 impl ReleaseScreen<'_> {

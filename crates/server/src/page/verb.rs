@@ -4,11 +4,12 @@ use askama::Template;
 use axum::extract::Path;
 use axum::response::{Redirect, Response};
 use release::model::{
-    ClusterResult, ReleaseVerb, ReleaseView, TakesEffect, VerbRequest, VerbResponse,
+    ClusterResult, FreezeState, FreezeView, ListQuery, ReleaseVerb, ReleaseView, TakesEffect,
+    VerbRequest, VerbResponse,
 };
 use release::{Call, ErrorCode};
 
-use super::fields::FormFields;
+use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
 use super::prelude::*;
 use super::text::{self, Figure};
@@ -22,6 +23,8 @@ struct ConfirmScreen {
     verb: ReleaseVerb,
     request: VerbRequest,
     results: Vec<ClusterResult>,
+    /// Those in force, if the verb goes on.
+    freezes: Vec<FreezeView>,
 }
 
 pub(super) async fn confirm(
@@ -36,7 +39,11 @@ pub(super) async fn confirm(
     let trial = VerbRequest { validate_only: true, note: Some("trial".into()), ..request.clone() };
     let VerbResponse { release, results } = frame.releases().verb(&call, &id, verb, &trial).await?;
     request.overwrites = release.request(verb).overwrites;
-    render(&ConfirmScreen { frame, release, verb, request, results })
+    let (service, stage) = (vec![release.service.clone()], vec![release.stage.clone()]);
+    let place = ListQuery { service, stage, ..ListQuery::default() };
+    let mut freezes = frame.releases().open_freezes(&frame.caller, &place).await?;
+    freezes.retain(|it| it.state == FreezeState::Active && verb.goes_on());
+    render(&ConfirmScreen { frame, release, verb, request, results, freezes })
 }
 
 pub(super) async fn submit(
@@ -60,6 +67,7 @@ fn read(verb: &str, fields: &FormFields) -> Result<(ReleaseVerb, VerbRequest), P
         to_version: fields.filled("toVersion"),
         overwrites: fields.filled("overwrites"),
         clusters: fields.all("clusters"),
+        pass_freeze: fields.get("passFreeze") == "true",
         note: fields.filled("note"),
         validate_only: fields.get("validateOnly") == "true",
     };
@@ -79,6 +87,7 @@ impl VerbForm for VerbRequest {
             .and("toVersion", &self.to_version)
             .and("overwrites", &self.overwrites)
             .and("clusters", &self.clusters)
+            .and("passFreeze", self.pass_freeze.then_some(true))
     }
 }
 
@@ -95,10 +104,26 @@ impl ConfirmScreen {
         self.request.to_phase > self.release.next_phase()
     }
 
+    /// The question that the note must answer, if one is needed.
+    fn why(&self) -> Option<&'static str> {
+        let skips = self.skips().then_some("Why skip a phase?");
+        self.request
+            .pass_freeze
+            .then_some("Why can’t it wait? This goes into the audit trail.")
+            .or(skips)
+    }
+
+    /// The same verb with a pass, if a freeze would hold it.
+    fn passing(&self) -> Option<PageUrl> {
+        let is_held = !self.request.pass_freeze && self.release.offer(self.verb)?.frozen;
+        is_held.then(|| self.frame.url.with("passFreeze", "true"))
+    }
+
     fn facts(&self) -> Vec<(&'static str, String)> {
         let Self { release, request, .. } = self;
         let back = request.to_version.as_ref().map(|to| format!("{} → {to}", release.version));
         let mut facts = vec![("Version", back.unwrap_or_else(|| release.versions()))];
+        facts.extend(self.freezes.iter().map(|freeze| ("Freeze", freeze.to_string())));
         for (name, when) in [
             ("Now", TakesEffect::Now),
             ("Later", TakesEffect::Later),
@@ -111,6 +136,7 @@ impl ConfirmScreen {
         // The estimate is for the plain verb, in all clusters.
         if request.clusters.is_empty()
             && !self.skips()
+            && self.freezes.is_empty()
             && let Some(seconds) = release.allowed(self.verb).and_then(|offer| offer.seconds)
         {
             facts.push(("Takes", format!("about {}", seconds.duration())));
@@ -143,7 +169,9 @@ impl ConfirmScreen {
             .and("--to-version", &self.request.to_version)
             .and("--overwrites", &self.request.overwrites)
             .and("--cluster", &self.request.clusters)
-            .and("--note", self.skips().then_some("REASON"));
-        self.frame.command(&["releases", self.verb.name(), &self.release.id], flags)
+            .and("--note", self.why().map(|_| "REASON"));
+        let mut words = vec!["releases", self.verb.name(), &self.release.id];
+        words.extend(self.request.pass_freeze.then_some("--pass-freeze"));
+        self.frame.command(&words, flags)
     }
 }

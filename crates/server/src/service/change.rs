@@ -78,6 +78,12 @@ pub(crate) async fn save(
     Ok(())
 }
 
+/// What the audit entry of a request says about the freezes that it has passed.
+pub(super) fn passed_freezes(release: &ReleaseRecord) -> Option<String> {
+    let event = release.new_events.iter().find(|it| it.kind == ReleaseEvent::FREEZE_PASSED)?;
+    Some(event.message.clone())
+}
+
 pub(super) fn joined(clusters: &[String]) -> Option<String> {
     (!clusters.is_empty()).then(|| clusters.join(", "))
 }

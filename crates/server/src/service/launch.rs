@@ -3,12 +3,12 @@
 use bedrock::workload_name;
 use release::decide::ownership::Ownership;
 use release::decide::plan::{self, LaunchDraft, PlanInput};
-use release::decide::{earlier_version, launch};
-use release::model::{AccessRole, AuditEntry, LaunchPlan, LaunchRequest, ReleaseView};
-use release::record::ReleaseRecord;
+use release::decide::{earlier_version, freeze, launch};
+use release::model::{AccessRole, AuditEntry, LaunchPlan, LaunchRequest, Moment, ReleaseView};
+use release::record::{Freeze, ReleaseRecord};
 use release::{Call, Caller, Claim, ErrorCode, Evidence, Refusal};
 
-use super::change::{joined, save};
+use super::change::{joined, passed_freezes, save};
 use super::turns::Turn;
 use super::versions::{ResolvedVersion, store_version};
 use super::{Releases, ServiceError, not_found};
@@ -22,19 +22,25 @@ const PLAN_RETRIES: u8 = 3;
 struct Ground {
     latest: Vec<ReleaseRecord>,
     claims: Vec<Claim>,
+    freezes: Vec<Freeze>,
 }
 
 impl Ground {
-    async fn read(tx: &mut Tx, request: &LaunchRequest) -> Result<Self, StoreError> {
+    async fn read(tx: &mut Tx, request: &LaunchRequest, now: Moment) -> Result<Self, StoreError> {
         let LaunchRequest { service, stage, .. } = request;
+        let mut freezes = tx.open_freezes(now).await?;
+        freezes.retain(|it| it.covers(service, stage));
         Ok(Self {
+            freezes,
             latest: tx.latest_releases(service, stage).await?,
             claims: tx.claims_on(&workload_name(service, stage)).await?,
         })
     }
 
     fn is_still(&self, now: &Self) -> bool {
-        launch::same_course(&self.latest, &now.latest) && self.claims == now.claims
+        launch::same_course(&self.latest, &now.latest)
+            && self.claims == now.claims
+            && self.freezes == now.freezes
     }
 }
 
@@ -95,7 +101,7 @@ impl Releases {
                 return Ok(answer);
             }
             let version = self.describe_version(&mut tx, planned.record, planned.file).await?;
-            let ground = Ground::read(&mut tx, request).await?;
+            let ground = Ground::read(&mut tx, request, self.now()).await?;
             if version.is_new == planned.is_new && planned_on.is_still(&ground) {
                 break (tx, draft, version, ground.latest);
             }
@@ -106,6 +112,7 @@ impl Releases {
         entry.before = earlier_version(&draft.release.targets).map(str::to_owned);
         entry.after = Some(version.record.name.clone());
         check_plan(draft.plan, request)?;
+        freeze::check_launch(&draft.release, request, &latest)?;
 
         store_version(&mut tx, &call.caller, &version).await?;
         for document in &draft.documents {
@@ -127,6 +134,7 @@ impl Releases {
             tx.save_claim(&claim).await?;
         }
         entry.release = Some(release.id.clone());
+        entry.message = passed_freezes(&release);
         tx.audit(entry).await?;
         let claims = tx.claims_on(&release.workload()).await?;
         let view = self.viewer(&call.caller).release(&release, &claims, &self.fleet().caches());
@@ -143,7 +151,7 @@ impl Releases {
         let (record, file) = self.version_to_launch(turn, caller, request).await?;
         let mut tx = self.database().snapshot().await?;
         let version = self.describe_version(&mut tx, record, file).await?;
-        let ground = Ground::read(&mut tx, request).await?;
+        let ground = Ground::read(&mut tx, request, self.now()).await?;
         drop(tx);
         let stable = self.fleet().stable_templates(request).await;
         let (service, caller, request) = (self.clone(), caller.clone(), request.clone());
@@ -151,7 +159,7 @@ impl Releases {
             // A copy, because the watches wait for the caches' lock on the threads that serve.
             let fleet = service.fleet().caches().clone();
             let viewer = service.viewer(&caller);
-            let draft = plan::plan(&PlanInput {
+            let mut draft = plan::plan(&PlanInput {
                 request: &request,
                 version: &version.record,
                 file: &version.file,
@@ -168,6 +176,7 @@ impl Releases {
                 stable: &stable,
                 viewer,
             })?;
+            freeze::hold_launch(&mut draft, &ground.freezes, &request, &ground.latest, viewer);
             Ok((draft, version, ground))
         };
         self.0.workers.run(turn, work).await

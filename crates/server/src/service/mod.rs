@@ -3,6 +3,7 @@
 mod callback;
 mod change;
 mod error;
+mod freeze;
 mod launch;
 mod read;
 mod refusals;
@@ -218,6 +219,7 @@ impl Releases {
             (tx.services_changed(after).await?, tx.claims_changed(after).await?);
         let next = Arc::make_mut(&mut catalog);
         next.add_claims(claims);
+        next.freezes = tx.open_freezes(self.now()).await?;
         next.services.extend(services.into_iter().map(|(name, stages)| (name, Arc::new(stages))));
         loaded.unreadable.clear();
         for release in releases {

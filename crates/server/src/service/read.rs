@@ -267,9 +267,13 @@ impl Releases {
     ) -> Result<Listing<ReleaseEvent>, ServiceError> {
         self.database()
             .events(query, |event| {
-                event.service.as_ref().is_none_or(|service| {
-                    caller.permissions.may_view(service, event.stage.as_deref())
-                }) && passes(&query.cluster, event.cluster.as_deref().unwrap_or_default())
+                let may_view = match (&event.service, event.stage.as_deref()) {
+                    (Some(service), stage) => caller.permissions.may_view(service, stage),
+                    (None, Some(stage)) => caller.permissions.may_view_stage(stage),
+                    (None, None) => true,
+                };
+                may_view
+                    && passes(&query.cluster, event.cluster.as_deref().unwrap_or_default())
                     && passes(&query.by, event.by.as_deref().unwrap_or_default())
                     && query.matches_text(&event.message)
             })

@@ -1,12 +1,12 @@
 //! Verbs on a release.
 
 use release::decide::ownership::Ownership;
-use release::decide::verb;
+use release::decide::{freeze, verb};
 use release::model::{AccessRole, AuditEntry, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse};
 use release::record::ReleaseRecord;
 use release::{Call, ErrorCode, Evidence, Refusal};
 
-use super::change::{joined, save};
+use super::change::{joined, passed_freezes, save};
 use super::{Releases, ServiceError, not_found};
 
 type Precondition<'a> = &'a (dyn Fn(&ReleaseView) -> bool + Sync);
@@ -101,7 +101,13 @@ impl Releases {
             return Ok(VerbResponse { release: view, results: effect.results });
         }
         entry.after = effect.to_version.or_else(|| Some(standing(&effect.release)));
+        entry.message = passed_freezes(&effect.release);
         tx.audit(entry).await?;
+        if before.targets.iter().any(|it| it.held_successor.is_some()) {
+            for held in tx.latest_releases(&before.service, &before.stage).await? {
+                save(&mut tx, &held, &freeze::give_way(&held, &effect.release)).await?;
+            }
+        }
         save(&mut tx, &before, &effect.release).await?;
         let release = viewer.release(&effect.release, &claims, &self.fleet().caches());
         self.commit(tx, call, 200, VerbResponse { release, results: effect.results }).await

@@ -68,13 +68,18 @@ fn filter(sql: Sql, grants: &[RoleGrant], query: &AuditQuery) -> Sql {
         .contains(SEARCHED, query.q.as_deref())
 }
 
-/// Entries without a service, such as sign-ins and tokens, are for administrators.
+/// Entries without a service and a stage, such as sign-ins and tokens, are for administrators
+/// without limits.
 fn visible(sql: Sql, grants: &[RoleGrant]) -> Sql {
-    if grants.iter().any(|grant| grant.role == AccessRole::Admin) {
+    if grants.iter().any(|grant| grant.role == AccessRole::Admin && grant.is_unlimited()) {
         return sql;
     }
     let allowed = |grant: &RoleGrant| {
-        let sql = matching(Sql::new("service IS NOT NULL"), "service", grant.services.as_deref());
+        let sql = matching(
+            Sql::new("COALESCE(service, stage) IS NOT NULL"),
+            "service",
+            grant.services.as_deref(),
+        );
         matching(sql, "stage", grant.stages.as_deref())
     };
     sql.push(" AND ").either(&grants.iter().map(allowed).collect::<Vec<_>>())

@@ -23,6 +23,7 @@ const MIGRATIONS: &[Migration] = &[
         postgres: include_str!("../../migrations/3-revisions.postgres.sql"),
     },
     Migration { common: include_str!("../../migrations/4-claims.sql"), sqlite: "", postgres: "" },
+    Migration { common: include_str!("../../migrations/5-freezes.sql"), sqlite: "", postgres: "" },
 ];
 
 /// The version of the newest schema.

@@ -6,6 +6,7 @@ mod backup;
 mod claims;
 mod error;
 mod events;
+mod freezes;
 mod location;
 mod migrate;
 mod postgres;

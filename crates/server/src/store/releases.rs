@@ -44,6 +44,15 @@ impl Tx {
         self.load(Sql::new("SELECT * FROM releases WHERE active = 1")).await
     }
 
+    pub(crate) async fn active_releases_in(
+        &mut self,
+        stage: &str,
+    ) -> Result<Vec<LoadedRelease>, StoreError> {
+        let sql =
+            Sql::new("SELECT * FROM releases WHERE active = 1 AND stage = ? ORDER BY position");
+        self.load(sql.bind(stage)).await
+    }
+
     pub(crate) async fn active_releases_of(
         &mut self,
         service: &str,
@@ -101,7 +110,7 @@ impl Tx {
         key: &ReleaseKey,
         row: &SqlRow,
     ) -> Result<ReleaseRecord, StoreError> {
-        Ok(ReleaseRecord {
+        let mut release = ReleaseRecord {
             targets: self.targets(&key.id).await?,
             id: key.id.clone(),
             service: key.service.clone(),
@@ -111,8 +120,11 @@ impl Tx {
             asked: row.json("asked")?,
             details: row.json("details")?,
             event_count: row.get("event_count")?,
+            freezes: Vec::new(),
             new_events: Vec::new(),
-        })
+        };
+        self.add_freezes(&mut release, row.get("position")?).await?;
+        Ok(release)
     }
 
     async fn targets(&mut self, release: &str) -> Result<Vec<TargetRecord>, StoreError> {
@@ -134,6 +146,7 @@ impl Tx {
                     earlier_objects: row.get("earlier_objects")?,
                     setup: row.json("setup")?,
                     latest: row.get("latest")?,
+                    held_successor: None,
                     rolling_back: row.get("rolling_back")?,
                     paused: row.get("paused")?,
                     wanted: row.get("wanted")?,

@@ -7,6 +7,7 @@ mod clusters;
 mod crash;
 mod database;
 mod foreign;
+mod freezes;
 mod kubeconfigs;
 mod launches;
 mod races;

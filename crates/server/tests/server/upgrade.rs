@@ -110,6 +110,10 @@ async fn the_releases_of_c10266d_go_on(database: TestDatabase) {
 
     let releases = rig.releases.releases(&caller(), &ListQuery::default()).await.unwrap().items;
     let (api, web) = (&releases[0].id, &releases[1].id);
+    let freeze = crate::freezes::freeze(&rig.releases).await;
+    let refused = rig.try_verb(api, ReleaseVerb::Resume).await.unwrap_err();
+    assert_eq!(refused.code(), release::ErrorCode::Frozen);
+    crate::freezes::lift(&rig.releases, &freeze).await;
     rig.verb(api, ReleaseVerb::Resume).await;
     for id in [api, web] {
         rig.until_all(id, ReasonCode::PhaseReached).await;

@@ -43,11 +43,18 @@ enum ReleaseCommand {
         /// Skip to this phase
         #[arg(long, value_name = "PERCENT")]
         to_phase: Option<u8>,
+        #[command(flatten)]
+        pass: Pass,
     },
     /// Stop updating Pods until it is resumed
     Pause(VerbFlags),
-    /// Continue after a pause
-    Resume(VerbFlags),
+    /// Continue after a pause or a freeze
+    Resume {
+        #[command(flatten)]
+        flags: VerbFlags,
+        #[command(flatten)]
+        pass: Pass,
+    },
     /// Return all Pods to the version that ran before
     Rollback {
         #[command(flatten)]
@@ -65,6 +72,8 @@ enum ReleaseCommand {
         flags: VerbFlags,
         #[command(flatten)]
         seen: SeenChanges,
+        #[command(flatten)]
+        pass: Pass,
     },
     /// End the release, and leave every Pod as it is
     Cancel(VerbFlags),
@@ -111,6 +120,13 @@ struct SeenChanges {
     overwrites: Option<String>,
 }
 
+#[derive(clap::Args, Debug)]
+struct Pass {
+    /// Go on with this phase in spite of the freezes that are in force; needs --note
+    #[arg(long, requires = "note")]
+    pass_freeze: bool,
+}
+
 /// Runs the command.
 pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
     let ReleasesArgs { command, list, output, server } = args;
@@ -127,18 +143,23 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
             return chosen.wait.finish(server, release, None, *output, out).await;
         }
         ReleaseCommand::Retire(flags) => return flags.run(&client, *output, out).await,
-        ReleaseCommand::Promote { flags, to_phase } => {
+        ReleaseCommand::Promote { flags, to_phase, pass } => {
+            request.pass_freeze = pass.pass_freeze;
             request.to_phase = *to_phase;
             (ReleaseVerb::Promote, flags)
         }
         ReleaseCommand::Pause(flags) => (ReleaseVerb::Pause, flags),
-        ReleaseCommand::Resume(flags) => (ReleaseVerb::Resume, flags),
+        ReleaseCommand::Resume { flags, pass } => {
+            request.pass_freeze = pass.pass_freeze;
+            (ReleaseVerb::Resume, flags)
+        }
         ReleaseCommand::Rollback { flags, to_version, seen } => {
             request.to_version.clone_from(to_version);
             request.overwrites.clone_from(&seen.overwrites);
             (ReleaseVerb::Rollback, flags)
         }
-        ReleaseCommand::Retry { flags, seen } => {
+        ReleaseCommand::Retry { flags, seen, pass } => {
+            request.pass_freeze = pass.pass_freeze;
             request.overwrites.clone_from(&seen.overwrites);
             (ReleaseVerb::Retry, flags)
         }

@@ -10,7 +10,7 @@ use super::list::note_connection;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Out, PlainFormat, print_error};
 use crate::release_server::ReleaseServer;
-use crate::show::releases as show;
+use crate::show::{freezes, releases as show};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct WaitFlags {
@@ -53,6 +53,14 @@ impl WaitFlags {
         if exit == Exit::TimedOut {
             print_error(&format!("error: timed out after {:?}; the release goes on", self.timeout));
         }
+        if verb.is_none_or(ReleaseVerb::goes_on)
+            && let Some(words) = freezes::standstill(&release, server)
+        {
+            print_error(&format!(
+                "{}: {words}",
+                if exit == Exit::Done { "warning" } else { "error" }
+            ));
+        }
         Ok(exit)
     }
 
@@ -71,6 +79,13 @@ impl WaitFlags {
             if line != printed {
                 out.line(&line)?;
                 printed = line;
+            }
+            // No wait would help: after a freeze, nothing starts by itself.
+            if verb.is_none_or(ReleaseVerb::goes_on)
+                && !matches!(release.state, ReleaseState::Running | ReleaseState::Failed)
+                && release.targets.iter().any(|it| it.reason.code.is_freeze())
+            {
+                return Ok(Exit::Blocked);
             }
             let seen = release.asked.seen_by == release.asked.of;
             if let Some(exit) = ending(verb, release.state, release.outcome, seen) {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bedrock::workload_name;
 
 use crate::Claim;
-use crate::record::{ReleaseRecord, StageClusters};
+use crate::record::{Freeze, ReleaseRecord, StageClusters};
 
 #[derive(Clone, Default)]
 pub struct Catalog {
@@ -14,6 +14,8 @@ pub struct Catalog {
     pub services: BTreeMap<String, Arc<StageClusters>>,
     /// By id.
     pub active: BTreeMap<String, Arc<ReleaseRecord>>,
+    /// Those that were not over when it was loaded.
+    pub freezes: Vec<Freeze>,
     /// By the workload's name, in the order of their clusters.
     claims: BTreeMap<String, Arc<Vec<Claim>>>,
 }
@@ -33,6 +35,12 @@ impl Catalog {
     /// The claims of all services on the name of this workload.
     pub fn claims_on(&self, service: &str, stage: &str) -> &[Claim] {
         self.claims.get(&workload_name(service, stage)).map_or(&[], |claims| claims.as_slice())
+    }
+
+    /// The stages that a service's newest version names, and those where it has a workload.
+    pub(crate) fn stages_of<'a>(&'a self, service: &'a str) -> impl Iterator<Item = &'a String> {
+        let named = self.services.get(service).into_iter().flat_map(|stages| stages.keys());
+        named.chain(self.owned_by(service).map(|claim| &claim.stage))
     }
 
     /// The workloads that belong to a service.

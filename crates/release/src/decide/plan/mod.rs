@@ -86,6 +86,7 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
             ..ReleaseDetails::default()
         },
         targets: Vec::new(),
+        freezes: Vec::new(),
         event_count: 0,
         new_events: Vec::new(),
     };
@@ -311,6 +312,7 @@ impl Planner<'_> {
             targets,
             changes,
             kept,
+            freezes: Vec::new(),
         };
         LaunchDraft { plan, release, documents }
     }

@@ -40,6 +40,7 @@ pub(super) fn launched(clusters: &[&str], first: &str) -> ReleaseRecord {
         }],
         details: ReleaseDetails::default(),
         targets: clusters.iter().map(target).collect(),
+        freezes: Vec::new(),
         event_count: 0,
         new_events: Vec::new(),
     };

@@ -3,6 +3,8 @@
 mod advance;
 mod fixtures;
 mod foreign;
+mod freeze_requests;
+mod freezes;
 mod observe;
 mod ownership;
 mod plan;

@@ -15,7 +15,7 @@ pub(super) fn change(
         // `advance` starts the targets whose turn it is.
         ReleaseVerb::Promote => {}
         ReleaseVerb::Pause | ReleaseVerb::Resume => {
-            target.paused = verb == ReleaseVerb::Pause;
+            (target.paused, target.setup.freeze.paused) = (verb == ReleaseVerb::Pause, false);
             if target.observed.report == ClusterReport::Paused {
                 target.observed.report = ClusterReport::Moving;
             }
@@ -43,6 +43,8 @@ pub(super) fn change(
                     target.observed.replicas.saturating_sub(target.observed.updated);
             }
             (target.outcome, target.finished, target.paused) = (None, None, false);
+            (target.latest, target.held_successor, target.setup.freeze.paused) =
+                (true, None, false);
             // What the database lacks takes a `retry`, by somebody who has read why it blocks.
             if !target.is_ahead() {
                 accept_foreign_change(target);
@@ -113,7 +115,7 @@ pub(in crate::decide) fn pause_where(
     let pause = AcceptedRequest { verb: Some(ReleaseVerb::Pause), ..cause.clone() };
     let mut paused = Vec::new();
     for target in &mut release.targets {
-        if target.outcome.is_none() && !target.paused && would_go_on(target) {
+        if target.outcome.is_none() && !target.is_paused_by_person() && would_go_on(target) {
             change(&release.id, target, ReleaseVerb::Pause, &pause);
             paused.push(target.cluster.clone());
         }

@@ -3,8 +3,8 @@
 use bedrock::ServiceKind;
 
 use super::may_overwrite;
-use crate::decide::clusters_of;
-use crate::model::{ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, VerbRequest};
+use crate::decide::{clusters_of, freeze};
+use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, VerbRequest};
 use crate::record::{ReleaseRecord, TargetRecord};
 use crate::{ErrorCode, Refusal};
 
@@ -18,6 +18,7 @@ pub(super) fn check_request(
         ("toPhase", request.to_phase.is_some() && verb != ReleaseVerb::Promote),
         ("toVersion", request.to_version.is_some() && verb != ReleaseVerb::Rollback),
         ("overwrites", request.overwrites.is_some() && !may_overwrite(verb)),
+        ("passFreeze", request.pass_freeze && !verb.goes_on()),
     ] {
         if misplaced {
             return Err(Refusal::invalid(
@@ -27,6 +28,7 @@ pub(super) fn check_request(
             .with_remedy("Leave it out."));
         }
     }
+    freeze::check_note(request.pass_freeze, request.note.as_deref())?;
     if let Some(unknown) = request.clusters.iter().find(|name| release.target(name).is_none()) {
         return Err(Refusal::invalid(
             "/clusters",
@@ -74,11 +76,13 @@ pub(super) fn objection(
     release: &ReleaseRecord,
     target: &TargetRecord,
     verb: ReleaseVerb,
+    request: &VerbRequest,
+    now: Moment,
 ) -> Option<ErrorCode> {
     use ReleaseVerb::{Pause, Promote, Resume, Retry, Rollback};
     let finished = target.outcome.is_some();
     Some(match verb {
-        Rollback if !target.latest => ErrorCode::NotLatest,
+        Rollback if !target.is_current() => ErrorCode::NotLatest,
         Rollback if target.outcome == Some(ReleaseOutcome::RolledBack) => ErrorCode::Finished,
         Rollback if finished && !target.is_touched() => ErrorCode::Finished,
         Rollback if target.is_touched() && target.earlier_objects.is_none() => {
@@ -87,13 +91,20 @@ pub(super) fn objection(
         Rollback if finished => return None,
         _ if finished => ErrorCode::Finished,
         Promote | Rollback if target.rolling_back => ErrorCode::RollingBack,
-        Pause if target.paused => ErrorCode::AlreadyPaused,
-        Resume if !target.paused && target.known_state() != ReleaseState::Paused => {
-            ErrorCode::NotPaused
-        }
+        Pause if target.is_paused_by_person() => ErrorCode::AlreadyPaused,
+        Resume if !can_resume(target) => ErrorCode::NotPaused,
         Retry if !can_retry(release, target) => ErrorCode::NotFailed,
+        Resume | Retry
+            if !request.pass_freeze && freeze::in_force(release, target, now).is_some() =>
+        {
+            ErrorCode::Frozen
+        }
         _ => return None,
     })
+}
+
+fn can_resume(target: &TargetRecord) -> bool {
+    target.paused || target.known_state() == ReleaseState::Paused || freeze::is_held(target)
 }
 
 fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
@@ -139,6 +150,13 @@ pub(super) fn promotion(
     }
 }
 
+/// The refusal of a verb to which every selected target has one of these objections.
+pub(super) fn refusal_in_all(release: &ReleaseRecord, codes: &[ErrorCode], now: Moment) -> Refusal {
+    let frozen = freeze::refusal(release, now).filter(|_| codes.contains(&ErrorCode::Frozen));
+    let code = codes.iter().copied().find(|code| *code != ErrorCode::Finished);
+    frozen.unwrap_or_else(|| refusal(release, code.unwrap_or(ErrorCode::Finished)))
+}
+
 pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
     let refuse = |detail: &str, remedy: &str| Refusal::new(code, detail).with_remedy(remedy);
     let launch = "Launch the version that you want.";
@@ -150,6 +168,9 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         }
         (ErrorCode::NothingReached, ReleaseState::Paused) => {
             refuse("It is paused.", "Resume it first.")
+        }
+        (ErrorCode::NothingReached, _) if release.targets.iter().any(freeze::is_held) => {
+            refuse(&format!("A freeze holds it before {}%.", release.phase()), "Resume it first.")
         }
         (ErrorCode::NothingReached, _) if release.next_phase().is_none() => {
             refuse("It is in its last phase.", "Wait until it is done.")
@@ -181,7 +202,13 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         (ErrorCode::NotLatest, _) => {
             refuse("A newer release was launched here.", "Roll that one back.")
         }
-        (_, ReleaseState::Done) => refuse("The release is over.", launch),
+        (_, ReleaseState::Done) => match release.targets.iter().find_map(TargetRecord::follows) {
+            Some(earlier) => refuse(
+                "The release is over, and has changed nothing.",
+                &format!("The release before it is {earlier}."),
+            ),
+            None => refuse("The release is over.", launch),
+        },
         _ => refuse("The release is over in these clusters.", launch),
     }
 }

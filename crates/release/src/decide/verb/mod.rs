@@ -6,14 +6,14 @@ mod check;
 mod result;
 
 use super::advance::advance;
-use super::{clusters_of, earlier_version, foreign, overwrites, side_effects};
+use super::{clusters_of, earlier_version, foreign, freeze, overwrites, side_effects};
 use crate::model::{ClusterResult, Moment, ReleaseVerb, VerbRequest, passes};
-use crate::record::{AcceptedRequest, ReleaseRecord};
+use crate::record::{AcceptedRequest, ReleaseRecord, TargetRecord};
 use crate::{Caller, ErrorCode, Refusal};
 
 pub(super) use change::pause_where;
 use change::{change, pause_followers};
-use check::{check_request, objection, outdated, promotion, refusal};
+use check::{check_request, objection, outdated, promotion, refusal, refusal_in_all};
 use result::result;
 
 /// What an accepted verb does.
@@ -38,13 +38,13 @@ pub fn apply(
     let note = super::version::short_text("/note", request.note.as_deref())?;
     let selected =
         before.targets.iter().enumerate().filter(|(_, it)| passes(&request.clusters, &it.cluster));
-    let verdicts: Vec<_> =
-        selected.map(|(index, target)| (index, objection(before, target, verb))).collect();
+    let verdicts: Vec<_> = selected
+        .map(|(index, target)| (index, objection(before, target, verb, request, now)))
+        .collect();
     let accepted = || verdicts.iter().filter(|(_, code)| code.is_none()).map(|(index, _)| *index);
     if accepted().next().is_none() {
-        let code =
-            verdicts.iter().filter_map(|(_, code)| *code).find(|code| *code != ErrorCode::Finished);
-        return Err(refusal(before, code.unwrap_or(ErrorCode::Finished)));
+        let codes: Vec<_> = verdicts.iter().filter_map(|(_, code)| *code).collect();
+        return Err(refusal_in_all(before, &codes, now));
     }
     let (mut phase, mut to_version) = (before.phase(), None);
     let (event, mut message) = match verb {
@@ -97,6 +97,13 @@ pub fn apply(
             let names: Vec<_> = doubts.flat_map(|(_, found)| found.names()).cloned().collect();
             release.targets[index].setup.accepted_doubts.extend(names);
         }
+    }
+    if verb.goes_on() {
+        let is_selected = |it: &TargetRecord| passes(&request.clusters, &it.cluster);
+        freeze::go_on(&mut release, is_selected, request.pass_freeze, now);
+    }
+    if request.pass_freeze {
+        freeze::emit_pass(&mut release, &ask);
     }
     let overwrites = may_overwrite(verb)
         .then(|| overwrites::check(before, &release, request.overwrites.as_deref()))

@@ -3,6 +3,7 @@
 mod access;
 mod callbacks;
 mod contract;
+mod freezes;
 mod limits;
 mod openapi;
 mod provider;

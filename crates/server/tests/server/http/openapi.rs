@@ -6,10 +6,12 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
+use release::model::NewFreeze;
 use serde_json::{Value, json};
 
 use super::contract::{resolve, validate};
 use super::{TestApi, build, secret};
+use crate::freezes::new_freeze;
 use crate::harness::{TestDatabase, on_both_databases};
 
 const CASES: usize = 25;
@@ -95,7 +97,10 @@ async fn generated_requests_get_documented_responses_and_no_server_error(databas
     let release = api.waiting_release().await;
     let id = release.rsplit('/').next().unwrap();
     let build = build("search", "v3");
+    let later = NewFreeze { start: Some("1d".into()), ..new_freeze("1h") };
+    let freeze = api.post("admin", "/v1/freezes", &json!(later)).await;
     let known = json!({
+        "freeze": freeze.text("id"), "end": "1h", "start": "1d",
         "id": id, "release": id, "service": "search", "stage": "dev", "cluster": "playground",
         "name": "v1", "wait": "1s", "fromPhase": 1, "roles": [{"role": "view"}],
         "bedrock": build["bedrock"], "images": build["images"],

@@ -37,6 +37,7 @@ const ROWS: &str = "
     UNION SELECT service || ' * ' || name FROM versions
     UNION SELECT name || ' * ' || stages FROM services
     UNION SELECT '- * ' || id FROM tokens
+    UNION SELECT '- * ' || id || revision FROM freezes
     UNION SELECT '- * ' || id FROM releases
       WHERE service = 'web' AND stage IN ('gateway', 'api-prod')";
 
@@ -132,6 +133,14 @@ async fn populate(api: &TestApi) -> Vec<String> {
         api.rig.launch(LaunchRequest { note, ..launch(service, stage, 2) }).await;
     }))
     .await;
+    for (service, stage) in LAUNCHED {
+        let reason = canary(service, &format!("freeze_{stage}"));
+        canaries.push(format!("{service} {stage} {reason}"));
+        let freeze = json!({
+            "stage": stage, "services": [service], "reason": reason, "start": "12h", "end": "1h",
+        });
+        assert_eq!(api.post("admin", "/v1/freezes", &freeze).await.status, 201);
+    }
     canaries
 }
 
@@ -160,6 +169,7 @@ struct Targets {
     releases: Vec<String>,
     attempts: Vec<String>,
     tokens: Vec<String>,
+    freezes: Vec<String>,
 }
 
 impl Targets {
@@ -178,6 +188,7 @@ impl Targets {
             releases: column(LATEST).await,
             attempts: column("SELECT id FROM attempts LIMIT 1").await,
             tokens: column("SELECT id FROM tokens LIMIT 1").await,
+            freezes: column("SELECT id FROM freezes").await,
         }
     }
 
@@ -188,6 +199,7 @@ impl Targets {
         let values = match (variable, path.split('/').collect::<Vec<_>>().as_slice()) {
             ("id", [_, _, "tokens", ..]) => self.tokens.clone(),
             ("id", _) => self.releases.clone(),
+            ("freeze", _) => self.freezes.clone(),
             ("stageId", _) => self.attempts.clone(),
             ("verb", _) => ReleaseVerb::ALL.iter().map(ToString::to_string).collect(),
             ("service", _) => SERVICES.map(str::to_owned).into(),
@@ -227,6 +239,12 @@ impl Targets {
             }
             ("POST", "/v1/releases/{id}/{verb}") => vec![json!({"fromPhase": 50}).to_string()],
             ("POST", "/releases/{id}/{verb}") => vec!["fromPhase=50".to_owned()],
+            ("POST", "/v1/freezes") => {
+                vec![json!({"stage": "dev", "reason": "more", "end": "1h"}).to_string()]
+            }
+            ("POST", "/freezes") => vec!["stage=dev&services=web&reason=more&end=1h".to_owned()],
+            ("POST", "/v1/freezes/{freeze}/lift") => vec!["{}".to_owned()],
+            ("POST", "/freezes/{freeze}/lift") => vec![String::new()],
             ("POST", "/v1/tokens") => {
                 vec![json!({"name": "more", "roles": [{"role": "admin"}]}).to_string()]
             }

@@ -2,6 +2,7 @@
 
 mod browser;
 mod forms;
+mod freezes;
 mod journey;
 mod states;
 
@@ -35,6 +36,7 @@ async fn the_page_works_in_chromium() {
         states::cut_stream(&browser, &mut site, &id).await;
         states::not_allowed_and_server_error(&browser, site).await;
         states::silent_cluster(&browser).await;
+        freezes::freeze_hold_pass_and_lift(&browser).await;
     };
     let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
     browser.quit().await;
