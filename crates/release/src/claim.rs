@@ -3,7 +3,7 @@
 
 use bedrock::workload_name;
 
-use crate::record::ReleaseRecord;
+use crate::record::{ReleaseRecord, TargetRecord};
 
 /// A service has launched its workload of a stage in a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,6 +11,8 @@ pub struct Claim {
     pub service: String,
     pub stage: String,
     pub cluster: String,
+    /// As `bedrock.yaml` named it. `None` is the cluster's own.
+    pub namespace: Option<String>,
     /// An administrator has given the workload up. The claim is kept because it cancels the label
     /// that the objects still have.
     pub retired: bool,
@@ -19,13 +21,14 @@ pub struct Claim {
 impl Claim {
     /// What a launch claims.
     pub fn of(release: &ReleaseRecord) -> Vec<Self> {
-        let claim = |cluster: &String| Self {
+        let claim = |target: &TargetRecord| Self {
             service: release.service.clone(),
             stage: release.stage.clone(),
-            cluster: cluster.clone(),
+            cluster: target.cluster.clone(),
+            namespace: target.setup.named_namespace().map(str::to_owned),
             retired: false,
         };
-        release.targets.iter().map(|target| claim(&target.cluster)).collect()
+        release.targets.iter().map(claim).collect()
     }
 
     pub fn workload(&self) -> String {

@@ -46,7 +46,7 @@ pub const REFUSAL_CHARACTERS: usize = 300;
 pub const CONNECTIONS: usize = 10_000;
 /// Open connections, however few files there are.
 pub const FEWEST_CONNECTIONS: usize = 64;
-/// Open files that are set aside for each cluster: its watches, its probe and a write.
+/// Open files that are set aside for each watched namespace of a cluster: its watches, its probe and a write.
 pub const FILES_PER_CLUSTER: usize = 8;
 /// Open files that are set aside for the database, the probes and outgoing requests.
 pub const SPARE_FILES: usize = 128;

@@ -34,6 +34,7 @@ impl ReleaseSettings {
             name: name.to_owned(),
             production: name == "prod",
             clusters: None,
+            namespaces: Vec::new(),
         };
         Self {
             public_url: public_url.trim_end_matches('/').to_owned(),
@@ -64,6 +65,11 @@ impl ReleaseSettings {
         self.stages.iter().find(|it| it.name == stage)?.clusters.as_deref()
     }
 
+    /// The namespaces that a stage's services may name, besides each cluster's own.
+    pub(crate) fn namespaces_of(&self, stage: &str) -> &[String] {
+        self.stages.iter().find(|it| it.name == stage).map_or(&[], |it| &it.namespaces)
+    }
+
     /// The stages that list a cluster. If there are any, it is closed to all others.
     pub(crate) fn stages_of(&self, cluster: &str) -> Vec<&String> {
         let lists =
@@ -73,10 +79,15 @@ impl ReleaseSettings {
 
     /// Returns the first mistake in the stages and clusters, with its place.
     pub fn check(&self) -> Result<(), String> {
-        for (index, StageSettings { name, clusters, .. }) in self.stages.iter().enumerate() {
+        for (index, StageSettings { name, clusters, namespaces, .. }) in
+            self.stages.iter().enumerate()
+        {
             check_name(&format!("stages[{index}].name"), name)?;
             if self.stages[..index].iter().any(|it| it.name == *name) {
                 return Err(format!("stages[{index}].name: {name} is listed twice. Remove one."));
+            }
+            for namespace in namespaces {
+                check_name(&format!("stages[{index}].namespaces"), namespace)?;
             }
             for pattern in clusters.iter().flatten() {
                 self.check_listed(pattern)
@@ -128,6 +139,9 @@ pub struct StageSettings {
     /// launch in those that no stage lists.
     #[serde(default, deserialize_with = "with_value", skip_serializing_if = "Option::is_none")]
     pub clusters: Option<Vec<String>>,
+    /// The namespaces that its services may name, besides each cluster's own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub namespaces: Vec<String>,
 }
 
 /// A cluster. If the kubeconfig directory has a file of this name, that file is used.
@@ -165,6 +179,8 @@ pub struct ReleaseTimings {
     pub retry: Duration,
     /// How long a replica's right to write to the clusters lasts without renewal.
     pub lease: Duration,
+    /// How long a namespace is watched for the sake of a plan alone.
+    pub planned_watch: Duration,
 }
 
 impl Default for ReleaseTimings {
@@ -176,6 +192,7 @@ impl Default for ReleaseTimings {
             no_operator_after: Duration::from_secs(60),
             retry: Duration::from_secs(5),
             lease: Duration::from_secs(15),
+            planned_watch: Duration::from_secs(300),
         }
     }
 }

@@ -14,3 +14,6 @@ CREATE TABLE freezes (
   revision BIGINT NOT NULL -- the same at the last write
 );
 CREATE INDEX freezes_by_end ON freezes (ends);
+
+-- The namespace that the service's bedrock.yaml names. NULL is the cluster's own.
+ALTER TABLE claims ADD COLUMN namespace TEXT;

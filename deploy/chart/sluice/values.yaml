@@ -185,6 +185,8 @@ api:
   enabled: false
   # Where services are launched in this cluster. It must exist.
   namespace: default
+  # Namespaces that no stage lists any more, where the release API keeps its permissions.
+  extraNamespaces: []
   # More than one needs PostgreSQL.
   replicaCount: 1
   # The address that people use, as in https://releases.example.org.

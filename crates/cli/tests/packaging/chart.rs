@@ -196,6 +196,30 @@ fn tls_changes_the_port_and_the_callback_and_a_private_ca_reaches_both_component
 
 #[test]
 #[ignore = "needs helm"]
+fn the_server_has_its_role_in_each_namespace_that_it_may_launch_in() {
+    let shell = Shell::new();
+    let named = "--set-json 'api.settings.stages=[{\"name\": \"dev\"}, \
+        {\"name\": \"staging\", \"namespaces\": [\"data\", \"default\"]}, \
+        {\"name\": \"prod\", \"namespaces\": [\"data\", \"2024\"]}]' --set api.extraNamespaces[0]=old";
+    for (flags, expected) in [
+        ("", &["default"][..]),
+        (named, &["2024", "data", "default", "old"]),
+        (&format!("{named} --set api.kubeconfigSecret=clusters"), &[]),
+    ] {
+        let chart = render(&shell, &format!("{API} {flags}"));
+        for kind in ["Role", "RoleBinding"] {
+            let ours = chart
+                .iter()
+                .filter(|it| it["kind"] == kind && it["metadata"]["name"] == "sluice-api");
+            let mut found: Vec<_> = ours.map(|it| text(&it["metadata"]["namespace"])).collect();
+            found.sort_unstable();
+            assert_eq!(found, expected, "{kind} {flags}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn bad_values_are_refused_by_name() {
     let shell = Shell::new();
     for (flags, message) in [
@@ -207,6 +231,8 @@ fn bad_values_are_refused_by_name() {
         ("--set api.enabled=true", "api.settings.access"),
         (&format!("{API} --set api.replicaCount=2"), "api.postgres.existingSecret"),
         (&format!("{API} --set api.namespace=ops"), "own namespace"),
+        (&format!("{API} --set api.settings.stages[0].namespaces[0]=ops"), "own namespace"),
+        (&format!("{API} --set api.extraNamespaces[0]=ops"), "own namespace"),
         (&format!("{API} --set api.settings.clusters[0].name=us"), "make them agree"),
         (&format!("{API} --set api.tlsSecret=a,api.url=http://a.example"), "write https://"),
         ("--kube-version 1.25.3", ">=1.29.0"),

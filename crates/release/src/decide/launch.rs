@@ -87,13 +87,13 @@ pub(super) fn is_in_the_way(old: &ReleaseRecord, new: &ReleaseRecord) -> bool {
 /// without this a role for one stage would reach every cluster.
 pub(super) fn check_cluster(
     settings: &ReleaseSettings,
-    release: &ReleaseRecord,
+    service: &str,
+    stage: &str,
     cluster: &str,
 ) -> Result<(), Refusal> {
-    let ReleaseRecord { service, stage, .. } = release;
     let owners = settings.stages_of(cluster);
     let reason = match settings.clusters_of(stage) {
-        _ if owners.contains(&stage) => return Ok(()),
+        _ if owners.iter().any(|it| *it == stage) => return Ok(()),
         None if owners.is_empty() => return Ok(()),
         None => format!("reserves it for {}", listed(owners)),
         Some([]) => format!("gives {stage} no clusters"),

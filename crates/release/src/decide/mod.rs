@@ -12,6 +12,7 @@ mod foreign;
 pub mod freeze;
 mod git;
 pub mod launch;
+pub mod namespace;
 pub mod observe;
 pub mod overview;
 pub mod ownership;

@@ -6,7 +6,9 @@ use super::reasons::ReasonScope;
 use super::status::report;
 use super::{foreign, pods, total};
 use crate::Claim;
-use crate::live::{AnyRollout, FleetCache, NamespaceCache, ObjectKind, WorkloadObjects};
+use crate::live::{
+    AnyRollout, FleetCache, NamespaceCache, ObjectKind, Site, WorkloadObjects, cache_of,
+};
 use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode};
 use crate::record::{
     AttemptResult, ClusterReport, ForeignChange, ReleaseRecord, Sighting, TargetRecord,
@@ -157,7 +159,7 @@ pub fn caches(
     // A cancellation can still be on its way when a retired workload goes to another service.
     let lost = claims.iter().filter(|it| it.retired || it.service != release.service);
     let lost: Vec<_> = lost.map(|it| it.cluster.as_str()).collect();
-    ended(release, fleet, |cluster| !lost.contains(&cluster));
+    ended(release, fleet, |site| !lost.contains(&site.cluster));
     for index in 0..release.targets.len() {
         let scope = ReasonScope::of(release, &release.targets[index]);
         let target = &mut release.targets[index];
@@ -166,6 +168,8 @@ pub fn caches(
         }
         let cache = cache_of(fleet, target);
         target.observed.unconfigured = cache.is_none();
+        target.observed.namespace_fault =
+            cache.and_then(|it| fleet[&target.cluster].fault_of(it)).map(str::to_owned);
         match cache {
             Some(cache) if cache.answers() => {
                 target.observed.silent_since = None;
@@ -190,15 +194,15 @@ pub fn caches(
 
 /// Notes what has become of the targets that have ended, where nothing newer was launched. The driver
 /// no longer follows a release that is over, so a request about one does this itself. `reaches`
-/// says in which clusters the workload is still the service's to see.
-pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(&str) -> bool) {
+/// says where the workload is still the service's to see.
+pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(Site<'_>) -> bool) {
     for index in 0..release.targets.len() {
         let target = &release.targets[index];
         let Some(since) = target.finished.filter(|_| target.is_current() && target.is_touched())
         else {
             continue;
         };
-        let cache = cache_of(fleet, target).filter(|it| it.answers() && reaches(&target.cluster));
+        let cache = cache_of(fleet, target).filter(|it| it.answers() && reaches(target.into()));
         let Some(cache) = cache else { continue };
         let (scope, id) = (ReasonScope::of(release, target), &release.id);
         let (live, target) = (cache.workload(&scope.name, scope.kind), &mut release.targets[index]);
@@ -223,10 +227,6 @@ pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(&
             note(target, foreign::describe(id, &scope, code, foreign::sighting(live), since));
         }
     }
-}
-
-fn cache_of<'a>(fleet: &'a FleetCache, target: &TargetRecord) -> Option<&'a NamespaceCache> {
-    fleet.get(&target.cluster)?.namespace(&target.setup.namespace)
 }
 
 fn count(target: &mut TargetRecord, live: WorkloadObjects<'_>) {

@@ -7,7 +7,7 @@ use bedrock::{SERVICE_LABEL, workload_name};
 
 use super::listed;
 use super::view::Viewer;
-use crate::live::{FleetCache, LiveMetadata, aliases};
+use crate::live::{FleetCache, LiveMetadata, NamespaceCache, Site, aliases};
 use crate::model::{AccessRole, ClusterResult, KeptWorkload, ReleaseVerb, TakesEffect};
 use crate::record::ReleaseRecord;
 use crate::{Claim, ErrorCode, Refusal};
@@ -47,15 +47,25 @@ impl<'a> Ownership<'a> {
         Self { service: &release.service, stage: &release.stage, claims, fleet, viewer, role }
     }
 
-    /// Whether the caller may see what the cluster has under the workload's name.
-    pub fn reaches(self, cluster: &str) -> bool {
-        self.barrier(cluster).is_none()
+    /// Whether the caller may see what is there under the workload's name.
+    pub fn reaches(self, site: Site<'_>) -> bool {
+        self.barrier(site).is_none()
+    }
+
+    /// Where the service has its workload in a cluster. Until a launch, that is the cluster's own
+    /// namespace.
+    pub(super) fn site<'b>(self, cluster: &'b str) -> Site<'b>
+    where
+        'a: 'b,
+    {
+        let claim = self.claim(cluster).filter(|it| !it.retired);
+        claim.map_or(Site { cluster, namespace: None }, Site::from)
     }
 
     /// Refuses a plan or a launch.
-    pub(super) fn check_launch(self, cluster: &str) -> Result<(), Refusal> {
-        self.check_aliases(cluster)?;
-        self.barrier(cluster).map_or(Ok(()), |barrier| Err(self.refusal(cluster, &barrier)))
+    pub(super) fn check_launch(self, site: Site<'_>) -> Result<(), Refusal> {
+        self.check_aliases(site.cluster)?;
+        self.barrier(site).map_or(Ok(()), |barrier| Err(self.refusal(site.cluster, &barrier)))
     }
 
     /// A name that no stage lists is open to all, but must not open a cluster that is reserved
@@ -89,16 +99,17 @@ impl<'a> Ownership<'a> {
                 return Err(Refusal::new(ErrorCode::NotOwner, detail)
                     .with_remedy("Launch the version that you want."));
             }
+            let site = self.site(cluster);
             // A retry overwrites what it finds, so it needs to know what that is.
             let is_blind = verb == ReleaseVerb::Retry
                 && !self.may_adopt()
-                && !self.fleet.get(cluster).is_some_and(|it| it.own.is_listed());
+                && !site.cache(self.fleet).is_some_and(NamespaceCache::is_listed);
             if is_blind {
                 let detail = format!("{cluster} has not said whose {} it has.", self.name());
                 return Err(Refusal::new(ErrorCode::NotOwner, detail)
                     .with_remedy("Retry when the cluster answers."));
             }
-            if let Some(barrier) = self.barrier(cluster) {
+            if let Some(barrier) = self.barrier(site) {
                 let Refusal { detail, .. } = self.refusal(cluster, &barrier);
                 return Err(Refusal::new(ErrorCode::NotOwner, detail)
                     .with_remedy(format!("Leave {cluster} out, or cancel the release there.")));
@@ -110,7 +121,7 @@ impl<'a> Ownership<'a> {
     /// What the service still runs in clusters other than these.
     pub(super) fn kept_outside(self, clusters: &[String]) -> Vec<KeptWorkload> {
         let ours = self.claims.iter().filter(|it| it.service == self.service && !it.retired);
-        ours.filter(|it| !clusters.contains(&it.cluster) && self.reaches(&it.cluster))
+        ours.filter(|it| !clusters.contains(&it.cluster) && self.reaches(Site::from(*it)))
             .filter_map(|claim| running(claim, self.fleet))
             .collect()
     }
@@ -138,13 +149,15 @@ impl<'a> Ownership<'a> {
             || self.viewer.caller.permissions.require_unlimited(self.role).is_ok()
     }
 
-    fn barrier(self, cluster: &str) -> Option<Barrier<'a>> {
+    fn barrier(self, site: Site<'_>) -> Option<Barrier<'a>> {
+        let cluster = site.cluster;
         let mut others = self.claims.iter().filter(|it| !it.retired && it.service != self.service);
-        let is_here = |name| name == cluster || aliases(self.fleet, cluster).any(|it| it == name);
-        if let Some(claim) = others.find(|it| is_here(it.cluster.as_str())) {
+        // A cluster has one claim on a name, for all its namespaces.
+        let is_here = |it: &Claim| it.cluster == cluster || site.is_same(it.into(), self.fleet);
+        if let Some(claim) = others.find(|it| is_here(it)) {
             return Some(Barrier::Claimed(claim));
         }
-        let objects = self.fleet.get(cluster)?.own.holders(&self.name());
+        let objects = site.cache(self.fleet)?.holders(&self.name());
         let mut labelled = objects.iter().filter_map(|object| object.owner());
         let other = labelled.find(|(service, _)| {
             *service != self.service
@@ -202,9 +215,11 @@ impl<'a> Ownership<'a> {
 
 /// The workload of a claim, unless its cluster says that it is gone.
 pub(super) fn running(claim: &Claim, fleet: &FleetCache) -> Option<KeptWorkload> {
-    let (cache, name) = (&fleet.get(&claim.cluster)?.own, claim.workload());
-    let live = cache.find(&name);
-    (live.is_some() || !cache.is_listed()).then(|| KeptWorkload {
+    let (cache, name) = (Site::from(claim).cache(fleet), claim.workload());
+    let live = cache.and_then(|it| it.find(&name));
+    let is_unknown =
+        fleet.contains_key(&claim.cluster) && !cache.is_some_and(NamespaceCache::is_listed);
+    (live.is_some() || is_unknown).then(|| KeptWorkload {
         cluster: claim.cluster.clone(),
         name,
         version: live.and_then(|it| it.version()).map(str::to_owned),

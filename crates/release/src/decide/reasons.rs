@@ -7,6 +7,9 @@ use crate::live::ObjectKind;
 use crate::model::{ClusterObject, Culprit, Moment, ReasonCode, StateReason};
 use crate::record::{ReleaseRecord, TargetRecord};
 
+pub(super) const NAMESPACE_REMEDY: &str =
+    "Check that the namespace exists and that the server has its permissions there";
+
 /// The workload that a reason is about.
 pub(crate) struct ReasonScope {
     /// The service of the release, if the reason is about one.
@@ -69,12 +72,20 @@ impl ReasonScope {
         owner.is_some() && owner != self.service.as_deref()
     }
 
-    pub(crate) fn silent(&self, since: Moment) -> StateReason {
-        let message = format!("{} has not answered since {since}. Its Pods run on.", self.cluster);
-        StateReason {
-            object: None,
-            ..self.trouble(ReasonCode::ClusterSilent, since, &message, &[])
-        }
+    /// Why the workload can't be seen. With a `fault`, that is the namespace's alone.
+    pub(crate) fn silent(&self, since: Moment, fault: Option<&str>) -> StateReason {
+        let Self { cluster, namespace, .. } = self;
+        let (code, what) = match fault {
+            Some(fault) => (
+                ReasonCode::NamespaceUnavailable,
+                format!("The server can't read the namespace {namespace} in {cluster}: {fault}"),
+            ),
+            None => {
+                (ReasonCode::ClusterSilent, format!("{cluster} has not answered since {since}"))
+            }
+        };
+        let message = format!("{what}. Its Pods run on.");
+        StateReason { object: None, ..self.trouble(code, since, &message, &[]) }
     }
 
     /// A reason with the operator's, the API server's or our own words. `pods` are those at fault.
@@ -173,6 +184,7 @@ impl ReasonScope {
                 "no longer configured",
                 "Configure the cluster again, or cancel it in this release.",
             ),
+            NamespaceUnavailable => pair("namespace unavailable", &format!("{NAMESPACE_REMEDY}.")),
             ClusterSilent => pair("no answer", "Check the network and the server's credentials."),
             ImageUnavailable => {
                 pair("image can't be pulled", &format!("{leave}, or push the image{retry}."))
@@ -201,6 +213,7 @@ impl ReasonScope {
         let object = format!("{}/{}", kind.plural(), self.name);
         let arguments = match (code, pods) {
             (ClusterSilent | PodStuck, _) => vec!["get", "nodes"],
+            (NamespaceUnavailable, _) => vec!["get", "rolebindings"],
             (AmbiguousBudget, _) => vec!["get", "pdb"],
             (WorkloadDeleted, _) => vec!["get", "events"],
             (WorkloadPaused, _) => vec!["rollout", "resume", &object],
@@ -223,7 +236,7 @@ pub(super) fn silence(
 ) -> StateReason {
     let scope = ReasonScope::of(release, target);
     if !target.observed.unconfigured {
-        return scope.silent(since);
+        return scope.silent(since, target.observed.namespace_fault.as_deref());
     }
     let words = format!(
         "{} is no longer configured in the server, with the namespace {}. Its Pods run on",

@@ -33,6 +33,12 @@ impl ClusterCache {
         if self.own.namespace == name { Some(&mut self.own) } else { self.named.get_mut(name) }
     }
 
+    /// What keeps the server from reading one of the namespaces, if the cluster itself answers.
+    pub(crate) fn fault_of<'a>(&self, namespace: &'a NamespaceCache) -> Option<&'a str> {
+        let error = namespace.errors.values().next().filter(|_| self.own.answers());
+        error.map(|it| it.trim_end_matches('.'))
+    }
+
     /// All that are watched.
     pub fn namespaces(&self) -> impl Iterator<Item = &NamespaceCache> {
         once(&self.own).chain(self.named.values())

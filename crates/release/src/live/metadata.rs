@@ -43,7 +43,7 @@ pub struct LiveMetadata {
 }
 
 impl LiveMetadata {
-    pub(super) fn read(object: &Value) -> Self {
+    pub fn read(object: &Value) -> Self {
         let (metadata, status) = (&object["metadata"], &object["status"]);
         let annotations = &metadata["annotations"];
         let generation = metadata["generation"].as_i64();
@@ -75,6 +75,11 @@ impl LiveMetadata {
     pub(crate) fn owner(&self) -> Option<(&str, &str)> {
         let service = self.service.as_deref()?;
         Some((service, self.name.strip_prefix(service)?.strip_prefix('-')?))
+    }
+
+    /// Whether a release of this service wrote it. Older servers set no label.
+    pub(crate) fn is_launched_by(&self, service: &str) -> bool {
+        self.owner().map_or(self.release.is_some(), |(owner, _)| owner == service)
     }
 
     /// Each annotation that orders a rollout's Pods, with its value if the object has it.

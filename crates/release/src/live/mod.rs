@@ -8,15 +8,18 @@ mod cluster;
 mod kind;
 mod metadata;
 mod rollout;
+mod site;
 mod surge;
 mod template;
 mod workload;
 
 pub use cache::{NamespaceCache, ObjectIndex, PodIndex, TemplateSource, WorkloadObjects};
+pub(crate) use cluster::siblings;
 pub use cluster::{ClusterCache, FleetCache, aliases};
 pub use kind::ObjectKind;
 pub use metadata::{CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveCondition, LiveMetadata};
 pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};
+pub use site::{Site, cache_of};
 pub use surge::LiveSurge;
 pub(crate) use template::is_default;
 pub use template::{TEMPLATE_ANNOTATION, template_hash};

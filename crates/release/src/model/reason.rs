@@ -63,6 +63,7 @@ pub enum ReasonCode {
     StableRevisionUnreadable,
     ClusterSilent,
     ClusterNotConfigured,
+    NamespaceUnavailable,
     ImageUnavailable,
     PodsCrash,
     PodsNotReady,
@@ -144,7 +145,7 @@ impl ReasonCode {
             | CannotHold | DiscoveryUnreachable | ServiceVanished | ServiceUnmatched | NoOperator
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
-            | Frozen | FreezeEnded
+            | Frozen | FreezeEnded | NamespaceUnavailable
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
     }

@@ -39,6 +39,12 @@ pub struct TargetRecord {
 #[serde(default)]
 pub struct TargetSetup {
     pub namespace: String,
+    /// `bedrock.yaml` names the namespace. Otherwise it was the cluster's own.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub names_namespace: bool,
+    /// The `service_name` in `bedrock.yaml`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service_name: Option<String>,
     pub context: String,
     pub goes_first: bool,
     /// The service doesn't run here yet, so there is nothing to phase.
@@ -64,6 +70,12 @@ pub struct TargetSetup {
     pub freeze: FreezeStanding,
 }
 
+impl TargetSetup {
+    pub(crate) fn named_namespace(&self) -> Option<&str> {
+        self.names_namespace.then_some(self.namespace.as_str())
+    }
+}
+
 /// The last known facts about a target.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -84,6 +96,9 @@ pub struct TargetProgress {
     pub silent_since: Option<Moment>,
     /// The server's settings no longer have the cluster, or give it another namespace.
     pub unconfigured: bool,
+    /// Why the namespace can't be read, although the cluster answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace_fault: Option<String>,
     /// Somebody has deleted the StatefulSet or Deployment.
     pub lacks_workload: bool,
     /// Somebody has deleted the PodDisruptionBudget.

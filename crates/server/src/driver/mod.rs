@@ -130,6 +130,7 @@ impl ReleaseDriver {
     async fn tick(&mut self) -> Result<(), StoreError> {
         let catalog = self.catalog().await?;
         self.announce(&catalog);
+        self.service.fleet().forget_old_plans();
         if !self.service.is_leader() {
             self.writes = WriteSlots::default();
             self.silent.clear();

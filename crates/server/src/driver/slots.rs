@@ -1,12 +1,13 @@
 //! Runs the writes that targets need, each in its own task, and repeats them with backoff.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::chain;
 use futures::FutureExt;
 use release::decide::freeze;
+use release::decide::namespace::NamespaceSet;
 use release::decide::observe::WriteResult;
 use release::decide::overview::Catalog;
 use release::model::Moment;
@@ -94,19 +95,18 @@ impl WriteSlots {
     /// Starts the writes that are due, and stops those that are no longer wanted. A write that
     /// moves a version on waits while one of its release's clusters is `starting`, because that one may
     /// show that the database has been restored.
-    pub(super) fn start(
-        &mut self,
-        service: &Releases,
-        catalog: &Catalog,
-        starting: &BTreeSet<String>,
-    ) {
+    pub(super) fn start(&mut self, service: &Releases, catalog: &Catalog, starting: &NamespaceSet) {
         let now = service.now();
         self.0.retain(|(release, cluster), slot| {
             let target = catalog.active.get(release).and_then(|it| it.target(cluster));
             target.is_some_and(|it| it.needs_write() && it.wanted == slot.wanted)
         });
         for release in catalog.active.values() {
-            let is_unheard = release.targets.iter().any(|it| starting.contains(&it.cluster));
+            let is_unheard = !starting.is_empty()
+                && release
+                    .targets
+                    .iter()
+                    .any(|it| starting.contains(&(it.cluster.clone(), it.setup.namespace.clone())));
             for (index, target) in
                 release.targets.iter().enumerate().filter(|(_, it)| it.needs_write())
             {

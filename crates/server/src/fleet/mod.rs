@@ -1,7 +1,9 @@
 //! The clusters: a client and watch caches for each.
 
 mod connect;
+mod demand;
 mod link;
+mod lookup;
 mod namespace;
 mod revisions;
 mod source;
@@ -13,18 +15,22 @@ use std::time::Duration;
 
 use cluster::Clock;
 use kube::Client;
+use release::decide::namespace::NamespaceSet;
 use release::live::{ClusterCache, FleetCache, NamespaceCache, aliases};
 use release::model::Moment;
 use release::settings::{ClusterSettings, ReleaseTimings};
 use verbs::Session;
 
 pub use connect::ConnectError;
+use demand::Demand;
 use link::ClusterLink;
 pub(crate) use source::collection;
 
 const POISONED: &str = "no holder of the lock panics";
 /// How long anything waits for the first answer of a cluster.
 const WARM_UP: Duration = Duration::from_secs(5);
+/// How long a plan waits for the answer to a question.
+const PATIENCE: Duration = Duration::from_secs(3);
 
 /// All clusters of a server. Clones share them, and dropping the last one stops the watches.
 #[derive(Clone)]
@@ -39,6 +45,7 @@ struct FleetState {
     timings: ReleaseTimings,
     caches: RwLock<FleetCache>,
     changes: Mutex<FleetChanges>,
+    demand: Mutex<Demand>,
 }
 
 /// What has changed in the caches.
@@ -52,8 +59,13 @@ pub(crate) struct FleetChanges {
 impl Fleet {
     /// A fleet without clusters.
     pub fn new(clock: Clock, timings: ReleaseTimings) -> Self {
-        let shared =
-            FleetState { clock, timings, caches: RwLock::default(), changes: Mutex::default() };
+        let shared = FleetState {
+            clock,
+            timings,
+            caches: RwLock::default(),
+            changes: Mutex::default(),
+            demand: Mutex::default(),
+        };
         Self { shared: Arc::new(shared), links: Arc::default() }
     }
 
@@ -92,6 +104,8 @@ impl Fleet {
             link.watch(&cache.namespace);
         }
         links.insert(name, link);
+        drop((caches, links));
+        self.meet_demand();
     }
 
     fn remove(&self, cluster: &str) {
@@ -117,6 +131,11 @@ impl Fleet {
         self.shared.caches.read().expect(POISONED)
     }
 
+    /// How many namespaces are watched, in all clusters.
+    pub fn namespace_count(&self) -> usize {
+        self.caches().values().flat_map(ClusterCache::namespaces).count()
+    }
+
     pub(crate) fn take_changes(&self) -> FleetChanges {
         std::mem::take(&mut self.shared.changes.lock().expect(POISONED))
     }
@@ -131,22 +150,34 @@ impl Fleet {
         }
     }
 
-    /// The clusters that were just added, and have neither answered nor failed yet.
-    pub(crate) fn starting(&self) -> BTreeSet<String> {
+    /// The namespaces whose watches were just started, and have neither answered nor failed yet.
+    pub(crate) fn starting(&self) -> NamespaceSet {
         let (now, caches) = (Moment::from(self.shared.clock.now()), self.caches());
-        let starting = caches.iter().filter(|(_, ClusterCache { own: it, .. })| {
+        let all = caches.iter().flat_map(|(name, it)| it.namespaces().map(move |it| (name, it)));
+        let starting = all.filter(|(_, it)| {
             !it.is_listed() && it.errors.is_empty() && now.since(it.last_answer) < WARM_UP
         });
-        starting.map(|(name, _)| name.clone()).collect()
+        starting.map(|(name, it)| (name.clone(), it.namespace.clone())).collect()
     }
 
-    /// Gives those a moment to fill their caches.
+    /// Gives clusters that were just added a moment to fill the caches of their own namespaces.
     pub(crate) async fn warm_up(&self) {
-        let all_started = async {
-            while !self.starting().is_empty() {
+        self.wait_until(|starting| {
+            let caches = self.caches();
+            let is_own = |name: &str, namespace: &str| {
+                caches.get(name).is_some_and(|it| it.own.namespace == namespace)
+            };
+            !starting.iter().any(|(name, namespace)| is_own(name, namespace))
+        })
+        .await;
+    }
+
+    async fn wait_until(&self, is_ready: impl Fn(NamespaceSet) -> bool) {
+        let ready = async {
+            while !is_ready(self.starting()) {
                 tokio::time::sleep(Duration::from_millis(25)).await;
             }
         };
-        let _ = tokio::time::timeout(WARM_UP, all_started).await;
+        let _ = tokio::time::timeout(WARM_UP, ready).await;
     }
 }

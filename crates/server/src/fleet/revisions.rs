@@ -1,18 +1,14 @@
 //! Reads the stable revisions of half-finished rollouts. Plans seldom need one, so no watch keeps them.
 
-use std::time::Duration;
-
 use bedrock::{ServiceKind, workload_name};
 use futures::future::join_all;
 use release::decide::plan::StableTemplates;
+use release::live::Site;
 use release::model::{LaunchRequest, passes};
 use serde_json::Value;
 use tracing::debug;
 
-use super::Fleet;
-
-/// How long a plan waits for a cluster.
-const PATIENCE: Duration = Duration::from_secs(3);
+use super::{Fleet, PATIENCE};
 
 struct StableRevision {
     cluster: String,
@@ -24,24 +20,32 @@ struct StableRevision {
 
 impl Fleet {
     /// The templates that a launch may have to go back to. The plan reports one that it needs and lacks.
-    pub(crate) async fn stable_templates(&self, request: &LaunchRequest) -> StableTemplates {
-        let reads = self.stable_revisions(request).into_iter().map(|it| async move {
+    pub(crate) async fn stable_templates(
+        &self,
+        request: &LaunchRequest,
+        namespace: Option<&str>,
+    ) -> StableTemplates {
+        let reads = self.stable_revisions(request, namespace).into_iter().map(|it| async move {
             let template = self.template(&it).await?;
             Some(((it.cluster, it.revision), template))
         });
         join_all(reads).await.into_iter().flatten().collect()
     }
 
-    fn stable_revisions(&self, request: &LaunchRequest) -> Vec<StableRevision> {
+    fn stable_revisions(
+        &self,
+        request: &LaunchRequest,
+        namespace: Option<&str>,
+    ) -> Vec<StableRevision> {
         let (name, caches) = (workload_name(&request.service, &request.stage), self.caches());
-        let chosen =
-            caches.iter().filter(|(name, it)| it.own.answers() && passes(&request.clusters, *name));
-        let revisions = chosen.filter_map(|(cluster, cache)| {
-            let live = cache.own.find(&name)?;
+        let chosen = caches.keys().filter(|name| passes(&request.clusters, *name));
+        let revisions = chosen.filter_map(|cluster| {
+            let cache = Site { cluster, namespace }.cache(&caches).filter(|it| it.answers())?;
+            let live = cache.find(&name)?;
             let revision = live.stable_revision()?;
             Some(StableRevision {
                 cluster: cluster.clone(),
-                namespace: cache.own.namespace.clone(),
+                namespace: cache.namespace.clone(),
                 revision: revision.to_owned(),
                 object: match live.kind {
                     ServiceKind::StatefulSet => format!("controllerrevisions/{revision}"),

@@ -69,7 +69,7 @@ impl Server {
 
     /// How many connections leave the clusters, the database and the probes their files.
     pub fn most_connections(&self) -> usize {
-        limits::connections(self.open_files, self.releases.fleet().caches().len())
+        limits::connections(self.open_files, self.releases.fleet().namespace_count())
     }
 
     /// Room for an event stream or a long poll.

@@ -71,6 +71,10 @@ impl ReleaseScreen<'_> {
         self.release.targets.iter().any(TargetView::goes_back)
     }
 
+    fn namespaces_differ(&self) -> bool {
+        self.release.targets.iter().any(|it| it.namespace != self.selected.namespace)
+    }
+
     fn listed(&self) -> &[TargetView] {
         let targets = &self.release.targets;
         if self.frame.url.query.get("all") == "clusters" {

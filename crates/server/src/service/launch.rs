@@ -153,7 +153,7 @@ impl Releases {
         let version = self.describe_version(&mut tx, record, file).await?;
         let ground = Ground::read(&mut tx, request, self.now()).await?;
         drop(tx);
-        let stable = self.fleet().stable_templates(request).await;
+        let (stable, answers) = self.ask_clusters(request, &version.file, &ground.claims).await;
         let (service, caller, request) = (self.clone(), caller.clone(), request.clone());
         let work = move || {
             // A copy, because the watches wait for the caches' lock on the threads that serve.
@@ -174,6 +174,7 @@ impl Releases {
                 },
                 fleet: &fleet,
                 stable: &stable,
+                answers: &answers,
                 viewer,
             })?;
             freeze::hold_launch(&mut draft, &ground.freezes, &request, &ground.latest, viewer);

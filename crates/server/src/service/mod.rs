@@ -5,6 +5,7 @@ mod change;
 mod error;
 mod freeze;
 mod launch;
+mod questions;
 mod read;
 mod refusals;
 mod turns;
@@ -218,7 +219,11 @@ impl Releases {
         let (services, claims) =
             (tx.services_changed(after).await?, tx.claims_changed(after).await?);
         let next = Arc::make_mut(&mut catalog);
-        next.add_claims(claims);
+        if after == 0 || !claims.is_empty() {
+            next.add_claims(claims);
+            // Whoever reads this catalog finds a cache for each of its claims.
+            self.fleet().watch_launched(next.named_namespaces());
+        }
         next.freezes = tx.open_freezes(self.now()).await?;
         next.services.extend(services.into_iter().map(|(name, stages)| (name, Arc::new(stages))));
         loaded.unreadable.clear();

@@ -7,7 +7,7 @@ use cluster::chain;
 use release::decide::overview::{Catalog, Survey};
 use release::decide::ownership::Ownership;
 use release::decide::{observe, pods, view};
-use release::live::{AnyRollout, ClusterCache, aliases};
+use release::live::{AnyRollout, ClusterCache, aliases, cache_of};
 use release::model::{
     AccessRole, ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView,
     ServiceView, VersionView, WorkloadView, passes,
@@ -56,7 +56,7 @@ impl Releases {
         let (mut seen, fleet) = (release.clone(), self.fleet().caches());
         let ownership =
             Ownership::of(release, claims, &fleet, self.viewer(caller), AccessRole::View);
-        observe::ended(&mut seen, &fleet, |cluster| ownership.reaches(cluster));
+        observe::ended(&mut seen, &fleet, |site| ownership.reaches(site));
         seen
     }
 
@@ -107,8 +107,7 @@ impl Releases {
         let claims = catalog.claims_on(&release.service, &release.stage);
         let ownership =
             Ownership::of(&release, claims, &caches, self.viewer(caller), AccessRole::View);
-        let cache = caches.get(cluster).filter(|_| ownership.reaches(cluster));
-        let cache = cache.and_then(|it| it.namespace(&target.setup.namespace));
+        let cache = cache_of(&caches, target).filter(|_| ownership.reaches(target.into()));
         let live = cache.map(|cache| cache.workload(&name, release.details.kind));
         Ok(pods::grid(name, target, live.unwrap_or_default(), nodes, self.now()))
     }

@@ -26,6 +26,7 @@ impl Tx {
                     service: row.get("service")?,
                     stage: row.get("stage")?,
                     cluster: row.get("cluster")?,
+                    namespace: row.get("namespace")?,
                     retired: row.get("retired")?,
                 })
             })
@@ -34,16 +35,18 @@ impl Tx {
 
     pub(crate) async fn save_claim(&mut self, claim: &Claim) -> Result<(), StoreError> {
         let sql = Sql::new(
-            "INSERT INTO claims VALUES (?, ?, ?, ?, ?, ?)
+            "INSERT INTO claims VALUES (?, ?, ?, ?, ?, ?, ?)
              ON CONFLICT (workload, cluster) DO UPDATE SET service = excluded.service,
-               stage = excluded.stage, retired = excluded.retired, revision = excluded.revision",
+               stage = excluded.stage, retired = excluded.retired, revision = excluded.revision,
+               namespace = excluded.namespace",
         )
         .bind(claim.workload())
         .bind(&claim.cluster)
         .bind(&claim.service)
         .bind(&claim.stage)
         .bind(claim.retired)
-        .bind(self.revision);
+        .bind(self.revision)
+        .bind(claim.namespace.as_deref());
         self.execute(sql).await.map(drop)
     }
 }

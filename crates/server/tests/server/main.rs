@@ -10,6 +10,7 @@ mod foreign;
 mod freezes;
 mod kubeconfigs;
 mod launches;
+mod namespaces;
 mod races;
 mod ownership;
 mod page;

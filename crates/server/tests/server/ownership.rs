@@ -95,7 +95,11 @@ async fn a_workload_stays_with_its_service_until_that_is_retired(database: TestD
     assert!(refusal(&rig, &rivals("v3")[0]).await.contains("retire web in eu-dev"));
 
     // Before there were claims, both could launch.
-    let migration = concat!("DROP TABLE claims;", include_str!("../../migrations/4-claims.sql"));
+    let migration = concat!(
+        "DROP TABLE claims;",
+        include_str!("../../migrations/4-claims.sql"),
+        "ALTER TABLE claims ADD COLUMN namespace TEXT;"
+    );
     rig.database.sql(migration).await.unwrap();
     assert_eq!(rig.database.sql("SELECT service FROM claims").await.unwrap(), ["web-eu"]);
 }

@@ -156,6 +156,11 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             json!("default"),
             "Where services are launched in this cluster. It must exist.",
         ),
+        (
+            "api.extraNamespaces",
+            json!([]),
+            "Namespaces that no stage lists any more, where the release API keeps its permissions.",
+        ),
         ("api.replicaCount", json!(1), "More than one needs PostgreSQL."),
         ("api.url", json!(""), "The address that people use, as in https://releases.example.org."),
         (

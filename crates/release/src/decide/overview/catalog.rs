@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bedrock::workload_name;
 
 use crate::Claim;
+use crate::decide::namespace::NamespaceSet;
 use crate::record::{Freeze, ReleaseRecord, StageClusters};
 
 #[derive(Clone, Default)]
@@ -41,6 +42,12 @@ impl Catalog {
     pub(crate) fn stages_of<'a>(&'a self, service: &'a str) -> impl Iterator<Item = &'a String> {
         let named = self.services.get(service).into_iter().flat_map(|stages| stages.keys());
         named.chain(self.owned_by(service).map(|claim| &claim.stage))
+    }
+
+    /// The namespaces that services have named and been launched in.
+    pub fn named_namespaces(&self) -> NamespaceSet {
+        let claims = self.claims.values().flat_map(|it| it.iter()).filter(|it| !it.retired);
+        claims.filter_map(|it| Some((it.cluster.clone(), it.namespace.clone()?))).collect()
     }
 
     /// The workloads that belong to a service.

@@ -157,10 +157,10 @@ impl<'a> Survey<'a> {
             if named.is_none() && ownership.is_retired(cluster) {
                 return None;
             }
-            let (cache, target) =
-                (self.fleet.get(cluster).map(|it| &it.own), targets.get(cluster).copied());
+            let (site, target) = (ownership.site(cluster), targets.get(cluster).copied());
+            let cache = site.cache(self.fleet);
             let live = cache.and_then(|cache| cache.find(&name));
-            let live = live.filter(|_| ownership.reaches(cluster));
+            let live = live.filter(|_| ownership.reaches(site));
             let is_expected = || {
                 named.is_some_and(|it| it.contains(cluster)) || ownership.claim(cluster).is_some()
             };
@@ -201,7 +201,8 @@ impl<'a> Survey<'a> {
             back_to: None,
         };
         if cache.silent || !cache.is_listed() {
-            return (ReleaseState::Silent, Some(scope().silent(cache.last_answer)));
+            let reason = scope().silent(cache.last_answer, self.fleet[cluster].fault_of(cache));
+            return (ReleaseState::Silent, Some(reason));
         }
         let busy = live.rollout.filter(|it| !it.is_idle()).map(AnyRollout::common);
         let Some(rollout) = busy else { return (ReleaseState::Done, None) };

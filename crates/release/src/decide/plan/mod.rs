@@ -1,6 +1,8 @@
 //! Works out what a launch would do, and the records that carry it out.
 
 mod obstacle;
+mod service_name;
+mod site;
 mod size;
 mod target;
 mod way_back;
@@ -12,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::adopt::{check_containers, workload_of};
 use super::launch::{check_cluster, is_in_the_way};
+use super::namespace::{Answers, Destination};
 use super::ownership::Ownership;
 use super::reasons::ReasonScope;
 use super::view::Viewer;
@@ -34,6 +37,7 @@ pub struct PlanInput<'a> {
     pub ownership: Ownership<'a>,
     pub fleet: &'a FleetCache,
     pub stable: &'a StableTemplates,
+    pub answers: &'a Answers,
     pub viewer: Viewer<'a>,
 }
 
@@ -94,6 +98,14 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
         input,
         service,
         stage,
+        destination: Destination {
+            request,
+            namespace: service.namespace.as_deref(),
+            clusters: &stage.clusters,
+            claims: input.ownership.claims,
+            settings: viewer.settings,
+            fleet: input.fleet,
+        },
         name: release.workload(),
         release,
         targets: Vec::new(),
@@ -111,6 +123,7 @@ struct Planner<'a> {
     input: &'a PlanInput<'a>,
     service: &'a ServiceSpec,
     stage: &'a StageSpec,
+    destination: Destination<'a>,
     name: String,
     release: ReleaseRecord,
     targets: Vec<PlannedTarget>,
@@ -129,7 +142,7 @@ fn no_way_back(cluster: &str, origin: Origin<'_>) -> Option<(ReasonCode, String)
 
 impl Planner<'_> {
     fn add(&mut self, cluster: &str) -> Result<(), Refusal> {
-        let PlanInput { fleet, latest, viewer, .. } = self.input;
+        let PlanInput { fleet, viewer, .. } = self.input;
         let entry = fleet.get(cluster).ok_or_else(|| {
             let known = if fleet.is_empty() { "none".to_owned() } else { listed(fleet.keys()) };
             Refusal::invalid(
@@ -138,14 +151,17 @@ impl Planner<'_> {
             )
             .with_remedy("Add it to the server's settings, or launch without it.")
         })?;
-        check_cluster(viewer.settings, &self.release, cluster)?;
-        self.input.ownership.check_launch(cluster)?;
-        let cache = &entry.own;
+        let site = self.destination.site(cluster);
+        check_cluster(viewer.settings, &self.release.service, &self.release.stage, cluster)?;
+        self.destination.check(cluster)?;
+        self.input.ownership.check_launch(site)?;
+        // The cluster may have joined the fleet a moment ago.
+        let unwatched = NamespaceCache::new(site.namespace_in(entry), viewer.now);
+        let cache = site.cache(fleet).unwrap_or(&unwatched);
+        let previous = self.previous(cluster, entry, cache)?;
         self.check_takeover(cluster, cache)?;
         let live = cache.workload(&self.name, self.release.details.kind);
-        let previous = latest
-            .iter()
-            .find_map(|release| Some((release, release.target(cluster).filter(|it| it.latest)?)));
+        self.check_service_name(cluster, cache, live, previous.map(|(_, it)| it))?;
         let objects = self.render(cluster, entry, cache, live)?;
         check_containers(cluster, live, &objects)?;
         let origin = self.origin(cluster, cache, live, previous);
@@ -174,7 +190,7 @@ impl Planner<'_> {
                 .chain(no_way_back(cluster, origin))
                 .reduce(|(code, first), (_, second)| (code, format!("{first}. {second}")))
                 .map(|(code, words)| scope.trouble(code, viewer.now, &words, &[])),
-            false => Some(scope.silent(cache.last_answer)),
+            false => Some(scope.silent(cache.last_answer, entry.fault_of(cache))),
         };
         self.targets.push(PlannedTarget {
             cluster: cluster.to_owned(),
@@ -232,7 +248,9 @@ impl Planner<'_> {
             dc: entry.dc.as_deref(),
             live_pod_management_policy: manifest["spec"]["podManagementPolicy"].as_str(),
         };
-        Ok(bedrock::render(self.input.file, &input)?)
+        let mut objects = bedrock::render(self.input.file, &input)?;
+        service_name::keep_adopted(live, &mut objects);
+        Ok(objects)
     }
 
     fn store(&mut self, objects: &Objects) -> String {

@@ -51,6 +51,8 @@ impl Planner<'_> {
             wanted: inherits_rollout.into(),
             setup: TargetSetup {
                 namespace: cache.namespace.clone(),
+                names_namespace: self.service.namespace.is_some(),
+                service_name: self.service.service_name.clone(),
                 context: self.input.fleet[cluster].context.clone(),
                 goes_first: orchestration.first_clusters.iter().any(|name| name == cluster),
                 first_install,

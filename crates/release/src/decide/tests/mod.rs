@@ -5,6 +5,7 @@ mod fixtures;
 mod foreign;
 mod freeze_requests;
 mod freezes;
+mod namespace;
 mod observe;
 mod ownership;
 mod plan;

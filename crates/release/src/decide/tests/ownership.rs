@@ -38,7 +38,7 @@ fn limited() -> Caller {
 
 fn claim(service: &str, cluster: &str, retired: bool) -> Claim {
     let stage = NAME[service.len() + 1..].to_owned();
-    Claim { service: service.into(), stage, cluster: cluster.into(), retired }
+    Claim { service: service.into(), stage, cluster: cluster.into(), namespace: None, retired }
 }
 
 fn by_hand(kind: &str) -> Value {
@@ -92,7 +92,9 @@ fn a_workload_is_reached_by_its_owner_and_adopted_only_in_a_known_stage() {
         let (unknown, mut known) = (ReleaseSettings::new(""), ReleaseSettings::new(""));
         known.stages[0].name = "eu-prod".into();
         let found = [(caller(), &unknown), (limited(), &known), (limited(), &unknown)].map(
-            |(who, settings)| ask(&who, settings, &claims, cluster(&objects), |it| it.reaches("a")),
+            |(who, settings)| {
+                ask(&who, settings, &claims, cluster(&objects), |it| it.reaches(it.site("a")))
+            },
         );
         assert_eq!(found, expected, "{case}");
     }
@@ -104,7 +106,7 @@ fn a_refusal_names_the_other_service_to_those_who_may_see_it() {
     for claims in [vec![], vec![claim("web-eu", "a", false)]] {
         for (who, is_told) in [(caller(), true), (limited(), false)] {
             let refusal = ask(&who, &ReleaseSettings::new(""), &claims, cluster(&objects), |it| {
-                it.check_launch("a").unwrap_err()
+                it.check_launch(it.site("a")).unwrap_err()
             });
             assert_eq!(refusal.detail, "The workload web-eu-prod in a belongs to another service.");
             assert_eq!(refusal.to_string().contains("web-eu in prod"), is_told, "{refusal}");
@@ -167,7 +169,7 @@ fn a_second_name_for_a_cluster_opens_nothing() {
             viewer: Viewer { caller: &caller, settings: &settings, now: Moment::default() },
             role: AccessRole::Release,
         };
-        match (ownership.check_launch("a.bak"), expected) {
+        match (ownership.check_launch(ownership.site("a.bak")), expected) {
             (Ok(()), None) => {}
             (Err(refusal), Some(words)) if refusal.detail.contains(words) => {}
             (found, _) => panic!("{case}: {found:?}"),

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::fixtures::{NAME, caller, cluster, launched, patched, pod_spec, rollout, workload};
+use crate::decide::namespace::Answers;
 use crate::decide::ownership::Ownership;
 use crate::decide::plan::{LaunchDraft, PlanInput, StableTemplates, plan};
 use crate::decide::version;
@@ -64,6 +65,7 @@ impl Launch {
             ownership: Ownership { service: "web", stage: "dev", claims: &[], fleet, viewer, role },
             fleet,
             stable: &StableTemplates::new(),
+            answers: &Answers::default(),
             viewer,
         })
     }

@@ -83,7 +83,13 @@ impl<'a> TargetCluster<'a> {
         self.check_lease()?;
         let Some(live) = live else {
             let path = collection(kind, &self.session.namespace);
-            return Ok(session.create(&path, desired, &self.title(kind)).await?);
+            return match session.create(&path, desired, &self.title(kind)).await {
+                // A new object can lack nothing else.
+                Err(VerbError::NotFound(_)) => {
+                    Err(WriteFailure::NoNamespace(session.namespace.clone()))
+                }
+                created => Ok(created?),
+            };
         };
         let merged = |field: &str| {
             let [mut all, ours] = [live, desired]

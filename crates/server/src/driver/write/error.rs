@@ -27,6 +27,8 @@ pub(crate) enum WriteFailure {
     /// The operator won't manage the Rollout.
     #[error("{}", .0.message)]
     Unmanaged(LiveCondition),
+    #[error("The cluster has no namespace {0}")]
+    NoNamespace(String),
     #[error(transparent)]
     Cluster(#[from] VerbError),
     #[error("The release server can't load the objects to write")]
@@ -49,6 +51,7 @@ impl WriteFailure {
             | Self::Foreign(..)
             | Self::Doubt(_)
             | Self::Unmanaged(_)
+            | Self::NoNamespace(_)
             | Self::Cluster(_) => false,
         }
     }
@@ -61,6 +64,7 @@ impl WriteFailure {
             Self::Halfway(receipt) => return WriteError::Halfway(receipt.clone()),
             Self::Foreign(code, found) => return WriteError::Foreign(*code, found.clone()),
             Self::Doubt(_) => ReasonCode::UnknownRelease,
+            Self::NoNamespace(_) => ReasonCode::NamespaceUnavailable,
             Self::Unmanaged(condition) => condition.code,
             Self::Store(_) | Self::NoDeployment | Self::NoGeneration | Self::Panicked(_) => {
                 ReasonCode::Other

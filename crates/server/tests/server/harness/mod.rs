@@ -73,8 +73,14 @@ impl Rig {
 
     /// Kills the service and starts another on the same database, with empty caches.
     pub(crate) async fn restart(&mut self) {
+        self.restart_with(|_| {}).await;
+    }
+
+    pub(crate) async fn restart_with(&mut self, change: impl FnOnce(&mut ReleaseSettings)) {
         self.kill().await;
-        self.releases = self.replica().await;
+        let mut settings = self.releases.settings().clone();
+        change(&mut settings);
+        self.releases = open(settings, &self.database, &self.clusters).await;
         self.driver = tokio::spawn(self.releases.clone().run(std::future::pending()));
     }
 

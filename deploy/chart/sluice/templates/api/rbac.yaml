@@ -8,12 +8,20 @@ metadata:
   {{- end }}
 automountServiceAccountToken: false
 {{- if not .Values.api.kubeconfigSecret }}
+{{- $named := .Values.api.extraNamespaces | default list }}
+{{- range (.Values.api.settings).stages }}
+{{- $named = concat $named (.namespaces | default list) }}
+{{- end }}
+{{- if has .Release.Namespace (toStrings $named) }}
+{{- fail "api.settings.stages or api.extraNamespaces lists Sluice's own namespace, where launched Pods could use its Secrets: remove it" }}
+{{- end }}
+{{- range $namespace := prepend $named .Values.api.namespace | toStrings | uniq }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: sluice-api
-  namespace: {{ quote .Values.api.namespace }}
+  namespace: {{ quote $namespace }}
   labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
 rules:
 - {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch, create, patch]}
@@ -29,11 +37,12 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: sluice-api
-  namespace: {{ quote .Values.api.namespace }}
+  namespace: {{ quote $namespace }}
   labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: sluice-api}
 subjects:
-- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote .Release.Namespace }}}
+- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote $.Release.Namespace }}}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
