@@ -15,6 +15,7 @@ mod races;
 mod ownership;
 mod page;
 mod phases;
+mod pod_spec;
 mod postgres;
 mod restore;
 mod upgrade;

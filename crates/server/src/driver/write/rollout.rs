@@ -4,7 +4,7 @@ use api::batches::names::WORKLOAD_TYPE;
 use api::slack;
 use bedrock::{IDENTITY_ANNOTATION, Objects, ServiceKind};
 use release::decide::steps::{self, NextStep};
-use release::live::{AnyRollout, LiveObject, LiveRollout, LiveWorkload, ObjectKind};
+use release::live::{AnyRollout, LiveObject, LiveRollout, LiveSurge, LiveWorkload, ObjectKind};
 use release::record::{Attempt, WriteReceipt};
 use serde_json::{Value, json};
 use verbs::patch;
@@ -77,7 +77,10 @@ async fn write_deployment(
                 return Err(WriteFailure::NotYet);
             }
         }
-        keep(&mut desired["spec"], &live["spec"], &["replicas", "paused", "strategy"]);
+        keep(&mut desired["spec"], &live["spec"], &["replicas", "paused"]);
+        // During a release the webhook puts a new strategy aside, and keeps its hold.
+        let strategy = LiveSurge::read(live).and_then(|it| it.strategy(&desired));
+        desired["spec"]["strategy"] = strategy.unwrap_or_else(|| live["spec"]["strategy"].clone());
     }
     let (live, spec) = (found.workload.as_ref(), RolloutWriter::WORKLOAD_SPEC);
     let written = job.cluster.put_template(ObjectKind::Deployment, live, desired, spec).await?;

@@ -139,6 +139,7 @@ fn the_manual_states_the_limits() {
         ("| stages", file::STAGES),
         ("| containers", file::CONTAINERS),
         ("| clusters", file::CLUSTERS),
+        ("| the different Pods", file::MERGED_BYTES >> 20),
         ("| mistakes", file::MISTAKES),
         ("| a service's objects in one", OBJECT_BYTES >> 20),
         ("| a launch's objects", LAUNCH_BYTES >> 20),
