@@ -14,7 +14,10 @@ pub(super) fn lint(file: &str, text: &str, report: &mut LintReport) {
         Ok(parsed) => ("warning", bedrock::warnings(&parsed, text)),
         Err(errors) => ("error", errors),
     };
-    report.rollouts += 1;
+    // A file with mistakes has services too.
+    let documents = api::parse(text).unwrap_or_default();
+    let services = documents.iter().filter_map(|it| Some(it["services"].as_object()?.len()));
+    *report.services.get_or_insert(0) += services.sum::<usize>();
     report.remarks.extend(findings.into_iter().map(|finding| LocatedFinding {
         file: file.to_owned(),
         line: finding.line,
@@ -38,7 +41,8 @@ mod tests {
         let mut report = LintReport::default();
         lint("good.yaml", bedrock::SAMPLE, &mut report);
         lint("bad.yaml", &text, &mut report);
-        let [finding] = report.remarks.as_slice() else { panic!("{report:?}") };
+        let [warning, finding] = report.remarks.as_slice() else { panic!("{report:?}") };
+        assert!(warning.severity == "warning" && warning.message.contains("no readiness probe"));
         assert_eq!((finding.line, finding.column, finding.severity), (21, 10, "error"));
         assert_eq!(finding.message, "unknown key \"phase\". Write \"phases\".");
     }

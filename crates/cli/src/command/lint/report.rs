@@ -1,0 +1,60 @@
+//! What `lint` found, and its text.
+
+use serde::Serialize;
+
+use crate::show::counted;
+use crate::show::paint::{Paint, Tone};
+
+/// A finding with its position in a file.
+#[derive(Debug, Serialize)]
+pub(super) struct LocatedFinding {
+    pub(super) file: String,
+    pub(super) line: usize,
+    pub(super) column: usize,
+    /// `error` or `warning`.
+    pub(super) severity: &'static str,
+    /// `namespace/name` of the object, as far as it has them.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) object: String,
+    /// The field.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) path: String,
+    pub(super) message: String,
+}
+
+/// The output of `lint`.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct LintReport {
+    /// How many rollouts were looked at.
+    pub(super) rollouts: usize,
+    /// How many services were, if there is a `bedrock.yaml`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) services: Option<usize>,
+    /// How many objects of other kinds were not.
+    pub(super) others: usize,
+    pub(super) remarks: Vec<LocatedFinding>,
+}
+
+pub(super) fn words(report: &LintReport, paint: Paint) -> String {
+    let mut text = String::new();
+    for remark in &report.remarks {
+        let LocatedFinding { file, line, column, severity, path, message, .. } = remark;
+        let tone = if *severity == "error" { Tone::Bad } else { Tone::Busy };
+        let field = if path.is_empty() { String::new() } else { format!("{path}: ") };
+        let severity = paint.text(tone, severity);
+        let [file, finding] =
+            [file, &format!("{field}{message}")].map(|it| paint.text(Tone::Plain, it));
+        text.push_str(&format!("{file}:{line}:{column}: {severity}: {finding}\n"));
+    }
+    let of = |severity| {
+        counted(report.remarks.iter().filter(|one| one.severity == severity).count(), severity)
+    };
+    let rollouts = counted(report.rollouts, "rollout");
+    let checked = match report.services.map(|it| counted(it, "service")) {
+        None => rollouts,
+        Some(services) if report.rollouts == 0 => services,
+        Some(services) => format!("{rollouts} and {services}"),
+    };
+    text.push_str(&format!("{checked} checked: {}, {}\n", of("error"), of("warning")));
+    text
+}

@@ -1,0 +1,229 @@
+use super::*;
+
+fn report(text: &str) -> String {
+    let report = lint_all(&[("a.yaml".to_owned(), text.to_owned())]);
+    words(&report, Paint { on: false })
+}
+
+fn check(text: &str, expect: &[&str]) {
+    let said = report(text);
+    for expect in expect {
+        assert!(said.contains(expect), "{text}\nsays\n{said}");
+    }
+}
+
+const HEAD: &str = "apiVersion: bedrock.operator.slack.com/v1\nkind: StatefulsetRollout\n";
+
+#[test]
+fn a_malformed_file_is_told_with_line_and_column() {
+    check("a:\n  b: 1\n c: 2\n", &["a.yaml:3:"]);
+    check("- a\n", &["a.yaml:1:1: error: document 1 is a list"]);
+}
+
+#[test]
+fn a_wrong_type_and_an_unknown_field_are_told_at_their_keys() {
+    let text = format!(
+        "{HEAD}metadata: {{name: tester}}\nspec:\n  percent: \"25\"\n  pauzeRequested: true\n  statefulset: {{}}\n"
+    );
+    check(
+        &text,
+        &[
+            "a.yaml:5:3: error: spec.percent: must be a whole number",
+            "leave out the quotes",
+            "a.yaml:6:3: error: spec.pauzeRequested: is not a field",
+            "did you mean \"pauseRequested\"?",
+        ],
+    );
+}
+
+#[test]
+fn containers_as_a_map_are_told_at_their_line() {
+    let text = format!(
+        "{HEAD}metadata:\n  name: tester\nspec:\n  statefulset:\n    spec:\n      template:\n        spec:\n          containers:\n            image: a\n            name: b\n"
+    );
+    check(
+        &text,
+        &["a.yaml:10:11: error: spec.statefulset.spec.template.spec.containers: must be a list"],
+    );
+}
+
+#[test]
+fn a_wrong_kind_or_version_is_no_reason_to_pass() {
+    check(
+        "apiVersion: v1\nkind: StatefulsetRollout\n",
+        &["a.yaml:1:1: error: apiVersion: is \"v1\""],
+    );
+    check(
+        "apiVersion: bedrock.operator.slack.com/v1\nkind: StatefulSetRollout\n",
+        &["a.yaml:2:1: error: kind: is \"StatefulSetRollout\""],
+    );
+    check("apiVersion: v1\nkind: Service\n", &["0 rollouts checked: 0 errors"]);
+}
+
+const ROLLOUT: &str = "\
+apiVersion: rollouts.kruise.io/v1beta1
+kind: Rollout
+metadata: {name: web, namespace: shop}
+spec:
+  workloadRef: {apiVersion: apps/v1, kind: Deployment, name: web}
+  strategy:
+    canary:
+      failureThreshold: 100%
+      steps:
+      - replicas: 1
+      - replicas: 20%
+      - replicas: 20
+      - replicas: 100%
+        pause: {duration: 60}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: shop}
+spec: {replicas: 5}
+";
+
+#[test]
+fn a_rollout_is_checked_beside_its_workload() {
+    check(
+        ROLLOUT,
+        &[
+            "a.yaml:8:7: warning: spec.strategy.canary.failureThreshold: tolerates all 5 Pods of \
+             step 3",
+            "a.yaml:11:9: warning: spec.strategy.canary.steps[1].replicas: is 1 Pod of 5, as many \
+             as at step 1: step 2 updates none",
+            "a.yaml:12:9: warning: spec.strategy.canary.steps[2].replicas: asks for 20 Pods, and \
+             there are 5",
+            "steps[3].replicas: is 5 Pods of 5, as many as at step 3",
+            "a.yaml:14:9: warning: spec.strategy.canary.steps[3].pause: has no effect",
+            "1 rollout checked: 0 errors",
+        ],
+    );
+    let alone = ROLLOUT.split("---").next().unwrap();
+    assert!(!report(alone).contains("updates none"), "{}", report(alone));
+}
+
+#[test]
+fn a_workload_with_a_wrong_type_is_not_taken_for_its_default() {
+    let text = ROLLOUT.replace("replicas: 5}", "replicas: '5'}");
+    check(&text, &["a.yaml:19:8: error: spec.replicas: must be", "1 error, 0 warnings"]);
+}
+
+#[test]
+fn a_misnamed_workload_and_a_quoted_step_have_remedies() {
+    let misnamed = ROLLOUT.replace("Deployment, name: web", "Deployment, name: wbe");
+    check(&misnamed, &["a.yaml:5:3: warning", r#""wbe" is not in the files, but "shop/web" is"#]);
+    check(&ROLLOUT.replace("replicas: 1\n", "replicas: '1'\n"), &["without quotes"]);
+}
+
+#[test]
+fn the_annotations_for_pace_and_order_are_checked_beside_the_workload() {
+    let example = include_str!("../../../../../examples/rollout-zones.yaml");
+    check(example, &["0 errors, 0 warnings"]);
+    for (from, to, expect) in [
+        (
+            "type: OnDelete",
+            "type: RollingUpdate",
+            ":5: error: metadata.annotations.sluice.dev/update-by: needs",
+        ),
+        ("Policy: Parallel", "Policy: OrderedReady", "Pods always go one at a time"),
+        ("\"25%\"", "3", "put quotes around it"),
+        ("role=primary", "! follower", "put quotes around it"),
+        ("role=primary", "null", "the value is empty (in YAML, put quotes"),
+        ("role=primary", "", "the value is empty"),
+        ("  annotations:", "  labels:", "has no effect as a label"),
+        ("dev/update-last", "dev/update-lats", "did you mean"),
+        ("  labels:", "  annotations: {sluice.dev/update-by: a}\n  labels:", "has no effect here"),
+    ] {
+        check(&example.replacen(from, to, 1), &[expect]);
+    }
+    for value in ["2.5", "true"] {
+        let said = report(&example.replacen("\"25%\"", value, 1));
+        assert!(said.contains("is no whole number") && !said.contains("quotes"), "{said}");
+    }
+}
+
+#[test]
+fn a_saved_status_does_not_matter() {
+    let saved = ROLLOUT.replace("---", "status: {canaryStatus: {canaryReplicas: many}}\n---");
+    assert_eq!(report(&saved), report(ROLLOUT));
+}
+
+#[test]
+fn findings_are_located_in_json_streams_and_typed_lists() {
+    let objects = api::parse(ROLLOUT).unwrap();
+    let list = r#"{"apiVersion": "apps/v1", "kind": "DeploymentList", "items": [{},
+            {"metadata": {"name": "web", "namespace": "shop"}, "spec": {"replica": 5}}]}"#;
+    check(&format!("{}\n{list}", objects[0]), &["a.yaml:3:73: error: spec.replica:"]);
+}
+
+#[test]
+fn a_statefulset_rollout_is_checked_with_its_pod_spec_and_budget() {
+    let rollout = include_str!("../../../../../examples/bedrock-tester.yaml")
+        .replace("- image:", "- env: [{name: PORT, value: 8080}]\n            image:");
+    let budget =
+        include_str!("../../../../../examples/bedrock-tester-pdb.yaml").replace("50%", "0");
+    check(
+        &format!("{rollout}---\n{budget}"),
+        &["env[0].value: must be a string", "never allows a disruption"],
+    );
+}
+
+#[test]
+fn what_is_not_served_is_refused_in_both_versions() {
+    let traffic = ROLLOUT.replace(
+        "      steps:",
+        "      trafficRoutings: [{service: web, ingress: {name: web}}]\n      steps:",
+    );
+    check(&traffic, &["a.yaml:9:7: error: spec.strategy.canary.trafficRoutings: traffic routing"]);
+    let kind = ROLLOUT.replace("kind: Deployment, name", "kind: ReplicaSet, name");
+    check(&kind, &["a.yaml:5:3: error: spec.workloadRef: WorkloadRef kind is not supported"]);
+    let older = "\
+apiVersion: rollouts.kruise.io/v1alpha1
+kind: Rollout
+metadata: {name: web, annotations: {rollouts.kruise.io/rolling-style: partition}}
+spec:
+  objectRef: {workloadRef: {apiVersion: apps/v1, kind: Deployment, name: web}}
+  strategy:
+    canary:
+      steps: [{weight: 20}, {replicas: 100%}]
+";
+    check(older, &["1 rollout checked: 0 errors, 0 warnings"]);
+    check(&older.replace("partition", "canary"), &["a.yaml:3:", "error", "canary Deployment"]);
+    check(
+        "apiVersion: rollouts.kruise.io/v1beta1\nkind: BatchRelease\nmetadata: {name: a}\nspec:\n  \
+         releasePlan: {batches: []}\n",
+        &["a.yaml:5:17: error: spec.releasePlan.batches", "at least one batch"],
+    );
+}
+
+#[test]
+fn two_rollouts_of_one_workload_are_told_whichever_file_they_are_in() {
+    let other = ROLLOUT.split("---").next().unwrap().replacen("name: web", "name: other", 1);
+    let files = [("a.yaml".to_owned(), ROLLOUT.to_owned()), ("b.yaml".to_owned(), other)];
+    let said = words(&lint_all(&files), Paint { on: false });
+    assert!(said.contains("conflict with Rollout(shop/other)"), "{said}");
+    assert!(said.contains("conflict with Rollout(shop/web)"), "{said}");
+}
+
+#[test]
+fn a_rollout_of_another_group_is_not_ours_and_a_version_that_is_none_is_told() {
+    check("apiVersion: argoproj.io/v1alpha1\nkind: Rollout\n", &["0 rollouts checked"]);
+    check(
+        "apiVersion: rollouts.kruise.io/v1\nkind: Rollout\n",
+        &["a.yaml:1:1: error: apiVersion: is \"rollouts.kruise.io/v1\""],
+    );
+    check(
+        "apiVersion: rollouts.kruise.io/v1beta1\nkind: Rolout\n",
+        &["a.yaml:2:1: error: kind: is \"Rolout\""],
+    );
+}
+
+#[test]
+fn the_services_of_a_bedrock_yaml_are_counted_as_such() {
+    let example = include_str!("../../../../../examples/production.bedrock.yaml");
+    assert_eq!(report(example), "2 services checked: 0 errors, 0 warnings\n");
+    check(&example.replace("fsGroup", "fsgroup"), &["2 services checked: 1 error"]);
+    let files = [example, ROLLOUT].map(|it| ("a.yaml".to_owned(), it.to_owned()));
+    let said = words(&lint_all(&files), Paint { on: false });
+    assert!(said.contains("1 rollout and 2 services checked"), "{said}");
+}
