@@ -1,6 +1,6 @@
 //! The chart, its monitoring files, and the commands of the pages on installation and migration.
 //!
-//! The tests in `lifecycle`, `upgrades` and `waiting` need a real control plane:
+//! The tests in `lifecycle`, `production`, `upgrades` and `waiting` need a real control plane:
 //! `cargo xtask test --only packaging`.
 //! The test in `node` needs real containers: `cargo xtask test --only node`.
 
@@ -14,6 +14,7 @@ mod kubelet;
 mod lifecycle;
 mod monitoring;
 mod node;
+mod production;
 mod shell;
 mod upgrades;
 mod waiting;
