@@ -2,7 +2,7 @@
 # Writes an image archive for `ctr images import` or `kind load image-archive`. Needs no registry.
 #
 #   images.sh pause ARCHIVE              local.test/pause:1
-#   images.sh workloads ARCHIVE          local.test/web:1 to :3, and local.test/etcd:1 and :2
+#   images.sh workloads ARCHIVE          local.test/web:1 to :3, and local.test/etcd:1 to :3
 #   images.sh sluice ARCHIVE TAG SOURCE  local.test/sluice:TAG, from a binary or the output of `cargo xtask image`
 set -euo pipefail
 tools=${SLUICE_NODE_TOOLS:?run eval \"\$(.ci/tools)\"}
@@ -51,7 +51,7 @@ workloads)
     rm -r "${root:?}"/*
     install "$tools/etcd" "$root/etcd"
     add_libraries "$root/etcd"
-    for version in 1 2; do image "etcd:$version" 0 /etcd; done
+    for version in 1 2 3; do image "etcd:$version" 0 /etcd; done
     ;;
 sluice)
     tag=$3 source=$4

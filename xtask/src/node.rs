@@ -22,7 +22,8 @@ pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
     run.select(Group::Node)?.iter().try_for_each(|tests| {
         run::with_directory("node", |directory| {
             let mut test = tests.binary.command();
-            test.arg("--nocapture");
+            // They share the operator, and each needs the whole machine.
+            test.args(["--nocapture", "--test-threads=1"]);
             if run.all {
                 let image = directory.join("image");
                 let mut build = Command::new(guard::this_program()?);

@@ -88,15 +88,20 @@ fn check_requests(shell: &Shell) {
 /// etcd took every write, and still has it.
 fn check_writes(shell: &Shell) {
     let log = shell.run("kubectl logs clients -c etcd");
+    let stored = stored_keys(shell);
+    let lost: Vec<&str> = log.lines().filter(|key| !stored.contains(*key)).collect();
+    let writes = log.lines().count();
+    println!("writes to etcd: {writes}, {} failed or lost", lost.len());
+    assert!(lost.is_empty() && writes > ENOUGH, "{lost:?}");
+}
+
+/// The keys that etcd has, as the Pod `clients` reads them.
+pub(super) fn stored_keys(shell: &Shell) -> BTreeSet<String> {
     let stored = shell.json(
         r#"kubectl exec clients -c etcd -- sh -c 'wget -q -O - http://$ETCD_SERVICE_HOST:2379/v3/kv/range \
             --post-data "$0"' '{"key": "AA==", "range_end": "AA==", "keys_only": true}'"#,
     );
-    let stored: BTreeSet<&str> = items(&stored["kvs"]).iter().map(|it| text(&it["key"])).collect();
-    let lost: Vec<&str> = log.lines().filter(|key| !stored.contains(key)).collect();
-    let writes = log.lines().count();
-    println!("writes to etcd: {writes}, {} failed or lost", lost.len());
-    assert!(lost.is_empty() && writes > ENOUGH, "{lost:?}");
+    items(&stored["kvs"]).iter().map(|it| text(&it["key"]).to_owned()).collect()
 }
 
 /// etcd's members were replaced one at a time.

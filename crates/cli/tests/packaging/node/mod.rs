@@ -1,5 +1,6 @@
 //! The chart with real containers: two releases and two upgrades of the operator, under load.
 
+mod launch;
 mod leader;
 mod load;
 
@@ -12,8 +13,8 @@ use std::time::Instant;
 const FIXTURES: &str = "crates/cli/tests/packaging/fixtures/node";
 const NAMESPACE: &str = "sluice-node";
 
-/// A shell for the cluster of `$SLUICE_NODE_KUBECONFIG`, in the test's namespace.
-fn connect() -> Shell {
+/// A shell for the cluster of `$SLUICE_NODE_KUBECONFIG`, in a test's namespace.
+fn connect(namespace: &str) -> Shell {
     let mut shell = Shell::new();
     let tools = std::env::var("SLUICE_NODE_TOOLS").expect("SLUICE_NODE_TOOLS, from .ci/tools");
     shell.link("kubectl", &Path::new(&tools).join("kubectl"));
@@ -21,7 +22,7 @@ fn connect() -> Shell {
     shell.run(&format!(
         r#"mkdir $WORK/run
         kubectl config view --kubeconfig "$SLUICE_NODE_KUBECONFIG" --minify --flatten >$KUBECONFIG
-        kubectl config set-context --current --namespace {NAMESPACE}"#
+        kubectl config set-context --current --namespace {namespace}"#
     ));
     shell
 }
@@ -42,7 +43,8 @@ impl Drop for Postmortem<'_> {
     }
 }
 
-fn install(shell: &Shell) {
+/// Imports the images, installs the chart, and makes the namespace anew.
+fn prepare(shell: &Shell, namespace: &str) {
     shell.run(&format!(
         r#"images=$(mktemp -d); trap 'rm -r "$images"' EXIT
         tests/node/images.sh workloads "$images/workloads.tar"
@@ -53,9 +55,13 @@ fn install(shell: &Shell) {
     shell.follow("install/helm", "With Helm");
     // A cluster that outlives the test still has the workloads of the last run, and its operator.
     shell.run(&format!(
-        "kubectl delete namespace {NAMESPACE} --ignore-not-found --timeout=3m
-        kubectl create namespace {NAMESPACE}"
+        "kubectl delete namespace {namespace} --ignore-not-found --timeout=3m
+        kubectl create namespace {namespace}"
     ));
+}
+
+fn install(shell: &Shell) {
+    prepare(shell, NAMESPACE);
     // The Service may not lead to the webhook yet.
     shell.eventually(&format!("kubectl apply -f {FIXTURES}/etcd.yaml -f {FIXTURES}/web.yaml"));
     shell.run("kubectl rollout status deployment/web --timeout=3m");
@@ -98,7 +104,7 @@ fn release_to_half(shell: &Shell, tag: u32) {
 #[test]
 #[ignore = "needs helm and a node"]
 fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
-    let shell = &connect();
+    let shell = &connect(NAMESPACE);
     let _postmortem = Postmortem(shell);
     let started = Instant::now();
     let done = |what: &str| println!("{what} ({} s)", started.elapsed().as_secs());
