@@ -8,6 +8,7 @@ mod merge;
 mod misplaced;
 mod origin;
 mod pod;
+pub mod pod_security;
 mod render;
 mod rules;
 mod schema;
@@ -91,6 +92,7 @@ pub fn no_break_space(text: &str, line: usize) -> Option<String> {
 pub fn warnings(bedrock: &Bedrock, text: &str) -> Vec<BedrockError> {
     let mut mistakes = Mistakes::default();
     rules::warn(bedrock, &mut mistakes);
+    pod_security::warn(bedrock, &mut mistakes);
     mistakes.located(text)
 }
 

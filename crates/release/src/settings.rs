@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use bedrock::pod_security::Level;
 use bedrock::{DNS_LABEL_REMEDY, is_dns_label};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -33,6 +34,7 @@ impl ReleaseSettings {
         let stage = |name: &str| StageSettings {
             name: name.to_owned(),
             production: name == "prod",
+            pod_security: None,
             clusters: None,
             namespaces: Vec::new(),
         };
@@ -54,6 +56,10 @@ impl ReleaseSettings {
     /// Whether a stage is marked as production.
     pub fn is_production(&self, stage: &str) -> bool {
         self.stages.iter().any(|it| it.name == stage && it.production)
+    }
+
+    pub(crate) fn pod_security(&self, stage: &str) -> Option<Level> {
+        self.stages.iter().find(|it| it.name == stage)?.pod_security
     }
 
     pub(crate) fn has_stage(&self, stage: &str) -> bool {
@@ -135,6 +141,10 @@ pub struct StageSettings {
     /// The page asks for confirmation in production.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub production: bool,
+    /// The Pod Security level that its Pods must meet. Without one, what `pod_spec` adds must meet
+    /// `baseline`.
+    #[serde(default, deserialize_with = "with_value", skip_serializing_if = "Option::is_none")]
+    pub pod_security: Option<Level>,
     /// The only clusters it may launch in; a trailing `*` makes a prefix. Without the list, it may
     /// launch in those that no stage lists.
     #[serde(default, deserialize_with = "with_value", skip_serializing_if = "Option::is_none")]

@@ -33,6 +33,7 @@ impl Cluster {
             --arg kube-apiserver:--egress-selector-config-file=$WORK/egress.json \
             --arg kube-apiserver:--service-cluster-ip-range=127.96.0.0/24 \
             --arg kube-apiserver:--enable-admission-plugins=OwnerReferencesPermissionEnforcement \
+            --arg kube-apiserver:--allow-privileged=true \
             >$WORK/up.log 2>&1";
         let control_plane = shell.command(up).stdin(Stdio::piped()).spawn().unwrap();
         let mut cluster = Self { shell, control_plane, kubelet: None, _silent: silent };

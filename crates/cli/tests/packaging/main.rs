@@ -1,8 +1,8 @@
 //! The chart, its monitoring files, and the commands of the pages on installation and migration.
 //!
-//! The tests in `lifecycle`, `production`, `upgrades` and `waiting` need a real control plane:
-//! `cargo xtask test --only packaging`.
-//! The test in `node` needs real containers: `cargo xtask test --only node`.
+//! The tests in `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need a real
+//! control plane: `cargo xtask test --only packaging`.
+//! The tests in `node` need real containers: `cargo xtask test --only node`.
 
 #![cfg(target_os = "linux")]
 // Real processes run in real time.
@@ -14,6 +14,7 @@ mod kubelet;
 mod lifecycle;
 mod monitoring;
 mod node;
+mod pod_security;
 mod production;
 mod shell;
 mod upgrades;

@@ -1,6 +1,6 @@
 //! Checks a new version.
 
-use bedrock::{Bedrock, RenderError};
+use bedrock::{Bedrock, BedrockError, RenderError};
 use serde_json::json;
 
 use super::narrow;
@@ -76,17 +76,21 @@ pub fn parse(text: &str) -> Result<Bedrock, Refusal> {
         let first = errors.first();
         let detail = first.map(ToString::to_string).unwrap_or_default();
         let remedy = first.map(|error| error.remedy.clone());
-        let fields = errors.into_iter().map(|error| FieldError {
-            pointer: "/bedrock".to_owned(),
-            line: Some(narrow(error.line)),
-            column: Some(narrow(error.column)),
-            path: Some(error.path),
-            message: error.message,
-            remedy: Some(error.remedy),
-        });
         Refusal { remedy, ..Refusal::new(ErrorCode::InvalidBedrock, detail) }
-            .with_evidence(Evidence::Fields(fields.collect()))
+            .with_evidence(field_errors(errors))
     })
+}
+
+pub(super) fn field_errors(errors: Vec<BedrockError>) -> Evidence {
+    let fields = errors.into_iter().map(|error| FieldError {
+        pointer: "/bedrock".to_owned(),
+        line: Some(narrow(error.line)),
+        column: Some(narrow(error.column)),
+        path: Some(error.path),
+        message: error.message,
+        remedy: Some(error.remedy),
+    });
+    Evidence::Fields(fields.collect())
 }
 
 /// Trims free text. Blank counts as absent.

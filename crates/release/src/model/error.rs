@@ -62,6 +62,7 @@ error_codes! {
     UnknownHost 421 "The host name is not allowed",
     InvalidRequest 422 "The request has an error",
     InvalidBedrock 422 "bedrock.yaml has an error",
+    PodSecurityExceeded 422 "The Pods ask for more than the stage allows",
     NoteRequired 422 "This needs a note",
     KeyReused 422 "The idempotency key was used for another request",
     TooManyRequests 429 "Too many requests",

@@ -97,6 +97,7 @@ fn advice(code: ErrorCode) -> &'static str {
         InvalidRequest => "The list of errors points to the field.",
         InvalidBedrock => "The list of errors has the line, the column and what to write.",
         NoteRequired => "Say why you skip a phase or pass a freeze.",
+        PodSecurityExceeded => "Change the listed fields, or the stage's podSecurity setting.",
         KeyReused => "Use a new key for each new request.",
         TooManyRequests => "Wait for as long as Retry-After says.",
         StoreUnavailable => "Send the request again, with the same idempotency key.",

@@ -1,6 +1,7 @@
 //! Works out what a launch would do, and the records that carry it out.
 
 mod obstacle;
+mod pod_security;
 mod service_name;
 mod site;
 mod size;
@@ -155,6 +156,7 @@ impl Planner<'_> {
         check_cluster(viewer.settings, &self.release.service, &self.release.stage, cluster)?;
         self.destination.check(cluster)?;
         self.input.ownership.check_launch(site)?;
+        self.check_pod_security(cluster)?;
         // The cluster may have joined the fleet a moment ago.
         let unwatched = NamespaceCache::new(site.namespace_in(entry), viewer.now);
         let cache = site.cache(fleet).unwrap_or(&unwatched);
