@@ -90,6 +90,11 @@ pub struct Stamp<'a> {
 }
 
 impl Objects {
+    /// In the order in which a launch changes a running service.
+    pub fn all(&self) -> impl Iterator<Item = &Value> {
+        [&self.budget, &self.rollout].into_iter().chain(&self.deployment)
+    }
+
     /// Writes an attempt into the objects. The Pod template stays as it is, so no Pod restarts.
     pub fn stamp(&mut self, stamp: &Stamp<'_>) {
         for object in std::iter::once(&mut self.rollout).chain(&mut self.deployment) {

@@ -2,6 +2,7 @@
 //! the result, [`out`] prints it, and [`exit`] chooses the exit code.
 
 mod advice;
+mod bedrock_file;
 mod command;
 mod connection;
 mod demo;

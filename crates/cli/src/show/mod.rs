@@ -11,6 +11,7 @@ pub(crate) mod grid;
 pub(crate) mod line;
 pub(crate) mod list;
 pub(crate) mod mark;
+pub(crate) mod objects;
 pub(crate) mod paint;
 pub(crate) mod freezes;
 pub(crate) mod releases;

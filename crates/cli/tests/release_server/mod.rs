@@ -5,6 +5,8 @@ mod backup;
 mod demo;
 mod freezes;
 mod kubeconfigs;
+mod offline_plan;
+mod pod_security;
 mod roles;
 mod stack;
 mod tls;

@@ -3,7 +3,7 @@
 use super::{LintReport, LocatedFinding};
 
 /// Goes by the keys, since standard input has no name, and by the name if they are misspelt.
-pub(super) fn is_bedrock(file: &str, text: &str) -> bool {
+pub(crate) fn is_bedrock(file: &str, text: &str) -> bool {
     let documents = api::parse(text).unwrap_or_default();
     let has = |key| documents.iter().any(|document| document.get(key).is_some());
     !has("apiVersion") && (has("services") || file.ends_with("bedrock.yaml"))

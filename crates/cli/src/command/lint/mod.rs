@@ -1,6 +1,6 @@
 //! `sluice lint`: checks manifests offline and reports findings with line and column.
 
-mod bedrock;
+pub(super) mod bedrock;
 pub(super) mod budgets;
 pub(super) mod cross;
 mod fields;

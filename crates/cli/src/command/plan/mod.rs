@@ -1,7 +1,8 @@
 //! `sluice plan`: what would move, in which order, under which budget, and what is waited for.
 //!
-//! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout.
+//! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout, and [`objects`] a `bedrock.yaml`.
 
+mod objects;
 mod pace;
 mod percent;
 mod revision;
@@ -16,23 +17,31 @@ use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::{RefusalReason, Session};
 
+use super::lint::bedrock::is_bedrock;
 use super::lint::kind::front;
 use super::lint::{budgets, cross, require_valid};
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};
 
-/// Show what a rollout would do from here, and do nothing
+const EXAMPLES: &str = "\
+Examples:
+  sluice plan -f rollout.yaml
+  sluice plan -f bedrock.yaml --stage prod --cluster eu-1 -o yaml";
+
+/// Show what a rollout would do from here, or what a launch would write, and do nothing
 ///
-/// A Rollout needs no cluster if its workload is in the files, or with --replicas.
+/// A Rollout needs no cluster if its workload is in the files, or with --replicas. A bedrock.yaml
+/// needs neither a cluster nor a server.
 #[derive(clap::Args, Debug)]
+#[command(after_help = EXAMPLES)]
 #[command(group(clap::ArgGroup::new("what").required(true).args(["name", "filename"])))]
 pub(crate) struct PlanArgs {
     /// A rollout in the cluster, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: Option<RolloutName>,
 
-    /// Manifests as they would be applied, or folders of them; - is standard input
+    /// Manifests as they would be applied, folders of them, or a bedrock.yaml; - is standard input
     #[arg(short, long, value_name = "FILE", num_args = 1..)]
     filename: Vec<PathBuf>,
 
@@ -47,6 +56,9 @@ pub(crate) struct PlanArgs {
     /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
+
+    #[command(flatten)]
+    bedrock: objects::BedrockFlags,
 
     #[command(flatten)]
     connection: ConnectionArgs,
@@ -92,7 +104,6 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
 /// Plans each rollout of the files. The exit code is that of the first one that fails or is blocked.
 async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
-    require_valid(&files)?;
     let mut objects: Vec<Value> =
         files.iter().flat_map(|(_, text)| api::parse(text)).flatten().collect();
     if let Some(namespace) = &flags.connection.namespace {
@@ -101,9 +112,16 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     let is_planned =
         |it: &&Value| matches!(front(it), Some(Front::StatefulsetRollout | Front::Rollout));
     let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
+    // In a folder that has both, the flags say which is meant.
+    if (rollouts.is_empty() || flags.bedrock.is_given())
+        && let Some((name, text)) = bedrock_file(flags, &files)?
+    {
+        return objects::run(flags, name, text, out);
+    }
+    require_valid(&files)?;
     if rollouts.is_empty() {
-        let why = "nothing to plan: the files have no StatefulsetRollout, and no Rollout of \
-                   rollouts.kruise.io; for a bedrock.yaml, use `sluice launch --dry-run`";
+        let why = "nothing to plan: the files have no StatefulsetRollout, no Rollout of \
+                   rollouts.kruise.io, and no bedrock.yaml";
         return Err(Failure::Failed(why.to_owned()));
     }
     let mut exits = Vec::new();
@@ -121,6 +139,29 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
         });
     }
     Ok(exits.into_iter().find(|exit| *exit != Exit::Done).unwrap_or(Exit::Done))
+}
+
+/// The one `bedrock.yaml` among the files.
+fn bedrock_file<'a>(
+    flags: &PlanArgs,
+    files: &'a [(String, String)],
+) -> Result<Option<&'a (String, String)>, Failure> {
+    let found: Vec<_> = files.iter().filter(|(name, text)| is_bedrock(name, text)).collect();
+    let why = match (found.as_slice(), files) {
+        ([], _) if !flags.bedrock.is_given() => return Ok(None),
+        // Its syntax error says more than that it was not recognized.
+        ([], [file]) if api::parse(&file.1).is_err() => return Ok(Some(file)),
+        ([], _) => "the files have no bedrock.yaml, which flags such as --stage are for".to_owned(),
+        ([_], _) if flags.replicas.is_some() => {
+            "--replicas is for a Rollout: a bedrock.yaml has its replicas in its stages".to_owned()
+        }
+        ([file], _) => return Ok(Some(*file)),
+        (several, _) => {
+            let names = Vec::from_iter(several.iter().map(|(name, _)| name.as_str()));
+            format!("give one bedrock.yaml at a time: {}", names.join(", "))
+        }
+    };
+    Err(Failure::Usage(why))
 }
 
 fn default_namespace(objects: &mut [Value], namespace: &str) {

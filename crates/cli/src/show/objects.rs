@@ -1,0 +1,57 @@
+//! A summary of the objects that a launch writes.
+
+use bedrock::Objects;
+use serde_json::Value;
+
+use super::counted;
+use super::paint::Paint;
+use super::table::{Cell, columns};
+
+/// One row for each object. `planned` has each service's objects and phases.
+pub(crate) fn summary(
+    paint: Paint,
+    stage: &str,
+    cluster: &str,
+    planned: &[(Objects, &[u8])],
+) -> String {
+    let row = |object: &Value, phases: &[u8]| -> Vec<Cell> {
+        let metadata = &object["metadata"];
+        let names = [&object["kind"], &metadata["namespace"], &metadata["name"]];
+        names.map(plain).into_iter().chain([details(object, phases)]).map(Cell::from).collect()
+    };
+    let rows: Vec<_> = planned
+        .iter()
+        .flat_map(|(objects, phases)| objects.all().map(move |object| row(object, phases)))
+        .collect();
+    super::lines([format!("A launch in {stage} writes to {cluster}:"), String::new()])
+        + &columns(paint, &["KIND", "NAMESPACE", "NAME", "DETAILS"], &rows)
+        + "\n-o yaml prints the objects. `sluice launch --dry-run` compares them with what runs.\n"
+}
+
+fn details(object: &Value, phases: &[u8]) -> String {
+    let spec = &object["spec"];
+    let phases = Vec::from_iter(phases.iter().map(|it| format!("{it}%"))).join(", ");
+    match object["kind"].as_str().unwrap_or_default() {
+        "StatefulsetRollout" => format!("{}; phases {phases}", pods(&spec["statefulset"]["spec"])),
+        "Deployment" => pods(spec),
+        "Rollout" => format!("phases {phases}"),
+        _ => match spec.get("minAvailable") {
+            Some(least) => format!("at least {} available", plain(least)),
+            None => format!("at most {} unavailable", plain(&spec["maxUnavailable"])),
+        },
+    }
+}
+
+fn pods(workload: &Value) -> String {
+    let pod = &workload["template"]["spec"];
+    let lists = ["initContainers", "containers"].map(|list| pod[list].as_array());
+    let names: Vec<_> =
+        lists.into_iter().flatten().flatten().map(|it| plain(&it["name"])).collect();
+    let replicas = workload["replicas"].as_u64().and_then(|it| usize::try_from(it).ok());
+    let pods = replicas.map_or("autoscaled Pods".to_owned(), |it| counted(it, "Pod"));
+    format!("{pods} with {}", names.join(", "))
+}
+
+fn plain(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
