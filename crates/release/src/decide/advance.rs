@@ -319,6 +319,8 @@ fn news(
         ReleaseState::Running if reason.code.is_pod_trouble() => "target.podsInTrouble",
         _ => return events,
     };
-    events.push((kind, new.percent(), reason.message.clone(), Some(reason.clone())));
+    // The message of a freeze is long, and the same for every cluster.
+    let message = if reason.code.is_freeze() { &reason.label } else { &reason.message };
+    events.push((kind, new.percent(), message.clone(), Some(reason.clone())));
     events
 }

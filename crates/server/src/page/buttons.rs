@@ -83,6 +83,10 @@ impl ReleaseButtons for ReleaseView {
             ReleaseState::Running if self.reason.code.is_pod_trouble() => Some(Rollback),
             _ => None,
         };
+        // After a freeze, a resume starts a phase, as a promotion does.
+        let was_frozen = self.targets.iter().any(|it| it.reason.code.is_freeze());
+        let is_weighty =
+            |verb| matches!(verb, Promote | Rollback | Cancel) || (verb == Resume && was_frozen);
         let button = |verb| {
             let offer = self.offer(verb)?;
             let message = offer.message.as_deref().unwrap_or_default();
@@ -101,7 +105,7 @@ impl ReleaseButtons for ReleaseView {
                 primary: main == Some(verb) && !offer.frozen,
                 confirms: offer.frozen
                     || !offer.side_effects.is_empty()
-                    || (self.production && matches!(verb, Promote | Rollback | Cancel)),
+                    || (self.production && is_weighty(verb)),
                 refusal,
             })
         };

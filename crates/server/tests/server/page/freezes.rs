@@ -79,6 +79,8 @@ pub(super) async fn freeze_hold_pass_and_lift(browser: &Browser) {
     browser.until("!$('#freezes')").await;
     browser.inspect("freeze-over").await;
     browser.click("#resume.primary").await;
+    browser.sees("billing: Resume?").await;
+    browser.click("#confirm .primary").await;
     browser.sees("Waits for you: promote to 100%?").await;
     assert_eq!(site.rig.cluster("eu-1").pods_at("v2").await, 2);
 }
