@@ -3,6 +3,7 @@
 //! [`parse`] checks a file against its [`schema`], then against the rules that a schema cannot
 //! express. [`render`] builds the objects for one cluster. Nothing here does I/O.
 
+mod layer;
 pub mod limits;
 mod merge;
 mod misplaced;

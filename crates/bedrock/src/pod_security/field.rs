@@ -76,7 +76,7 @@ impl Step {
     /// What it leads to, and how a path in a file spells it.
     pub(super) fn follow<'a>(&self, from: &'a Value) -> Option<(String, &'a Value)> {
         match self {
-            Self::Key(key) => Some((format!(".{key}"), from.get(key)?)),
+            Self::Key(key) => Some((format!(".{key}"), &from[key])),
             Self::Entry(key, value) => {
                 let (index, item) =
                     items(from).iter().enumerate().find(|it| it.1[key] == *value)?;

@@ -111,7 +111,7 @@ impl<'a> Target<'a> {
             None => added::added(&before, &after),
         };
         for violation in all.iter().take(super::limits::MISTAKES) {
-            found(place::path(self, &before["spec"], &violation.field), violation);
+            found(place::path(self, &before["spec"], &after["spec"], &violation.field), violation);
         }
     }
 

@@ -4,11 +4,10 @@ use serde_json::Value;
 
 use super::Target;
 use super::field::{Field, Step};
+use crate::layer::{Layer, trace};
 
-/// The path of the layer's field that decides the value. For a field that is not set, it is what
-/// comes nearest, in the most general layer.
-pub(super) fn path(target: &Target<'_>, base: &Value, field: &Field<'_>) -> String {
-    let Target { service, stage, cluster, .. } = target;
+/// The path in the file. For a field that is not set, it is that of the nearest one above.
+pub(super) fn path(target: &Target<'_>, base: &Value, merged: &Value, field: &Field<'_>) -> String {
     let of_service = format!("services.{}", target.service_name);
     let steps = match field.steps.as_slice() {
         [_, Step::Key(list), Step::Key(name)] if list == "annotations" => {
@@ -17,40 +16,26 @@ pub(super) fn path(target: &Target<'_>, base: &Value, field: &Field<'_>) -> Stri
         steps => steps.get(1..).unwrap_or_default(),
     };
     let of_stage = format!("{of_service}.stages.{}", target.stage_name);
-    let patches = [
-        (format!("{of_service}.pod_spec"), service.pod_spec.as_ref()),
-        (format!("{of_stage}.pod_spec"), stage.pod_spec.as_ref()),
-        (format!("{of_stage}.cluster_overrides.{cluster}.pod_spec"), target.cluster_patch()),
-    ];
-    let mut parts = follow(base, steps);
-    // A container's own keys are in snake case.
-    if let Some(key) = parts.get_mut(2).filter(|_| steps[0] == Step::Key("containers".into())) {
-        *key = snake_case(key);
+    let of_cluster = format!("{of_stage}.cluster_overrides.{}", target.cluster);
+    let mut layers = vec![Layer { path: of_service.clone(), fields: base, is_patch: false }];
+    for (path, patch) in [
+        (&of_service, target.service.pod_spec.as_ref()),
+        (&of_stage, target.stage.pod_spec.as_ref()),
+        (&of_cluster, target.cluster_patch()),
+    ] {
+        let path = format!("{path}.pod_spec");
+        layers.extend(patch.map(|fields| Layer { path, fields, is_patch: true }));
     }
-    let mut best = (of_service, parts);
-    for (path, patch) in patches {
-        let parts = patch.map(|it| follow(it, steps)).unwrap_or_default();
-        if parts.len() > best.1.len() || parts.len() == steps.len() {
-            best = (path, parts);
-        }
-    }
-    format!("{}{}", best.0, best.1.concat())
+    trace(&layers, merged, &indexed(merged, steps)).map_or(of_service, |(_, path)| path)
 }
 
-/// The parts of the path, as far as the layer has them.
-fn follow(mut value: &Value, steps: &[Step]) -> Vec<String> {
-    let mut parts = Vec::new();
+/// As in `containers[0].securityContext`.
+fn indexed(mut value: &Value, steps: &[Step]) -> String {
+    let mut path = String::new();
     for step in steps {
         let Some((part, next)) = step.follow(value) else { break };
-        parts.push(part);
+        path.push_str(&part);
         value = next;
     }
-    parts
-}
-
-fn snake_case(key: &str) -> String {
-    let letters = |it: char| {
-        it.is_ascii_uppercase().then_some('_').into_iter().chain([it.to_ascii_lowercase()])
-    };
-    key.chars().flat_map(letters).collect()
+    path.trim_start_matches('.').to_owned()
 }

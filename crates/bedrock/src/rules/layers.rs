@@ -6,18 +6,10 @@ use serde_json::Value;
 
 use super::faults::Faults;
 use super::known_image;
-use crate::merge::{DIRECTIVE, Place, merge};
-use crate::pod::{containers, entries};
+use crate::layer::{Layer, trace};
+use crate::merge::merge;
+use crate::pod::containers;
 use crate::{Bedrock, Mistakes, ServiceSpec, limits};
-
-/// A part of the file that goes into a `PodSpec`.
-#[derive(Clone)]
-struct Layer<'a> {
-    path: String,
-    fields: &'a Value,
-    /// It is a `pod_spec`. The service's own keys are spelt in snake case.
-    is_patch: bool,
-}
 
 /// The `PodSpec` of one or more clusters.
 #[derive(Clone)]
@@ -163,9 +155,7 @@ impl<'a> Pods<'a> {
 
     fn report(&mut self, pod: &Pod<'_>, faults: &Faults<'_>, out: &mut Mistakes) {
         for fault in faults.list.iter().take(limits::MISTAKES) {
-            // The layer that has most of the path. Of equals, `max_by_key` takes the last.
-            let places = pod.layers.iter().map(|it| it.locate(&pod.spec, &fault.path)).enumerate();
-            let Some((layer, (_, path))) = places.max_by_key(|(_, (depth, _))| *depth) else {
+            let Some((layer, path)) = trace(&pod.layers, &pod.spec, &fault.path) else {
                 continue;
             };
             // A line of the service can be wrong in just one stage.
@@ -175,42 +165,4 @@ impl<'a> Pods<'a> {
             }
         }
     }
-}
-
-impl Layer<'_> {
-    /// Follows a path of the merged `pod` as far as this layer has it. Returns the number of steps, and
-    /// the path in the file.
-    fn locate(&self, pod: &Value, path: &str) -> (usize, String) {
-        let (mut merged, mut own, mut place) = (pod, self.fields, Place::Pod);
-        let (mut depth, mut found) = (0, self.path.clone());
-        for step in path.split('.') {
-            let (field, index) = match step.strip_suffix(']').and_then(|it| it.split_once('[')) {
-                Some((field, index)) => (field, index.parse::<usize>().ok()),
-                None => (step, None),
-            };
-            let Some(value) = own.get(field) else { break };
-            let list = place.list(field);
-            let is_snake = !self.is_patch && matches!(place, Place::Pod | Place::Container);
-            found =
-                format!("{found}.{}", if is_snake { snake_case(field) } else { field.to_owned() });
-            (merged, own, place, depth) = (&merged[field], value, Place::Other, depth + 1);
-            let Some(index) = index else { continue };
-            merged = &merged[index];
-            let entry = entries(own).find(|(at, it)| match list {
-                Some(list) => it[list.key] == merged[list.key] && it.get(DIRECTIVE).is_none(),
-                None => *at == index,
-            });
-            let Some((index, entry)) = entry else { break };
-            found = format!("{found}[{index}]");
-            (own, place, depth) = (entry, list.map_or(Place::Other, |it| it.entries), depth + 1);
-        }
-        (depth, found)
-    }
-}
-
-fn snake_case(field: &str) -> String {
-    let letters = field.chars().flat_map(|it| {
-        it.is_ascii_uppercase().then_some('_').into_iter().chain([it.to_ascii_lowercase()])
-    });
-    letters.collect()
 }
