@@ -72,7 +72,8 @@ impl ReleaseServer {
         if token.is_some() && secure_url(&self.server).is_err() {
             print_error(&format!("warning: the token goes to {} unencrypted", self.server));
         }
-        Ok(ReleaseClient::new(http_client(self.ca_file.as_deref())?, &self.server, token))
+        let client = ReleaseClient::new(http_client(self.ca_file.as_deref())?, &self.server, token);
+        Ok(client.on_delay(|url| print_error(&format!("waiting for an answer from {url}"))))
     }
 
     /// A `sluice releases` command to copy, with the flags that the environment does not cover.

@@ -5,6 +5,7 @@ mod abort;
 mod adopt;
 
 mod approve;
+mod build;
 mod change;
 mod cluster;
 mod completion;
@@ -22,6 +23,7 @@ mod list;
 mod operator;
 mod pause;
 mod plan;
+mod register;
 mod releases;
 mod restart;
 mod resume;
@@ -73,6 +75,7 @@ enum Command {
     Plan(plan::PlanArgs),
     Lint(lint::LintArgs),
     Adopt(adopt::AdoptArgs),
+    Register(Box<register::RegisterArgs>),
     Launch(Box<launch::LaunchArgs>),
     Releases(Box<releases::ReleasesArgs>),
     Freezes(Box<freezes::FreezesArgs>),
@@ -108,6 +111,7 @@ impl CommandLine {
             Command::Plan(flags) => plan::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
             Command::Adopt(flags) => adopt::run(&flags, out).await,
+            Command::Register(flags) => register::run(&flags, out).await,
             Command::Launch(flags) => launch::run(&flags, out).await,
             Command::Releases(flags) => releases::run(&flags, out).await,
             Command::Freezes(flags) => freezes::run(&flags, out).await,

@@ -3,8 +3,8 @@
 use jiff::Timestamp;
 use release::ErrorCode;
 use release::model::{
-    ClusterResult, LaunchPlan, Listing, PlannedChange, ReleaseEvent, ReleaseState, ReleaseVerb,
-    ReleaseView, Retirement,
+    ClusterResult, LaunchPlan, Listing, PlannedChange, PlannedTarget, ReleaseEvent, ReleaseState,
+    ReleaseVerb, ReleaseView, Retirement, TargetView, VersionView,
 };
 use serde_json::Value;
 use server::http::{printable, summary};
@@ -86,6 +86,23 @@ pub(crate) fn progress(release: &ReleaseView) -> String {
     printable(&format!("{}: {}", release.state, release.reason.message))
 }
 
+/// The first few of these clusters with their reasons, or `None` if there is none.
+pub(crate) fn lagging(targets: &[&TargetView]) -> Option<String> {
+    let named = targets.iter().take(3).map(|it| format!("{} ({})", it.cluster, it.reason.label));
+    let more = (targets.len() > 3).then(|| format!("and {} more", targets.len() - 3));
+    (!targets.is_empty()).then(|| printable(&Vec::from_iter(named.chain(more)).join(", ")))
+}
+
+pub(crate) fn registered(version: &VersionView) -> String {
+    let VersionView { service, name, created, created_by, .. } = version;
+    printable(&format!("{service} {name} is registered, by {created_by} at {created}.")) + "\n"
+}
+
+/// What a plan knows against its version.
+pub(crate) fn warnings(plan: &LaunchPlan) -> impl Iterator<Item = String> {
+    plan.warnings.iter().map(|warning| printable(&warning.message))
+}
+
 pub(crate) fn event(event: &ReleaseEvent) -> String {
     let place = [&event.service, &event.stage].into_iter().flatten().map(String::as_str);
     let place = Vec::from_iter(place).join("/");
@@ -112,6 +129,10 @@ pub(crate) fn results(paint: Paint, results: &[ClusterResult]) -> String {
 }
 
 pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
+    let warnings = warnings(plan).map(|line| format!("! {line}"));
+    if let Some(repeat) = &plan.repeat {
+        return paragraph(std::iter::once(printable(&repeat.message)).chain(warnings));
+    }
     let about = |seconds: u32| format!("about {}", span(seconds.into()));
     let production = if plan.production { " (PRODUCTION)" } else { "" };
     let phases = Vec::from_iter(plan.phases.iter().map(|phase| format!("{phase}%"))).join(" → ");
@@ -129,7 +150,11 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
             cell(target.replicas),
             cell(target.at_once),
             cell(span(target.seconds.into())),
-            cell(if target.goes_first { "goes first" } else { "" }),
+            cell(match target {
+                PlannedTarget { already_runs: true, .. } => "runs it already",
+                PlannedTarget { goes_first: true, .. } => "goes first",
+                _ => "",
+            }),
         ]
     }));
     let table = columns(paint, &["CLUSTER", "FROM", "PODS", "AT ONCE", "TIME", ""], &rows);
@@ -146,7 +171,10 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
         )
     });
     let kept = plan.kept.iter().map(|it| format!("! {it}, and is no longer in the file."));
-    format!("{head}{table}\n{changes}{}", paragraph(obstacles.chain(others).chain(kept)))
+    format!(
+        "{head}{table}\n{changes}{}",
+        paragraph(warnings.chain(obstacles).chain(others).chain(kept))
+    )
 }
 
 pub(crate) fn retirement(retirement: &Retirement, dry_run: bool) -> String {

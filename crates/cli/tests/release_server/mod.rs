@@ -7,6 +7,7 @@ mod freezes;
 mod kubeconfigs;
 mod offline_plan;
 mod pod_security;
+mod pipeline;
 mod roles;
 mod stack;
 mod tls;

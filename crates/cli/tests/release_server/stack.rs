@@ -134,12 +134,17 @@ impl Stack {
     }
 
     pub(super) async fn api(&mut self, arguments: &str) -> Running {
+        self.api_with(1, arguments).await
+    }
+
+    /// Starts the release server, and waits until this many clusters answer.
+    pub(super) async fn api_with(&mut self, clusters: usize, arguments: &str) -> Running {
         let mut api = Running::start(self.sluice(&format!(
             "server -o json --bind-address 127.0.0.1:0 --metrics-bind-address 127.0.0.1:0 \
              --health-probe-bind-address 127.0.0.1:0 {arguments}"
         )));
         self.addresses = api.line_with("url").await.parse().unwrap();
-        self.await_metric("sluice_api_clusters{state=\"answering\"} 1").await;
+        self.await_metric(&format!("sluice_api_clusters{{state=\"answering\"}} {clusters}")).await;
         api
     }
 

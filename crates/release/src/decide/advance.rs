@@ -33,7 +33,7 @@ pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment)
         if let Some(phase) =
             due_phase(release, target).filter(|phase| hold(release, target, *phase, now).is_none())
         {
-            let percent = if target.setup.first_install { 100 } else { phase };
+            let percent = if target.has_no_phases() { 100 } else { phase };
             let identity = target.attempt().map(|attempt| attempt.identity.clone());
             start(&release.id, &mut release.targets[index], percent, identity, now);
         }
@@ -144,6 +144,10 @@ fn hold(
 ) -> Option<StateReason> {
     if let Some(reason) = freeze::hold(release, target, phase, now) {
         return Some(reason);
+    }
+    // Until it has started, a rollback would leave it on the version.
+    if target.setup.already_runs {
+        return None;
     }
     if let Some(TargetRecord { cluster, .. }) = release.unfinished().find(|other| is_failing(other))
     {

@@ -11,6 +11,7 @@ mod diff;
 mod foreign;
 pub mod freeze;
 mod git;
+pub mod history;
 pub mod launch;
 pub mod namespace;
 pub mod observe;

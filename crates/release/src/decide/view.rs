@@ -77,6 +77,7 @@ impl Viewer<'_> {
             }),
             git: Some(details.git.clone()).filter(|git| *git != GitLinks::default()),
             event_count: release.event_count,
+            repeat: None,
         }
     }
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::bedrock::image_version;
 use bedrock::ServiceKind;
 use engine::world::Pod;
 
@@ -52,18 +51,15 @@ pub struct TemplateSource<'a> {
     pub set: &'a PodSet,
 }
 
-impl<'a> TemplateSource<'a> {
+impl TemplateSource<'_> {
     /// Whether the template is the one that a release wrote.
     pub(crate) fn is_as_released(self) -> bool {
         self.metadata.template.as_ref() == Some(&self.set.template)
     }
 
-    /// The version, or the image's tag if somebody has changed the template under the old label.
-    pub(crate) fn true_version(self) -> &'a str {
-        match self.metadata.template.is_some() && !self.is_as_released() {
-            true => image_version(&self.set.image),
-            false => self.set.version.as_deref().unwrap_or_default(),
-        }
+    /// Whether somebody has changed a release's template under its label.
+    pub(crate) fn is_edited(self) -> bool {
+        self.metadata.template.is_some() && !self.is_as_released()
     }
 }
 

@@ -7,7 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
-use super::{ClusterObject, FreezeView, Moment, ReleaseView, StateReason};
+use super::{
+    ClusterObject, FreezeView, Moment, PastRollback, PlanWarning, PlannedRepeat, ReleaseView,
+    StateReason,
+};
 
 /// The commit that a version was built from.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -77,6 +80,12 @@ pub struct VersionStage {
     pub since: Moment,
     /// Whether a cluster of the stage has it now.
     pub runs: bool,
+    /// Whether it has succeeded there, and was not rolled back since.
+    #[serde(default)]
+    pub succeeded: bool,
+    /// Its last rollback there, unless it has succeeded since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back: Option<PastRollback>,
 }
 
 /// A launch, or with `validateOnly` a request for its plan.
@@ -142,6 +151,11 @@ pub struct LaunchPlan {
     /// The freezes in force. They hold the launch, unless it has `passFreeze`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub freezes: Vec<FreezeView>,
+    /// Present if the launch would make no release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeat: Option<PlannedRepeat>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<PlanWarning>,
 }
 
 /// A workload that is left as it is.
@@ -182,6 +196,9 @@ pub struct PlannedTarget {
     pub at_once: u32,
     pub seconds: u32,
     pub goes_first: bool,
+    /// Its Pods have the version already, so none moves.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub already_runs: bool,
     /// What would stand in the way.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<StateReason>,

@@ -11,6 +11,7 @@ mod pods;
 mod query;
 mod reason;
 mod release;
+mod repeat;
 mod retire;
 mod verb;
 
@@ -25,6 +26,7 @@ pub use pods::*;
 pub use query::*;
 pub use reason::*;
 pub use release::*;
+pub use repeat::*;
 pub use retire::*;
 pub use verb::*;
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Moment, ReleaseOutcome, ReleaseState, StateReason, VerbOffers, named_enum};
+use super::{Moment, ReleaseOutcome, ReleaseState, Repeat, StateReason, VerbOffers, named_enum};
 
 named_enum! {
     /// The way a request came in.
@@ -61,6 +61,9 @@ pub struct ReleaseView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub git: Option<GitLinks>,
     pub event_count: u32,
+    /// Only in the answer to a launch that made no release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repeat: Option<Repeat>,
 }
 
 /// The last thing that somebody asked of a release.

@@ -49,6 +49,10 @@ pub struct TargetSetup {
     pub goes_first: bool,
     /// The service doesn't run here yet, so there is nothing to phase.
     pub first_install: bool,
+    /// The Pods have the version already, so there is nothing to phase or to wait for.
+    pub already_runs: bool,
+    /// The version was the stable one here before the launch, and the way back leads past it.
+    pub was_stable: bool,
     /// An earlier release stopped halfway here.
     pub inherits_rollout: bool,
     pub baseline: Baseline,
@@ -109,6 +113,9 @@ pub struct TargetProgress {
     pub leaked: u32,
     pub restarts: u32,
     pub startup_seconds: Option<u32>,
+    /// What was wrong when the rollback was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back_for: Option<String>,
     pub slack_url: Option<String>,
     pub domain: Option<String>,
 }
@@ -245,6 +252,13 @@ impl TargetRecord {
         self.observed.status.as_ref().map(|(_, reason)| reason)
     }
 
+    /// What was wrong when the cluster last answered, in a few words.
+    pub(crate) fn trouble(&self) -> Option<String> {
+        let (state, reason) = self.observed.status.as_ref()?;
+        (*state <= ReleaseState::Blocked || reason.code.is_pod_trouble())
+            .then(|| reason.label.clone())
+    }
+
     /// Silence hides every state but a failure and the end.
     pub fn state(&self) -> ReleaseState {
         match self.known_state() {
@@ -252,6 +266,11 @@ impl TargetRecord {
             _ if self.observed.silent_since.is_some() => ReleaseState::Silent,
             state => state,
         }
+    }
+
+    /// Whether there are no old Pods to replace.
+    pub(crate) fn has_no_phases(&self) -> bool {
+        self.setup.first_install || self.setup.already_runs
     }
 
     /// Whether the cluster may have anything but the earlier version.

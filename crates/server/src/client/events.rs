@@ -41,7 +41,7 @@ impl ReleaseClient {
     pub async fn follow(&self, query: &[(&str, &str)]) -> Result<EventStream, ClientError> {
         let (client, path) = (self.clone(), with_query("/v1/events", query));
         let mut stream = EventStream { client, path, chunks: None, parser: FrameParser::default() };
-        stream.connect().await?;
+        self.noting_delay(stream.connect()).await?;
         Ok(stream)
     }
 }

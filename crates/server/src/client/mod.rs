@@ -16,6 +16,8 @@ pub use events::{EventStream, StreamItem};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const ATTEMPTS: u32 = 3;
+/// After this long without an answer, the user is told what the command waits for.
+const NOTICE_AFTER: Duration = Duration::from_secs(3);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Why a request failed.
@@ -49,12 +51,19 @@ pub struct ReleaseClient {
     transport: outbound::Client,
     url: String,
     token: Option<Secret>,
+    on_delay: fn(&str),
 }
 
 impl ReleaseClient {
     /// A client for the server at `url`.
     pub fn new(transport: outbound::Client, url: &str, token: Option<Secret>) -> Self {
-        Self { transport, url: url.trim_end_matches('/').to_owned(), token }
+        Self { transport, url: url.trim_end_matches('/').to_owned(), token, on_delay: |_| {} }
+    }
+
+    /// Calls `notify` with the server's URL, once for each request whose answer is slow to come.
+    #[must_use]
+    pub fn on_delay(self, notify: fn(&str)) -> Self {
+        Self { on_delay: notify, ..self }
     }
 
     /// Reads `path` with the parameters in `query`.
@@ -77,7 +86,23 @@ impl ReleaseClient {
         self.send(self.request(Method::POST, path, &headers, body)?).await
     }
 
+    async fn noting_delay<T>(&self, answer: impl Future<Output = T>) -> T {
+        let mut answer = std::pin::pin!(answer);
+        if let Ok(answer) = tokio::time::timeout(NOTICE_AFTER, &mut answer).await {
+            return answer;
+        }
+        (self.on_delay)(&self.url);
+        answer.await
+    }
+
     async fn send<T: DeserializeOwned>(&self, request: Request<String>) -> Result<T, ClientError> {
+        self.noting_delay(Box::pin(self.send_with_retries(request))).await
+    }
+
+    async fn send_with_retries<T: DeserializeOwned>(
+        &self,
+        request: Request<String>,
+    ) -> Result<T, ClientError> {
         for _ in 1..ATTEMPTS {
             match self.send_once(request.clone()).await {
                 Err(error) if error.is_temporary() => {}

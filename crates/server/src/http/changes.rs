@@ -28,7 +28,8 @@ pub(super) async fn launch(
     }
     let release = server.releases.launch(&call, &request).await?;
     let location = [(header::LOCATION, format!("/v1/releases/{}", release.id))];
-    Ok((StatusCode::CREATED, location, Json(release)).into_response())
+    let status = if release.repeat.is_some() { StatusCode::OK } else { StatusCode::CREATED };
+    Ok((status, location, Json(release)).into_response())
 }
 
 pub(super) async fn verb(

@@ -133,7 +133,11 @@ impl Operation {
             let response = &mut responses[status.to_string()];
             let reason = StatusCode::from_u16(status).ok().and_then(|it| it.canonical_reason());
             response["description"] = json!(reason);
-            response["content"][media_type] = json!({"schema": schema(schemas)});
+            let known = &mut response["content"][media_type]["schema"];
+            *known = match known.take() {
+                Value::Null => json!(schema(schemas)),
+                first => json!({"oneOf": [first, schema(schemas)]}),
+            };
         }
         if self.responses.is_empty() {
             responses["204"] = json!({"description": "No Content"});

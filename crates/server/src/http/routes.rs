@@ -25,10 +25,14 @@ pub(super) fn operations() -> Vec<Operation> {
 fn of_releases() -> Vec<Operation> {
     vec![
         Operation::post("/v1/releases", changes::launch)
-            .named("launch", "Plan a launch (200), or launch with the plan's hash (201)")
+            .named(
+                "launch",
+                "Plan a launch (200), or launch with the plan's hash (201; a repeat 200)",
+            )
             .headers(&["Idempotency-Key"])
             .takes::<LaunchRequest>()
             .returns::<LaunchPlan>(200)
+            .returns::<ReleaseView>(200)
             .returns::<ReleaseView>(201),
         Operation::post("/v1/releases/{id}/{verb}", changes::verb)
             .named("applyVerb", "Promote, pause, resume, roll back, retry or cancel a release")

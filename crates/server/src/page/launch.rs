@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use askama::Template;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::StatusCode;
-use release::model::{LaunchPlan, PlannedTarget, StateReason, VersionView};
+use release::decide::history::skipped_stages;
+use release::model::{
+    LaunchPlan, PastRollback, PlannedTarget, StateReason, VersionStage, VersionView,
+};
 use release::{Call, FieldError};
 
 use super::choice::LaunchChoice;
@@ -104,6 +107,38 @@ impl LaunchScreen<'_> {
         self.choice.request.version.as_deref().unwrap_or_default()
     }
 
+    fn repeats(&self) -> bool {
+        self.plan.as_ref().is_ok_and(|plan| plan.repeat.is_some())
+    }
+
+    /// What has become of a version so far, and what it would skip on its way to the chosen stage.
+    fn whereabouts(&self, version: &VersionView) -> String {
+        let mut words = Vec::new();
+        for stage in &version.stages {
+            let cause = stage.rolled_back.as_ref().map(PastRollback::cause);
+            words.extend(cause.map(|cause| format!("rolled back in {}{cause}", stage.stage)));
+        }
+        let stages = |fits: fn(&VersionStage) -> bool| {
+            let stages = version.stages.iter().filter(|stage| fits(stage));
+            stages.map(|stage| stage.stage.as_str()).collect::<Vec<_>>()
+        };
+        let has = |name: &str| self.choice.stages.iter().any(|stage| stage == name);
+        let settings = self.frame.releases().settings();
+        for (verb, stages) in [
+            ("runs in", stages(|it| it.runs)),
+            ("ran in", stages(|it| !it.runs && it.succeeded)),
+            ("not finished in", stages(|it| !it.runs && !it.succeeded && it.rolled_back.is_none())),
+            ("skips", skipped_stages(settings, &self.choice.request.stage, &version.stages, has)),
+        ] {
+            words.extend((!stages.is_empty()).then(|| format!("{verb} {}", stages.join(", "))));
+        }
+        if version.stages.is_empty() {
+            words.insert(0, "never launched".to_owned());
+        }
+        words.extend(version.git.commit.as_deref().map(|it| text::short_commit(it).to_owned()));
+        words.join(" · ")
+    }
+
     fn planned(&self, cluster: &str) -> Option<&PlannedTarget> {
         self.plan.as_ref().ok()?.targets.iter().find(|target| target.cluster == cluster)
     }
@@ -189,28 +224,5 @@ impl PlanText for LaunchPlan {
             });
         }
         if words.is_empty() { "none".to_owned() } else { Vec::from_iter(words).join(", ") }
-    }
-}
-
-/// What the launch screen says about a version.
-trait VersionText {
-    fn whereabouts(&self) -> String;
-}
-
-impl VersionText for VersionView {
-    fn whereabouts(&self) -> String {
-        let stages = |runs| {
-            let stages = self.stages.iter().filter(|stage| stage.runs == runs);
-            stages.map(|stage| stage.stage.as_str()).collect::<Vec<_>>().join(", ")
-        };
-        let words = match (stages(true).as_str(), stages(false).as_str()) {
-            ("", "") => "never launched".to_owned(),
-            ("", ran) => format!("ran in {ran}"),
-            (runs, _) => format!("runs in {runs}"),
-        };
-        self.git
-            .commit
-            .iter()
-            .fold(words, |words, commit| words + " · " + text::short_commit(commit))
     }
 }

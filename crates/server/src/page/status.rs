@@ -31,6 +31,7 @@ fn took(phase: &PhaseView) -> Option<String> {
 pub(super) trait ReleaseText {
     fn path(&self) -> String;
     fn class(&self) -> &'static str;
+    fn history_label(&self) -> String;
     fn versions(&self) -> String;
     fn next_phase(&self) -> Option<u8>;
     fn headline(&self) -> String;
@@ -48,7 +49,18 @@ impl ReleaseText for ReleaseView {
     }
 
     fn class(&self) -> &'static str {
-        self.state.given(&self.reason).class()
+        match self.outcome {
+            Some(ReleaseOutcome::RolledBack) => "s-back",
+            Some(ReleaseOutcome::Cancelled | ReleaseOutcome::Superseded) => "s-ended",
+            Some(ReleaseOutcome::Succeeded) | None => self.state.given(&self.reason).class(),
+        }
+    }
+
+    fn history_label(&self) -> String {
+        match (self.outcome, &self.from) {
+            (Some(ReleaseOutcome::RolledBack), Some(from)) => format!("rolled back to {from}"),
+            _ => self.reason.caption().to_owned(),
+        }
     }
 
     fn versions(&self) -> String {

@@ -4,7 +4,9 @@ use bedrock::workload_name;
 use release::decide::ownership::Ownership;
 use release::decide::plan::{self, LaunchDraft, PlanInput};
 use release::decide::{earlier_version, freeze, launch};
-use release::model::{AccessRole, AuditEntry, LaunchPlan, LaunchRequest, Moment, ReleaseView};
+use release::model::{
+    AccessRole, AuditEntry, LaunchPlan, LaunchRequest, Moment, PlannedRepeat, ReleaseView,
+};
 use release::record::{Freeze, ReleaseRecord};
 use release::{Call, Caller, Claim, ErrorCode, Evidence, Refusal};
 
@@ -109,6 +111,10 @@ impl Releases {
                 return Err(plan_changed(draft.plan).into());
             }
         };
+        // A repeat changes nothing, so nothing that refuses a new release applies to it.
+        if let Some(repeat) = draft.plan.repeat.as_ref().filter(|_| request.plan.is_some()) {
+            return self.answer_repeat(tx, call, repeat).await;
+        }
         entry.before = earlier_version(&draft.release.targets).map(str::to_owned);
         entry.after = Some(version.record.name.clone());
         check_plan(draft.plan, request)?;
@@ -141,6 +147,19 @@ impl Releases {
         self.commit(tx, call, 201, view).await
     }
 
+    async fn answer_repeat(
+        &self,
+        mut tx: Tx,
+        call: &Call,
+        PlannedRepeat { kind, release: id, .. }: &PlannedRepeat,
+    ) -> Result<ReleaseView, ServiceError> {
+        let release = tx.release(id).await?.ok_or_else(|| not_found(format!("release {id}")))?;
+        let claims = tx.claims_on(&release.workload()).await?;
+        let release = self.as_seen(&call.caller, &release, &claims);
+        let view = self.viewer(&call.caller).release(&release, &claims, &self.fleet().caches());
+        self.commit(tx, call, 200, ReleaseView { repeat: Some(*kind), ..view }).await
+    }
+
     async fn draft(
         &self,
         turn: &Turn,
@@ -152,6 +171,8 @@ impl Releases {
         let mut tx = self.database().snapshot().await?;
         let version = self.describe_version(&mut tx, record, file).await?;
         let ground = Ground::read(&mut tx, request, self.now()).await?;
+        let history = tx.history(&request.service, &version.record.name).await?;
+        let images = tx.known_images(&request.service).await?;
         drop(tx);
         let (stable, answers) = self.ask_clusters(request, &version.file, &ground.claims).await;
         let (service, caller, request) = (self.clone(), caller.clone(), request.clone());
@@ -164,6 +185,8 @@ impl Releases {
                 version: &version.record,
                 file: &version.file,
                 latest: &ground.latest,
+                history: &history,
+                images: &images,
                 ownership: Ownership {
                     service: &request.service,
                     stage: &request.stage,
@@ -177,7 +200,9 @@ impl Releases {
                 answers: &answers,
                 viewer,
             })?;
-            freeze::hold_launch(&mut draft, &ground.freezes, &request, &ground.latest, viewer);
+            if draft.plan.repeat.is_none() {
+                freeze::hold_launch(&mut draft, &ground.freezes, &request, &ground.latest, viewer);
+            }
             Ok((draft, version, ground))
         };
         self.0.workers.run(turn, work).await

@@ -231,7 +231,7 @@ impl Releases {
         caller: &Caller,
         version: VersionRecord,
     ) -> Result<VersionView, ServiceError> {
-        let mut stages = tx.launches_of(&version).await?;
+        let mut stages = tx.history(&version.service, &version.name).await?.stages();
         let VersionRecord { service, name, bedrock, images, git, title, created, created_by } =
             version;
         stages.retain(|it| self.viewer(caller).may_view(&service, &it.stage));

@@ -7,6 +7,7 @@ mod claims;
 mod error;
 mod events;
 mod freezes;
+mod history;
 mod location;
 mod migrate;
 mod postgres;

@@ -16,6 +16,10 @@ pub(crate) struct ReleaseKey {
 }
 
 impl ReleaseKey {
+    pub(super) fn read(row: &SqlRow) -> Result<Self, StoreError> {
+        Ok(Self { id: row.get("id")?, service: row.get("service")?, stage: row.get("stage")? })
+    }
+
     pub(crate) fn of(release: &ReleaseRecord) -> Self {
         Self {
             id: release.id.clone(),
@@ -92,20 +96,16 @@ impl Tx {
     async fn load(&mut self, select: Sql) -> Result<Vec<LoadedRelease>, StoreError> {
         let mut releases = Vec::new();
         for row in self.fetch(select).await? {
-            let key = ReleaseKey {
-                id: row.get("id")?,
-                service: row.get("service")?,
-                stage: row.get("stage")?,
-            };
+            let key = ReleaseKey::read(&row)?;
             releases.push(match self.read_release(&key, &row).await {
                 Err(error @ StoreError::Unreadable(_)) => Err(UnreadableRelease { key, error }),
-                read => Ok(read?),
+                read => Ok(self.repaired(read?).await?),
             });
         }
         Ok(releases)
     }
 
-    async fn read_release(
+    pub(super) async fn read_release(
         &mut self,
         key: &ReleaseKey,
         row: &SqlRow,
@@ -273,6 +273,7 @@ fn upsert_target(release: &ReleaseRecord, position: usize, target: &TargetRecord
            finished)
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
          ON CONFLICT (release_id, cluster) DO UPDATE SET setup = excluded.setup,
+           from_version = excluded.from_version, earlier_objects = excluded.earlier_objects,
            latest = excluded.latest, rolling_back = excluded.rolling_back, paused = excluded.paused,
            wanted = excluded.wanted, written = excluded.written, observed = excluded.observed,
            outcome = excluded.outcome, finished = excluded.finished",

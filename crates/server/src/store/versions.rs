@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bedrock::Objects;
 use release::ids::sha256_hex;
-use release::model::{ListQuery, Listing, VersionStage};
+use release::model::{ListQuery, Listing};
 use release::record::{StageClusters, VersionRecord};
 
 use super::events::Order;
@@ -75,29 +75,6 @@ impl Tx {
         let rows =
             self.fetch(Sql::new("SELECT * FROM services WHERE revision > ?").bind(after)).await?;
         rows.iter().map(|row| Ok((row.get("name")?, row.json("stages")?))).collect()
-    }
-
-    /// The last launch of a version in each stage, oldest first. `runs` is left to the caller.
-    pub(crate) async fn launches_of(
-        &mut self,
-        version: &VersionRecord,
-    ) -> Result<Vec<VersionStage>, StoreError> {
-        let sql = Sql::new(
-            "SELECT id, stage, launched FROM releases WHERE position IN
-               (SELECT MAX(position) FROM releases WHERE service = ? AND version = ? GROUP BY stage)
-             ORDER BY position",
-        );
-        let rows = self.fetch(sql.bind(&version.service).bind(&version.name)).await?;
-        rows.iter()
-            .map(|row| {
-                Ok(VersionStage {
-                    stage: row.get("stage")?,
-                    release: row.get("id")?,
-                    since: row.get("launched")?,
-                    runs: false,
-                })
-            })
-            .collect()
     }
 }
 

@@ -17,6 +17,7 @@ mod page;
 mod phases;
 mod pod_spec;
 mod postgres;
+mod repeats;
 mod restore;
 mod upgrade;
 mod failures;

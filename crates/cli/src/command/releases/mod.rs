@@ -1,5 +1,6 @@
 //! `sluice releases`: lists the releases of a release server, shows one, or applies a verb to it.
 
+pub(super) mod goal;
 mod list;
 mod retire;
 pub(super) mod wait;
@@ -11,6 +12,7 @@ use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat};
 use crate::release_server::ReleaseServer;
 use crate::show::releases as show;
+use goal::Goal;
 use wait::WaitFlags;
 
 /// List launched releases, or promote, pause or roll back one
@@ -140,7 +142,7 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
     let (verb, flags) = match command {
         ReleaseCommand::Show(chosen) => {
             let release = client.get(&chosen.path(&client).await?, &[]).await?;
-            return chosen.wait.finish(server, release, None, *output, out).await;
+            return chosen.wait.finish(server, release, &Goal::default(), *output, out).await;
         }
         ReleaseCommand::Retire(flags) => return flags.run(&client, *output, out).await,
         ReleaseCommand::Promote { flags, to_phase, pass } => {
@@ -180,7 +182,8 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
     if flags.dry_run {
         return Ok(Exit::Done);
     }
-    flags.release.wait.finish(server, response.release, Some(verb), *output, out).await
+    let goal = Goal::of(verb, &flags.cluster, &response.results);
+    flags.release.wait.finish(server, response.release, &goal, *output, out).await
 }
 
 impl ChosenRelease {

@@ -4,6 +4,7 @@ mod obstacle;
 mod pod_security;
 mod service_name;
 mod site;
+mod repeat;
 mod size;
 mod target;
 mod way_back;
@@ -14,6 +15,7 @@ use bedrock::{Bedrock, Objects, RenderInput, ServiceSpec, StageSpec};
 use serde_json::{Value, json};
 
 use super::adopt::{check_containers, workload_of};
+use super::history::{self, VersionHistory};
 use super::launch::{check_cluster, is_in_the_way};
 use super::namespace::{Answers, Destination};
 use super::ownership::Ownership;
@@ -23,11 +25,14 @@ use super::{diff, earlier_version, estimate, listed, total};
 use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
 use crate::live::{ClusterCache, FleetCache, NamespaceCache, ObjectKind, WorkloadObjects};
-use crate::model::{LaunchPlan, LaunchRequest, PlannedRollback, PlannedTarget, ReasonCode, passes};
-use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, VersionRecord};
+use crate::model::{
+    LaunchPlan, LaunchRequest, PlanWarning, PlannedRollback, PlannedTarget, ReasonCode, passes,
+};
+use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetRecord, VersionRecord};
 use obstacle::evicts;
+use repeat::{Place, Presence};
 use way_back::Origin;
-pub use way_back::StableTemplates;
+pub use way_back::{KnownImages, StableTemplates};
 
 pub struct PlanInput<'a> {
     pub request: &'a LaunchRequest,
@@ -35,6 +40,8 @@ pub struct PlanInput<'a> {
     pub file: &'a Bedrock,
     /// The releases that are the newest in some cluster of the stage.
     pub latest: &'a [ReleaseRecord],
+    pub history: &'a VersionHistory,
+    pub images: &'a KnownImages,
     pub ownership: Ownership<'a>,
     pub fleet: &'a FleetCache,
     pub stable: &'a StableTemplates,
@@ -110,6 +117,7 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
         name: release.workload(),
         release,
         targets: Vec::new(),
+        presence: Vec::new(),
         changes: diff::Changes::default(),
         documents: BTreeSet::new(),
     };
@@ -117,7 +125,12 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
         planner.add(cluster)?;
         size::check(&planner.name, &planner.documents)?;
     }
-    Ok(planner.finish())
+    let repeated = planner.repeated();
+    let mut draft = planner.finish();
+    if let Some((repeat, release)) = repeated {
+        draft.plan = repeat::plan(draft.plan, repeat, release);
+    }
+    Ok(draft)
 }
 
 struct Planner<'a> {
@@ -128,6 +141,8 @@ struct Planner<'a> {
     name: String,
     release: ReleaseRecord,
     targets: Vec<PlannedTarget>,
+    /// One for each target.
+    presence: Vec<Presence<'a>>,
     changes: diff::Changes,
     documents: BTreeSet<String>,
 }
@@ -169,10 +184,11 @@ impl Planner<'_> {
         let origin = self.origin(cluster, cache, live, previous);
         let mut target = self.target(cluster, cache, live, previous.map(|(_, it)| it), origin);
         target.objects = self.store(&objects);
+        let place = Place { cache, live, previous, objects: &objects };
         if !target.setup.first_install {
-            (target.from_version, target.earlier_objects) =
-                self.way_back(cache, live, origin, &objects).unzip();
+            self.set_way_back(place, origin, &mut target);
         }
+        self.note_presence(place, &mut target);
         if cache.is_listed() {
             self.compare(cluster, cache, live, &objects);
         }
@@ -199,7 +215,8 @@ impl Planner<'_> {
             from: target.from_version.clone(),
             replicas,
             at_once,
-            seconds: estimate(&target, replicas),
+            seconds: if target.setup.already_runs { 0 } else { estimate(&target, replicas) },
+            already_runs: target.setup.already_runs,
             goes_first: target.setup.goes_first,
             reason,
         });
@@ -262,7 +279,23 @@ impl Planner<'_> {
         hash
     }
 
+    /// What speaks against the version, in the stages that the caller may see.
+    fn warnings(&self) -> Vec<PlanWarning> {
+        let (viewer, ReleaseRecord { service, stage, version, .. }) =
+            (self.input.viewer, &self.release);
+        let mut past = self.input.history.stages();
+        past.retain(|it| viewer.may_view(service, &it.stage));
+        let has =
+            |name: &str| self.service.stages.contains_key(name) && viewer.may_view(service, name);
+        history::warnings(
+            version,
+            &past,
+            &history::skipped_stages(viewer.settings, stage, &past, has),
+        )
+    }
+
     fn finish(self) -> LaunchDraft {
+        let warnings = self.warnings();
         let kept = self.input.ownership.kept_outside(&self.stage.clusters);
         let Self {
             input: PlanInput { viewer, latest, .. },
@@ -273,7 +306,7 @@ impl Planner<'_> {
             ..
         } = self;
         let changes = changes.into_list();
-        if release.targets.iter().all(|target| target.setup.first_install) {
+        if release.targets.iter().all(TargetRecord::has_no_phases) {
             (release.phases, release.asked[0].phase) = (vec![100], 100);
         }
         let in_the_way: Vec<_> = latest
@@ -294,7 +327,7 @@ impl Planner<'_> {
                 target.cluster,
                 target.objects,
                 target.from_version,
-                target.setup.first_install,
+                target.has_no_phases(),
                 target.setup.goes_first,
                 lasting
             ])
@@ -316,7 +349,12 @@ impl Planner<'_> {
         let rollback = earlier_version(&release.targets).map(|version| PlannedRollback {
             to_version: version.to_owned(),
             pods: total(targets.iter().filter(|it| it.from.is_some()).map(|it| it.replicas)),
-            seconds: longest(true).max(longest(false)),
+            seconds: release
+                .targets
+                .iter()
+                .map(|it| estimate(it, it.observed.replicas))
+                .max()
+                .unwrap_or(0),
         });
         let plan = LaunchPlan {
             hash,
@@ -333,6 +371,8 @@ impl Planner<'_> {
             changes,
             kept,
             freezes: Vec::new(),
+            repeat: None,
+            warnings,
         };
         LaunchDraft { plan, release, documents }
     }

@@ -39,7 +39,9 @@ impl Planner<'_> {
         let before = previous.filter(|_| inherits_rollout || !first_install);
         let baseline = foreign::baseline(cache.is_listed().then_some(live), before);
         let earlier_replicas = match origin {
-            Origin::Release(_, it) if inherits_rollout && it.setup.replicas == known => {
+            Origin::Release(_, it)
+                if inherits_rollout && !it.setup.was_stable && it.setup.replicas == known =>
+            {
                 it.setup.earlier_replicas
             }
             _ => known.filter(|_| !is_autoscaled(live)),

@@ -2,19 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use api::bedrock::pod_version;
-use bedrock::Objects;
+use api::bedrock::{image_version, pod_version};
+use bedrock::VERSION_LABEL;
 use serde_json::Value;
 
 use super::Planner;
-use crate::decide::adopt::as_found;
+use super::repeat::Place;
+use crate::decide::adopt::{as_found, workload_of};
 use crate::decide::foreign;
+use crate::decide::history::as_found_name;
 use crate::live::{NamespaceCache, WorkloadObjects, template_hash};
 use crate::model::{ReasonCode, ReleaseOutcome};
 use crate::record::{ReleaseRecord, TargetRecord};
 
 /// The Pod templates of the stable revisions of half-finished rollouts, by cluster and revision.
 pub type StableTemplates = BTreeMap<(String, String), Value>;
+
+/// The images of a service's versions, by version and by their names in `bedrock.yaml`.
+pub type KnownImages = BTreeMap<String, BTreeMap<String, String>>;
 
 /// Who knows what was stable in a cluster.
 #[derive(Clone, Copy)]
@@ -66,30 +71,85 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The version and document for a rollback.
-    pub(super) fn way_back(
+    /// Gives the target the version and document for a rollback. That is never its own version.
+    pub(super) fn set_way_back(
         &mut self,
-        cache: &NamespaceCache,
-        live: WorkloadObjects<'_>,
+        Place { cache, live, objects: new, .. }: Place<'_, '_>,
         origin: Origin<'_>,
-        new: &Objects,
-    ) -> Option<(String, String)> {
-        let (version, template) = match origin {
-            Origin::Release(release, target) => {
-                return match target.outcome {
-                    Some(ReleaseOutcome::Succeeded) => {
-                        Some((release.version.clone(), target.objects.clone()))
-                    }
-                    _ => target.from_version.clone().zip(target.earlier_objects.clone()),
-                };
+        target: &mut TargetRecord,
+    ) {
+        let (mut version, template) = match origin {
+            Origin::Release(release, last) => {
+                (target.from_version, target.earlier_objects) = left_stable(release, last).unzip();
+                if target.from_version.as_ref() == Some(&self.release.version) {
+                    self.input.history.lead_past(
+                        &self.release.version,
+                        &self.release.stage,
+                        target,
+                    );
+                }
+                return;
             }
-            Origin::Unreadable(_) => return None,
-            Origin::Stable(template) => (pod_version(template).version, Some(template)),
-            Origin::Running => (live.source()?.true_version().to_owned(), None),
+            Origin::Unreadable(_) => return,
+            Origin::Stable(template) => (self.name_of_stable(template), Some(template)),
+            Origin::Running => (self.name_of_running(live), None),
         };
-        let version = if version.is_empty() { "unversioned".to_owned() } else { version };
-        let found = as_found(live, cache.budget(&self.name), template, new, &version)?;
-        Some((version, self.store(&found)))
+        if version == self.release.version {
+            let running = live.source().map(|it| it.set.template.to_string());
+            let found = template.map(template_hash).or(running);
+            target.setup.was_stable =
+                found == Some(template_hash(&workload_of(new)["spec"]["template"]));
+            if self.input.history.restore_way_back(&self.release.stage, target)
+                || target.setup.was_stable
+            {
+                return;
+            }
+            version = as_found_name(&version);
+        }
+        if version.is_empty() {
+            "unversioned".clone_into(&mut version);
+        }
+        if let Some(found) = as_found(live, cache.budget(&self.name), template, new, &version) {
+            (target.from_version, target.earlier_objects) =
+                (Some(version), Some(self.store(&found)));
+        }
+    }
+
+    /// The revisions of a StatefulSet that a release wrote have no version label.
+    fn name_of_stable(&self, template: &Value) -> String {
+        let found = pod_version(template);
+        let has_label = template["metadata"]["labels"][VERSION_LABEL].is_string();
+        self.built_as(&found.image).filter(|_| !has_label).map_or(found.version, str::to_owned)
+    }
+
+    /// After an edit by hand, the label only counts as far as the image bears it out.
+    fn name_of_running(&self, live: WorkloadObjects<'_>) -> String {
+        let Some(source) = live.source() else { return String::new() };
+        let (label, image) = (live.version().unwrap_or_default(), &*source.set.image);
+        let tag = image_version(image);
+        match self.built_as(image) {
+            _ if !source.is_edited() => label,
+            Some(version) => version,
+            None if label.strip_prefix('v') == Some(tag) => label,
+            None => tag,
+        }
+        .to_owned()
+    }
+
+    /// The only known version that has this image.
+    fn built_as(&self, image: &str) -> Option<&'a str> {
+        let known = self.input.images.iter();
+        let mut versions = known.filter(|(_, images)| images.values().any(|it| it == image));
+        versions.next().filter(|_| versions.next().is_none()).map(|(name, _)| name.as_str())
+    }
+}
+
+/// The version and document that were stable when a release ended, or are while it goes on.
+fn left_stable(release: &ReleaseRecord, target: &TargetRecord) -> Option<(String, String)> {
+    let stays = target.setup.was_stable && !target.rolling_back;
+    match stays || target.outcome == Some(ReleaseOutcome::Succeeded) {
+        true => Some((release.version.clone(), target.objects.clone())),
+        false => target.from_version.clone().zip(target.earlier_objects.clone()),
     }
 }
 

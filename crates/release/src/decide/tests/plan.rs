@@ -3,9 +3,10 @@
 use serde_json::{Value, json};
 
 use super::fixtures::{NAME, caller, cluster, launched, patched, pod_spec, rollout, workload};
+use crate::decide::history::VersionHistory;
 use crate::decide::namespace::Answers;
 use crate::decide::ownership::Ownership;
-use crate::decide::plan::{LaunchDraft, PlanInput, StableTemplates, plan};
+use crate::decide::plan::{KnownImages, LaunchDraft, PlanInput, StableTemplates, plan};
 use crate::decide::version;
 use crate::decide::view::Viewer;
 use crate::live::ClusterCache;
@@ -62,6 +63,8 @@ impl Launch {
             version: &version,
             file: &file,
             latest: &self.latest,
+            history: &VersionHistory::default(),
+            images: &KnownImages::new(),
             ownership: Ownership { service: "web", stage: "dev", claims: &[], fleet, viewer, role },
             fleet,
             stable: &StableTemplates::new(),

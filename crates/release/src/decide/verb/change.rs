@@ -38,6 +38,7 @@ pub(super) fn change(
         }
         ReleaseVerb::Rollback => {
             if !std::mem::replace(&mut target.rolling_back, true) {
+                target.observed.rolled_back_for = target.trouble();
                 // From here on, "updated" counts the Pods of the earlier version.
                 target.observed.updated =
                     target.observed.replicas.saturating_sub(target.observed.updated);

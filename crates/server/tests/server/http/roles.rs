@@ -238,7 +238,9 @@ impl Targets {
                 SERVICES.map(|it| build(it, 3 + self.round).to_string()).into()
             }
             ("POST", "/v1/releases/{id}/{verb}") => vec![json!({"fromPhase": 50}).to_string()],
-            ("POST", "/releases/{id}/{verb}") => vec!["fromPhase=50".to_owned()],
+            ("POST", "/releases/{id}/{verb}") => {
+                ["fromPhase=50", "fromPhase=100"].map(str::to_owned).into()
+            }
             ("POST", "/v1/freezes") => {
                 vec![json!({"stage": "dev", "reason": "more", "end": "1h"}).to_string()]
             }

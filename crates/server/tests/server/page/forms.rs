@@ -6,7 +6,7 @@ use release::model::{LaunchRequest, ReasonCode};
 use server::http::Server;
 use tower::ServiceExt;
 
-use crate::harness::{Rig, request};
+use crate::harness::{Rig, edited, request};
 
 /// Posts the form, or gets the page without one, and checks the answer.
 async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
@@ -33,6 +33,32 @@ async fn a_stuck_release_is_marked_and_listed_before_one_that_waits() {
     }
     let html = check(&rig, "/", "", 200, r#"data-stage="dev" class="s-blocked""#).await;
     assert!(html.find("s-blocked") < html.find("s-waits"));
+}
+
+#[tokio::test]
+async fn the_launch_form_and_the_history_say_what_has_become_of_a_version() {
+    let rig = Rig::start(&["lab"]).await;
+    let prod = "stages:\n      prod: {clusters: [lab], replicas: 1}";
+    let db = |version| edited(request("db", version, &["lab"]), "stages:", prod);
+    rig.install(db("v1")).await;
+    let id = rig.launch(db("broken")).await.id;
+    let trouble = rig.until_all(&id, ReasonCode::ImageUnavailable).await.reason.label;
+    let form = |stage, version| format!("/launch?service=db&stage={stage}&version={version}");
+    let html = check(&rig, &form("prod", "broken"), "", 200, "broken skips dev: it has not").await;
+    assert_eq!(html.matches("skips dev</small>").count(), 1, "{html}");
+    check(&rig, &form("dev", "broken"), "", 200, "This launch joins that release.").await;
+
+    check(&rig, &format!("/releases/{id}/rollback"), "note=%3Cb%3Etypo", 303, "").await;
+    rig.until_all(&id, ReasonCode::RolledBack).await;
+    let html = check(&rig, &form("prod", "broken"), "", 200, "broken was rolled back in dev").await;
+    let listed = html.split("<small>rolled back in dev: ").nth(1).unwrap();
+    let listed = listed.split("</small>").next().unwrap().replace("&#39;", "'");
+    assert!(listed.starts_with(&trouble) && listed.contains("typo"), "{listed}");
+    assert!(!html.contains("<b>typo"));
+    check(&rig, "/?service=db", "", 200, &format!(r#""history-{id}" class="s-back""#)).await;
+
+    let html = check(&rig, &form("dev", "v1"), "", 200, "db v1 already runs in dev").await;
+    assert!(html.contains("Open the release") && !html.contains("Way back"));
 }
 
 #[tokio::test]
