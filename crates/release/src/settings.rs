@@ -109,6 +109,9 @@ impl ReleaseSettings {
             if let Some(namespace) = &cluster.namespace {
                 check_name(&format!("clusters[{index}].namespace"), namespace)?;
             }
+            if let Some(namespace) = &cluster.operator_namespace {
+                check_name(&format!("clusters[{index}].operatorNamespace"), namespace)?;
+            }
         }
         Ok(())
     }
@@ -172,6 +175,9 @@ pub struct ClusterSettings {
     /// Its Consul datacenter. Without one, rollouts don't wait for Consul.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dc: Option<String>,
+    /// Where the operator has its Lease; by default `sluice-system` or the services' namespace.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operator_namespace: Option<String>,
 }
 
 /// Intervals and time limits.
@@ -183,7 +189,7 @@ pub struct ReleaseTimings {
     pub silent_after: Duration,
     /// How long trouble lasts before it needs a person.
     pub needs_you_after: Duration,
-    /// How long an operator may take to see a write.
+    /// How long an operator may take to see a write. It has half of that to renew a Lease that has ended.
     pub no_operator_after: Duration,
     /// The delay before a failed write is repeated, and between reads of the kubeconfig directory.
     pub retry: Duration,
@@ -191,6 +197,13 @@ pub struct ReleaseTimings {
     pub lease: Duration,
     /// How long a namespace is watched for the sake of a plan alone.
     pub planned_watch: Duration,
+}
+
+impl ReleaseTimings {
+    /// How often an operator's Lease is read while a release is unfinished.
+    pub fn lease_read_interval(&self) -> Duration {
+        self.silent_after / 6
+    }
 }
 
 impl Default for ReleaseTimings {

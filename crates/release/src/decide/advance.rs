@@ -1,7 +1,7 @@
 //! Draws the conclusions from a release's record. Running it twice changes nothing more.
 
 use super::reasons::or_roll_back;
-use super::{clusters_of, freeze, pods_at};
+use super::{clusters_of, freeze, operator, pods_at};
 use crate::ids::{derived_uuid, sha256_hex};
 use crate::model::{
     Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
@@ -39,7 +39,7 @@ pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment)
         }
         let target = &release.targets[index];
         if target.outcome.is_none() {
-            let (state, reason) = status(release, target, now);
+            let (state, reason) = operator::overrule(target, status(release, target, now));
             release.targets[index].observed.status =
                 Some((state, reason.continuing(target.known_reason())));
         }
@@ -90,6 +90,7 @@ pub(super) fn finish(target: &mut TargetRecord, outcome: ReleaseOutcome, reason:
     target.end_attempt(AttemptResult::Replaced, reason.since);
     (target.outcome, target.finished) = (Some(outcome), Some(reason.since));
     target.observed.status = Some((ReleaseState::Done, reason));
+    target.observed.no_operator = None;
 }
 
 pub(super) fn runs_on(version: &str, pods: u32) -> String {

@@ -15,6 +15,7 @@ pub mod history;
 pub mod launch;
 pub mod namespace;
 pub mod observe;
+pub mod operator;
 pub mod overview;
 pub mod ownership;
 pub mod plan;

@@ -4,7 +4,7 @@ use bedrock::ServiceKind;
 
 use super::reasons::ReasonScope;
 use super::status::report;
-use super::{foreign, pods, total};
+use super::{foreign, operator, pods, total};
 use crate::Claim;
 use crate::live::{
     AnyRollout, FleetCache, NamespaceCache, ObjectKind, Site, WorkloadObjects, cache_of,
@@ -181,6 +181,7 @@ pub fn caches(
                     observe(target, &scope, live, timings, now);
                 }
                 note_missing(target, cache, &scope);
+                operator::observe(target, &fleet[&scope.cluster], &scope, timings, now);
             }
             cache => {
                 // The stored time is older than what a restarted server knows.

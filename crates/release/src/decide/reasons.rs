@@ -223,7 +223,15 @@ impl ReasonScope {
             }
             _ => ["describe", "pod"].into_iter().chain(pods.iter().copied().take(3)).collect(),
         };
-        let start = ["kubectl", "--context", &self.context, "-n", &self.namespace];
+        self.kubectl(&self.namespace, arguments)
+    }
+
+    pub(super) fn kubectl<'a>(
+        &'a self,
+        namespace: &'a str,
+        arguments: impl IntoIterator<Item = &'a str>,
+    ) -> String {
+        let start = ["kubectl", "--context", &self.context, "-n", namespace];
         start.into_iter().chain(arguments).map(quoted).collect::<Vec<_>>().join(" ")
     }
 }

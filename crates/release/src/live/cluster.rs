@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::iter::once;
 
-use super::NamespaceCache;
+use super::{NamespaceCache, OperatorLeases};
 
 /// By cluster.
 pub type FleetCache = BTreeMap<String, ClusterCache>;
@@ -17,6 +17,7 @@ pub struct ClusterCache {
     pub dc: Option<String>,
     /// The cluster doesn't serve StatefulsetRollouts.
     pub lacks_crds: bool,
+    pub leases: OperatorLeases,
     /// Where services run that name no namespace. It alone says whether the cluster answers.
     pub own: NamespaceCache,
     /// The other namespaces, for as long as a service or a plan needs them.

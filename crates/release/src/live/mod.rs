@@ -6,6 +6,7 @@
 mod cache;
 mod cluster;
 mod kind;
+mod lease;
 mod metadata;
 mod rollout;
 mod site;
@@ -17,6 +18,8 @@ pub use cache::{NamespaceCache, ObjectIndex, PodIndex, TemplateSource, WorkloadO
 pub(crate) use cluster::siblings;
 pub use cluster::{ClusterCache, FleetCache, aliases};
 pub use kind::ObjectKind;
+pub use lease::{LeaseAnswer, OperatorLeases};
+pub(crate) use lease::{LeaseReading, LiveLease};
 pub use metadata::{CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveCondition, LiveMetadata};
 pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};
 pub use site::{Site, cache_of};

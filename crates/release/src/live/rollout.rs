@@ -9,6 +9,7 @@ use engine::front::statefulset_rollout::{self, ConditionKind};
 use engine::reason::Reason;
 use serde_json::Value;
 
+use super::metadata::time;
 use super::{LiveCondition, LiveMetadata, LiveObject, ObjectKind, PodSet, items, number, text};
 use crate::model::{Moment, ReasonCode};
 
@@ -25,6 +26,8 @@ pub struct RolloutCommon {
     pub percent: Option<u8>,
     /// An operator has written a phase.
     pub has_phase: bool,
+    /// When an operator last changed the status, by the API server's clock.
+    pub reported: Option<Moment>,
     pub blocked: Option<LiveCondition>,
     pub slack_url: Option<Box<str>>,
     /// The revision that finished last: a ControllerRevision's name, or a ReplicaSet's hash.
@@ -135,6 +138,7 @@ impl LiveObject for LiveStatefulsetRollout {
                 // The default, also under a CRD that does not fill it in.
                 percent: number(&spec["percent"]).or(Some(100)),
                 has_phase: progress.phase.is_some(),
+                reported: reported(object),
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
@@ -170,6 +174,7 @@ impl LiveObject for LiveRollout {
                 // After the last step, all Pods are updated.
                 percent: current.map_or(Some(100), |(_, percent)| *percent),
                 has_phase: progress.phase.is_some(),
+                reported: reported(object),
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
@@ -210,6 +215,14 @@ fn problem<K: Named>(condition: &Condition<K>) -> LiveCondition {
 
 fn attempt(rollout: &Value) -> Option<Box<str>> {
     text(&rollout["metadata"]["annotations"][ATTEMPT_ANNOTATION])
+}
+
+/// Others write to the status too, as an approval does, but only an operator says what it has observed.
+fn reported(rollout: &Value) -> Option<Moment> {
+    let writers = items(&rollout["metadata"]["managedFields"]);
+    let operators =
+        writers.filter(|it| it["fieldsV1"]["f:status"].get("f:observedGeneration").is_some());
+    operators.filter_map(|it| time(&it["time"])).max()
 }
 
 fn stable_revision(rollout: &Value) -> Option<Box<str>> {

@@ -20,6 +20,11 @@ impl Moment {
         Self(millis)
     }
 
+    /// From the value of the header `Date`.
+    pub fn from_http_date(text: &str) -> Option<Self> {
+        jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(text).ok().map(Self::from)
+    }
+
     /// Milliseconds since 1970.
     pub fn millis(self) -> i64 {
         self.0

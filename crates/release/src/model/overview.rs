@@ -130,7 +130,8 @@ pub struct ClusterView {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub aliases: Vec<String>,
     pub answers: bool,
-    /// Whether Sluice's resources are installed and none has been left without a status.
+    /// Whether Sluice's resources are installed, none has been left without a status, and the
+    /// operator's Lease is not known to have lapsed.
     pub has_operator: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_seen: Option<Moment>,

@@ -98,6 +98,9 @@ pub struct TargetProgress {
     pub receipt: Option<WriteReceipt>,
     pub foreign: Option<ForeignChange>,
     pub silent_since: Option<Moment>,
+    /// Nobody renews the operator's Lease.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub no_operator: Option<StateReason>,
     /// The server's settings no longer have the cluster, or give it another namespace.
     pub unconfigured: bool,
     /// Why the namespace can't be read, although the cluster answers.

@@ -40,12 +40,32 @@ impl Releases {
             () = shutdown => {}
             () = self.campaign(&holder) => {}
             () = driver.run() => {}
+            () = self.follow_operators() => {}
         }
         self.lead_until(Moment::default());
         if self.database().is_shared()
             && let Err(error) = self.database().release_lease(&holder).await
         {
             warn!(error = chain(&error), "cannot release the lease; it will expire");
+        }
+    }
+
+    /// Reads the operators' Leases where a release is unfinished. A slow cluster delays no tick.
+    async fn follow_operators(&self) {
+        loop {
+            tokio::time::sleep(self.settings().timings.lease_read_interval()).await;
+            // The driver reports an error of the database.
+            if self.is_leader()
+                && let Ok(catalog) = self.catalog().await
+            {
+                let mut served = BTreeSet::new();
+                for release in catalog.active.values() {
+                    served.extend(
+                        release.unfinished().map(|it| (&*it.cluster, &*it.setup.namespace)),
+                    );
+                }
+                self.fleet().read_leases(&served).await;
+            }
         }
     }
 

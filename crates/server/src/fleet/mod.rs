@@ -2,6 +2,7 @@
 
 mod connect;
 mod demand;
+mod leases;
 mod link;
 mod lookup;
 mod namespace;
@@ -76,7 +77,7 @@ impl Fleet {
 
     /// The same for a cluster whose API server has an address.
     pub fn insert_at(&self, settings: ClusterSettings, client: Client, address: Option<String>) {
-        let ClusterSettings { name, context, namespace, dc, .. } = settings;
+        let ClusterSettings { name, context, namespace, dc, operator_namespace, .. } = settings;
         let namespace = namespace.unwrap_or_else(|| client.default_namespace().to_owned());
         let mut links = self.links.lock().expect(POISONED);
         links.remove(&name);
@@ -85,10 +86,11 @@ impl Fleet {
         let known = caches
             .remove(&name)
             .filter(|it| it.own.namespace == namespace && it.address == address);
-        let cache = known.unwrap_or_else(|| ClusterCache {
+        let mut cache = known.unwrap_or_else(|| ClusterCache {
             own: NamespaceCache::new(&namespace, self.shared.clock.now().into()),
             ..ClusterCache::default()
         });
+        cache.leases.namespace = operator_namespace;
         let context = context.unwrap_or_else(|| name.clone());
         caches.insert(name.clone(), ClusterCache { context, address, dc, ..cache });
         for alias in aliases(&caches, &name) {

@@ -175,6 +175,7 @@ impl Releases {
         let images = tx.known_images(&request.service).await?;
         drop(tx);
         let (stable, answers) = self.ask_clusters(request, &version.file, &ground.claims).await;
+        self.fleet().read_leases_for(request, &version.file).await;
         let (service, caller, request) = (self.clone(), caller.clone(), request.clone());
         let work = move || {
             // A copy, because the watches wait for the caches' lock on the threads that serve.

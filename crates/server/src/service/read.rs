@@ -6,7 +6,7 @@ use bedrock::workload_name;
 use cluster::chain;
 use release::decide::overview::{Catalog, Survey};
 use release::decide::ownership::Ownership;
-use release::decide::{observe, pods, view};
+use release::decide::{observe, operator, pods, view};
 use release::live::{AnyRollout, ClusterCache, aliases, cache_of};
 use release::model::{
     AccessRole, ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView,
@@ -166,7 +166,9 @@ impl Releases {
                 && (query.stage.is_empty() || of_stages.contains(*name))
         });
         let clusters = wanted.map(|(name, cache)| {
-            let patience = self.settings().timings.no_operator_after;
+            let timings = &self.settings().timings;
+            let patience = timings.no_operator_after;
+            let is_gone = operator::absence(cache, &cache.own.namespace, timings, now).is_some();
             let ignored = cache.own.all_rollouts().map(AnyRollout::common).any(|it| {
                 !it.has_phase && it.metadata.changed.is_some_and(|time| now.since(time) >= patience)
             });
@@ -176,7 +178,7 @@ impl Releases {
                 dc: cache.dc.clone(),
                 aliases: aliases(&caches, name).cloned().collect(),
                 answers: cache.own.answers(),
-                has_operator: cache.own.is_listed() && !cache.lacks_crds && !ignored,
+                has_operator: cache.own.is_listed() && !cache.lacks_crds && !ignored && !is_gone,
                 last_seen: cache.own.silent_since(),
                 message: cache
                     .own

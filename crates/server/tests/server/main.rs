@@ -11,6 +11,7 @@ mod freezes;
 mod kubeconfigs;
 mod launches;
 mod namespaces;
+mod operators;
 mod races;
 mod ownership;
 mod page;

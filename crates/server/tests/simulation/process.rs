@@ -36,7 +36,11 @@ impl Process {
         let clock = clusters[0].harness.clock.clone();
         let fleet = Fleet::new(clock.clone(), settings.timings);
         for cluster in clusters {
-            let settings = ClusterSettings { name: cluster.name.to_owned(), ..Default::default() };
+            let settings = ClusterSettings {
+                name: cluster.name.to_owned(),
+                operator_namespace: Some("kube-system".to_owned()),
+                ..Default::default()
+            };
             fleet.insert(settings, cluster.server_client());
         }
         let releases = Releases::new(settings, database, fleet, clock).await.unwrap();

@@ -21,7 +21,7 @@ use super::namespace::{Answers, Destination};
 use super::ownership::Ownership;
 use super::reasons::ReasonScope;
 use super::view::Viewer;
-use super::{diff, earlier_version, estimate, listed, total};
+use super::{diff, earlier_version, estimate, listed, operator, total};
 use crate::Refusal;
 use crate::ids::{sha256_hex, short_hash};
 use crate::live::{ClusterCache, FleetCache, NamespaceCache, ObjectKind, WorkloadObjects};
@@ -201,10 +201,12 @@ impl Planner<'_> {
             }
             None => target.setup.at_once,
         };
+        let timings = &viewer.settings.timings;
         let reason = match cache.answers() {
             true => self
                 .obstacle(cache, live, &objects, &target, at_once)
                 .into_iter()
+                .chain(operator::absence(entry, &scope.namespace, timings, viewer.now))
                 .chain(no_way_back(cluster, origin))
                 .reduce(|(code, first), (_, second)| (code, format!("{first}. {second}")))
                 .map(|(code, words)| scope.trouble(code, viewer.now, &words, &[])),

@@ -7,6 +7,7 @@ mod freeze_requests;
 mod freezes;
 mod namespace;
 mod observe;
+mod operator;
 mod ownership;
 mod plan;
 mod sequences;

@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 
 use axum::extract::Request;
-use axum::middleware::{Next, from_fn};
-use axum::response::IntoResponse;
+use axum::middleware::{Next, from_fn, map_response};
+use axum::response::{IntoResponse, Response};
 use cluster::Clock;
 use http::StatusCode;
 use jiff::SignedDuration;
@@ -126,7 +126,12 @@ impl TestCluster {
                 std::future::pending().await
             }
         });
-        Client::new(self.harness.router().layer(layer), "default")
+        // As an HTTP server would.
+        let date = map_response(async |response: Response| {
+            let now = Clock::system().now().strftime("%a, %d %b %Y %T GMT").to_string();
+            ([(http::header::DATE, now)], response)
+        });
+        Client::new(self.harness.router().layer(layer).layer(date), "default")
     }
 
     /// Sends a request for a path such as `pods` or `deployments/web-dev`.

@@ -25,7 +25,7 @@ data:
   {{- end }}
   {{- $settings := merge (deepCopy $api.settings) (dict "access" (dict "operators" $operators)) }}
   {{- if not $api.kubeconfigSecret }}
-  {{- $cluster := merge ($settings.clusters | default (list dict) | first) (dict "name" .Values.clusterName "namespace" $api.namespace) }}
+  {{- $cluster := merge ($settings.clusters | default (list dict) | first) (dict "name" .Values.clusterName "namespace" $api.namespace "operatorNamespace" .Release.Namespace) }}
   {{- if or (ne $cluster.name .Values.clusterName) (ne $cluster.namespace $api.namespace) (rest ($settings.clusters | default list)) }}
   {{- fail "api.settings.clusters differs from clusterName or api.namespace: make them agree, or set api.kubeconfigSecret for other clusters" }}
   {{- else if eq $api.namespace .Release.Namespace }}

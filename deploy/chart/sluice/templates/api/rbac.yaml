@@ -45,6 +45,19 @@ subjects:
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- include "sluice.metadata" (list $ "api" "sluice-api-lease") | nindent 2 }}
+rules:
+- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [sluice], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- include "sluice.metadata" (list $ "api" "sluice-api-lease") | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: sluice-api-lease}
+subjects:
+- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote .Release.Namespace }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: sluice-api
