@@ -72,6 +72,10 @@ pub enum OpenError {
     Url(#[from] UrlError),
     #[error("{path}")]
     NotSqlite { path: String, source: Box<dyn Error + Send + Sync> },
+    #[error("{path} is damaged: {cause}")]
+    Damaged { path: String, cause: String },
+    #[error("{0} is another program's database")]
+    Foreign(String),
     #[error("{path}")]
     LockFile { path: String, source: std::io::Error },
     #[error("another server is using {0}")]
@@ -93,6 +97,11 @@ impl OpenError {
             Self::EmptyLocation | Self::NoUrl | Self::UnknownScheme(_) | Self::NotSqlite { .. } => {
                 "Give the path of an SQLite file, or a postgres:// URL."
             }
+            Self::Damaged { .. } => {
+                "Put a backup in its place with `sluice database restore`, which keeps the damaged \
+                 file. To start afresh, move it and its -wal file away."
+            }
+            Self::Foreign(_) => "Give Sluice a file of its own.",
             Self::NoConnection(_) => "Check that it is running, and the URL's host and port.",
             Self::Refused(_) => "Check the URL's host, user, password and TLS parameters.",
             Self::Url(error) => error.remedy(),

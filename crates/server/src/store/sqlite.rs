@@ -3,10 +3,14 @@
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 
-use sqlx::SqlitePool;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions, SqliteSynchronous};
+use sqlx::{ConnectOptions, Connection, SqlitePool};
 
 use super::{OpenError, TIMEOUT};
+
+const CUT_SHORT: &str = "it is cut short";
+/// `SQLITE_CORRUPT`.
+const CORRUPT: &str = "11";
 
 fn pool() -> SqlitePoolOptions {
     SqlitePoolOptions::new().acquire_timeout(TIMEOUT).test_before_acquire(false)
@@ -20,11 +24,61 @@ pub(super) async fn in_memory() -> Result<SqlitePool, OpenError> {
 
 /// Creates the file if it is missing.
 pub(super) async fn open(path: &Path) -> Result<SqlitePool, OpenError> {
+    check(path).await?;
     let options = options(path).create_if_missing(true).journal_mode(SqliteJournalMode::Wal);
     pool().max_connections(4).connect_with(options).await.map_err(|error| OpenError::NotSqlite {
         path: path.display().to_string(),
         source: error.into(),
     })
+}
+
+/// Refuses a file that is cut short or another program's, before anything writes to it or its log.
+async fn check(path: &Path) -> Result<(), OpenError> {
+    let size = |path: &Path| path.metadata().map_or(0, |it| it.len());
+    let (bytes, has_log) = (size(path), size(&with_suffix(path, "-wal")) > 0);
+    let damaged = |cause: &str| OpenError::Damaged {
+        path: path.display().to_string(),
+        cause: cause.to_owned(),
+    };
+    match bytes {
+        0 if !has_log => return Ok(()),
+        // SQLite would take these for new, and delete the log.
+        0 => return Err(damaged("it is empty or missing, but its -wal file has changes")),
+        1 => return Err(damaged(CUT_SHORT)),
+        _ => {}
+    }
+    let read = async {
+        // Without a log, this leaves no files behind.
+        let mut connection = options(path).read_only(true).immutable(!has_log).connect().await?;
+        let found: sqlx::Result<(u32, bool, bool, String)> = sqlx::query_as(
+            "SELECT (SELECT * FROM pragma_page_size), EXISTS (SELECT 1 FROM sqlite_schema),
+               EXISTS (SELECT 1 FROM pragma_table_info('migrations') WHERE name = 'checksum')
+                 AND EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'releases'),
+               CASE WHEN ? THEN (SELECT * FROM pragma_quick_check) ELSE 'ok' END",
+        )
+        // SQLite compares the file's length with its header, but not if a log may have the rest.
+        .bind(has_log)
+        .fetch_one(&mut connection)
+        .await;
+        connection.close().await?;
+        found
+    };
+    let (page, has_tables, is_ours, integrity) = read.await.map_err(|error| {
+        match error.as_database_error().filter(|it| it.code().as_deref() == Some(CORRUPT)) {
+            Some(error) => damaged(error.message()),
+            None => OpenError::NotSqlite { path: path.display().to_string(), source: error.into() },
+        }
+    })?;
+    if !has_log && !bytes.is_multiple_of(page.into()) {
+        // SQLite would fill the last page with zeros.
+        Err(damaged(CUT_SHORT))
+    } else if has_tables && !is_ours {
+        Err(OpenError::Foreign(path.display().to_string()))
+    } else if integrity != "ok" {
+        Err(damaged("some of its pages are missing or wrong"))
+    } else {
+        Ok(())
+    }
 }
 
 pub(super) fn options(path: &Path) -> SqliteConnectOptions {
