@@ -1,7 +1,7 @@
 //! Everything that can go wrong, in words that any viewer may read.
 //!
-//! These errors reach logs, API responses and the page. They name a field and never its value, and
-//! keep no error of a parser or a plug-in as their source.
+//! These errors reach logs, API responses and the page. They name a field and no value but a path,
+//! and keep no error of a parser or a plug-in as their source.
 
 use std::process::ExitStatus;
 
@@ -44,9 +44,9 @@ pub enum Problem {
     NoCluster(String),
     #[error("it now names the server {0}; restart to use that one")]
     OtherServer(String),
-    /// The path is left out: people paste a key or token where its file's name belongs.
-    #[error("cannot read the file in {field}: {cause}")]
-    File { field: &'static str, cause: String },
+    /// The path is cut short if it may be a key or token that was pasted in its place.
+    #[error("cannot read the file in {field} ({path}): {cause}")]
+    File { field: &'static str, path: String, cause: String },
     #[error("{field} must be {expected}")]
     Invalid { field: &'static str, expected: &'static str },
     #[error("cannot set up TLS: {0}")]
@@ -75,6 +75,10 @@ pub enum PluginFault {
 }
 
 impl Problem {
+    pub(crate) fn unreadable_file(field: &'static str, path: &str, error: &std::io::Error) -> Self {
+        Self::File { field, path: crate::shown::named_file(path), cause: error.to_string() }
+    }
+
     pub(crate) fn of(self, origin: &str) -> Error {
         Error::Kubeconfig { origin: origin.to_owned(), problem: self }
     }

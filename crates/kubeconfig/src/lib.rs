@@ -15,6 +15,7 @@ mod plugin;
 mod profile;
 mod proxy;
 mod renewal;
+mod shown;
 mod source;
 mod transport;
 mod user;

@@ -8,6 +8,7 @@ use url::Url;
 
 use crate::credentials::certificates;
 use crate::proxy::Proxy;
+use crate::shown::listed_files;
 use crate::source::{content, given, is_pipe};
 use crate::user::User;
 use crate::{Environment, Error, Options, Problem, Source};
@@ -47,7 +48,7 @@ impl Profile {
         let (source, options) = (source.clone(), options.clone());
         let read = move || {
             let is_from_pipe = source.paths().iter().any(is_pipe);
-            let Some(file) = source.read()? else { return Self::of_service_account() };
+            let Some(file) = source.read()? else { return Self::of_service_account(&source) };
             let profile = Self::of_context(&file, options.context.as_deref(), &options.environment)
                 .map_err(|problem| problem.of(&source.origin()))?;
             Ok(Self { is_from_pipe: is_from_pipe || profile.is_from_pipe, ..profile })
@@ -96,8 +97,13 @@ impl Profile {
         Ok(Self { context: Some(name.to_owned()), namespace, route, user, is_from_pipe })
     }
 
-    fn of_service_account() -> Result<Self, Error> {
-        let missing = |error: &dyn std::error::Error| Error::NoCluster(error.to_string());
+    fn of_service_account(source: &Source) -> Result<Self, Error> {
+        let tried = match source {
+            Source::Fallback(paths) => listed_files(paths).map(|it| format!("none is in {it}; ")),
+            _ => None,
+        };
+        let tried = tried.unwrap_or_default();
+        let missing = |error: &dyn std::error::Error| Error::NoCluster(format!("{tried}{error}"));
         let config = Config::incluster().map_err(|error| missing(&error))?;
         let route = Route {
             server: Url::parse(&config.cluster_url.to_string()).map_err(|error| missing(&error))?,

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use kube::config::{Kubeconfig, KubeconfigError};
 
+use crate::shown::listed_files;
 use crate::{Environment, Error, Problem};
 
 /// Where a cluster's address and credentials come from.
@@ -14,6 +15,8 @@ pub enum Source {
     Merged(Vec<PathBuf>),
     /// The account of the Pod that this process runs in.
     ServiceAccount,
+    /// The same, because these files say nothing.
+    Fallback(Vec<PathBuf>),
 }
 
 impl Source {
@@ -40,14 +43,14 @@ impl Source {
             let is_empty = || read_file(path).is_ok_and(|file| file.clusters.is_empty());
             !path.exists() || (path.is_file() && is_empty())
         };
-        if self.paths().iter().all(is_blank) { Self::ServiceAccount } else { self }
+        if self.paths().iter().all(is_blank) { Self::Fallback(self.paths().to_vec()) } else { self }
     }
 
     pub(crate) fn paths(&self) -> &[PathBuf] {
         match self {
             Self::File(path) => std::slice::from_ref(path),
             Self::Merged(paths) => paths,
-            Self::ServiceAccount => &[],
+            Self::ServiceAccount | Self::Fallback(_) => &[],
         }
     }
 
@@ -55,9 +58,11 @@ impl Source {
     pub(crate) fn origin(&self) -> String {
         match self {
             Self::File(path) => path.display().to_string(),
-            // Not its value, which some pipelines set to the file's content by mistake.
-            Self::Merged(_) => "of KUBECONFIG".to_owned(),
-            Self::ServiceAccount => "of the Pod's service account".to_owned(),
+            Self::Merged(paths) => match listed_files(paths) {
+                Some(files) => format!("{files} of KUBECONFIG"),
+                None => "of KUBECONFIG".to_owned(),
+            },
+            Self::ServiceAccount | Self::Fallback(_) => "of the Pod's service account".to_owned(),
         }
     }
 
@@ -66,7 +71,7 @@ impl Source {
         let paths = match self {
             Self::File(path) => return read_file(path).map(Some),
             Self::Merged(paths) => paths.iter().filter(|path| path.exists()),
-            Self::ServiceAccount => return Ok(None),
+            Self::ServiceAccount | Self::Fallback(_) => return Ok(None),
         };
         let files = paths.map(|path| read_file(path)).collect::<Result<Vec<_>, _>>()?;
         let merged = files.into_iter().reduce(|mut merged, next| {
@@ -124,6 +129,6 @@ pub(crate) fn content(
         let expected = "base64 in its -data form";
         return decoded.map(Some).map_err(|_| Problem::Invalid { field, expected });
     }
-    let read = given_path(path).map(std::fs::read).transpose();
-    read.map_err(|error| Problem::File { field, cause: error.to_string() })
+    let read = |path| std::fs::read(path).map_err(|it| Problem::unreadable_file(field, path, &it));
+    given_path(path).map(read).transpose()
 }

@@ -51,7 +51,7 @@ impl User {
             Login::Provider(provider.name.clone(), provider.config.clone())
         } else if let Some(path) = given_path(account.token_file.as_deref()) {
             if is_pipe(path) {
-                Login::Fixed(Some(token_in(std::fs::read_to_string(path), fixed.as_ref())?))
+                Login::Fixed(Some(token_in(path, std::fs::read_to_string(path), fixed.as_ref())?))
             } else {
                 Login::TokenFile(path.to_owned(), fixed)
             }
@@ -78,7 +78,7 @@ impl User {
             Login::Plugin(plugin) => return plugin.run(mode).await,
             Login::Fixed(header) => Ok(header.clone()),
             Login::TokenFile(path, inline) => {
-                token_in(tokio::fs::read_to_string(path).await, inline.as_ref()).map(Some)
+                token_in(path, tokio::fs::read_to_string(path).await, inline.as_ref()).map(Some)
             }
             Login::Provider(name, settings) => {
                 let token = provided_token(name, settings).await;
@@ -104,12 +104,13 @@ fn identity(account: &AuthInfo) -> Result<Option<Identity>, Problem> {
 }
 
 fn token_in(
+    path: &str,
     file: io::Result<String>,
     inline: Option<&HeaderValue>,
 ) -> Result<HeaderValue, Problem> {
     let field = "tokenFile";
     let invalid = Problem::Invalid { field, expected: "a file with one token on one line" };
-    let text = file.map_err(|error| Problem::File { field, cause: error.to_string() });
+    let text = file.map_err(|error| Problem::unreadable_file(field, path, &error));
     let token = text.and_then(|text| bearer(&text).ok_or(invalid));
     token.or_else(|problem| inline.cloned().ok_or(problem))
 }

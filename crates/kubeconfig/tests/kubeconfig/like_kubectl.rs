@@ -178,6 +178,6 @@ async fn only_files_that_say_nothing_give_way_to_the_service_account() {
         [("missing", true), ("empty", true), ("broken", false), ("config", false)]
     {
         let source = Source::File(stage.path(name)).or_service_account();
-        assert_eq!(matches!(source, Source::ServiceAccount), gives_way, "{name}");
+        assert_eq!(matches!(source, Source::Fallback(_)), gives_way, "{name}");
     }
 }

@@ -95,3 +95,28 @@ async fn errors_about_the_file() {
     let content = Environment::from_iter([("KUBECONFIG", user)]);
     check(&stage, "", content, "KUBECONFIG: none of its files exists").await;
 }
+
+#[tokio::test]
+async fn errors_name_the_paths_that_are_no_secret() {
+    let stage = Stage::start().await;
+    let path = |name: &str| stage.path(name).display().to_string();
+    let in_field = |field: &str, name: &str| format!("the file in {field} ({})", path(name));
+    for (user, expected) in [
+        (json!({"tokenFile": "gone/token"}), in_field("tokenFile", "gone/token")),
+        (json!({"tokenFile": "canary/canary.canary"}), in_field("tokenFile", "…")),
+        (json!({"client-certificate": "a.crt"}), in_field("client-certificate", "a.crt")),
+        (json!({"client-certificate": "canary\n.pem"}), in_field("client-certificate", "…")),
+    ] {
+        let file = stage.kubeconfig(&json!({}), &user).to_string();
+        check(&stage, &file, Environment::default(), &expected).await;
+    }
+    let variable = |value: String| Environment::from_iter([("KUBECONFIG", value)]);
+    let both = format!("{}:{}", path("a"), path("b"));
+    let expected = format!("{}, {} of KUBECONFIG: none of its files", path("a"), path("b"));
+    check(&stage, "", variable(both), &expected).await;
+    let expected = format!("{} of KUBECONFIG: it has no current-context", path("config"));
+    check(&stage, "users: []", variable(path("config")), &expected).await;
+    for content in ["canary".repeat(40), r#"{"token":"canary"}"#.to_owned()] {
+        check(&stage, "", variable(content), "kubeconfig of KUBECONFIG: none").await;
+    }
+}
