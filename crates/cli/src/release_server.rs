@@ -66,6 +66,9 @@ pub(crate) fn origin(text: &str) -> Result<String, String> {
 
 impl ReleaseServer {
     pub(crate) fn client(&self) -> Result<ReleaseClient, Failure> {
+        if let Ok(url) = self.server.parse() {
+            process::proxy::check(&url).map_err(|error| Failure::Failed(error.to_string()))?;
+        }
         // There is no flag for the token itself, because other users can see a command line.
         let variable = std::env::var("SLUICE_TOKEN").ok().filter(|token| !token.is_empty());
         let token = self.token_file.as_ref().map(Secret::file).or(variable.map(Secret::value));

@@ -12,6 +12,7 @@ pub(crate) struct OperatorArgs {
 /// Runs it until SIGTERM or SIGINT.
 pub(crate) async fn run(flags: OperatorArgs) -> CommandResult {
     process::logs::start(flags.flags.log_format, &flags.flags.log_level);
+    process::proxy::warn_of_mistakes();
     process::open_files::raise_limit();
     let shutdown = process::signals::shutdown()?;
     match operator::run(flags.flags, shutdown).await {

@@ -109,6 +109,23 @@ async fn after_a_stop_signal_the_server_answers_and_closes_its_connections() {
     assert!(closes().await, "on a new connection");
 }
 
+#[tokio::test]
+async fn a_mistake_in_the_environment_is_named_before_anything_is_sent() {
+    let stack = Stack::new();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    // In this spelling, loopback is not exempt from proxies.
+    let server = format!("https://[::ffff:127.0.0.1]:{}", address.port());
+    for command in ["releases", "launch web v1 --stage dev"] {
+        let mut command = stack.sluice(&format!("{command} --server {server}"));
+        let (code, text) =
+            finish(command.env("https_proxy", format!("ftp://u:canary@{address}"))).await;
+        let is_named = text.contains("https_proxy is not a proxy's URL");
+        assert!(code == 1 && is_named && !text.contains("canary"), "{text}");
+    }
+    stack.check("list", 1, "(none is in sluice.kubeconfig; ").await;
+}
+
 /// The published file, without its ten seconds between evictions.
 fn quick_bedrock() -> String {
     bedrock::SAMPLE.replace("interval_seconds: 10", "interval_seconds: 0")
