@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::future::pending;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -132,7 +132,7 @@ struct SettingsFile {
     stages: Vec<StageSettings>,
     clusters: Vec<ClusterSettings>,
     #[serde(deserialize_with = "release::access_limit::with_value")]
-    access: AccessSettings,
+    access: Option<AccessSettings>,
 }
 
 /// Runs the server until SIGTERM or SIGINT.
@@ -140,7 +140,12 @@ pub(crate) async fn run(flags: &ServerArgs, out: &mut Out) -> CommandResult {
     process::logs::start(flags.log_format, &flags.log_level);
     let open_files = process::open_files::raise_limit();
     let file = flags.settings.as_deref().map(read_settings).transpose()?.unwrap_or_default();
-    flags.check_address(&file.access)?;
+    let access = file.access.clone().unwrap_or_default();
+    flags.check_address(&access)?;
+    if let Some(warning) = flags.check_sign_in(file.access.as_ref())? {
+        tracing::warn!("{warning}");
+    }
+    process::proxy::warn_of_mistakes();
     let certificate = flags.certificate()?;
     let client = http_client(flags.ca_file.as_deref())?;
     let listener = listen("--bind-address", flags.bind_address).await?;
@@ -160,8 +165,7 @@ pub(crate) async fn run(flags: &ServerArgs, out: &mut Out) -> CommandResult {
         Releases::new(settings, database, fleet, Clock::system()).await.map_err(|error| {
             cannot_start(&format!("Cannot load the releases: {}", chain(&error)), None)
         })?;
-    let settings =
-        ServerSettings { access: file.access, allowed_hosts: flags.allowed_hosts.clone() };
+    let settings = ServerSettings { access, allowed_hosts: flags.allowed_hosts.clone() };
     let server =
         Server::with(releases, settings, &client).map_err(failed)?.with_open_files(open_files);
 
@@ -230,6 +234,32 @@ impl ServerArgs {
             "--bind-address={} is not loopback: {problem}",
             self.bind_address
         )))
+    }
+
+    /// A proxy can open a server on loopback to everybody. Returns a warning if that may be meant.
+    fn check_sign_in(&self, access: Option<&AccessSettings>) -> Result<Option<String>, Failure> {
+        if access.is_some_and(AccessSettings::requires_sign_in) {
+            return Ok(None);
+        }
+        let is_local = |name: &&String| {
+            let url = name.trim().parse::<http::Uri>().unwrap_or_default();
+            let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+            host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+        };
+        let public = self.url.iter().chain(&self.allowed_hosts).find(|name| !is_local(name));
+        let problem = "the settings have no access.tokens or access.issuers, so nobody signs in";
+        match public {
+            Some(name) if access.is_some_and(AccessSettings::is_left_empty) => {
+                Err(Failure::Usage(format!(
+                    "{problem}, and anybody could release through {name}; add one, or remove \
+                     access if a proxy keeps strangers out"
+                )))
+            }
+            Some(name) => {
+                Ok(Some(format!("{problem}: whoever reaches {name} is an administrator")))
+            }
+            None => Ok(access.map(|_| format!("{problem}: every local user is an administrator"))),
+        }
     }
 
     fn certificate(&self) -> Result<Option<CertificateFiles>, Failure> {
@@ -370,8 +400,32 @@ mod tests {
     }
 
     #[test]
+    fn an_empty_access_section_is_never_silent_and_never_public() {
+        let (local, public) = ("--url=http://[::1]:8088", "--url=https://a.invalid");
+        for (text, flag, expected) in [
+            ("{}", local, "quiet"),
+            ("{}", public, "warns"),
+            ("access: {}", local, "warns"),
+            ("access: {tokens: []}", "--allowed-hosts=localhost:80", "warns"),
+            ("access: {behindProxy: true}", public, "warns"),
+            ("access: {}", public, "refuses"),
+            ("access: {contact: us, tokens: []}", public, "refuses"),
+            ("access: {issuers: []}", "--allowed-hosts=a.invalid", "refuses"),
+            ("access: {issuers: [], tokens: [{name: a, file: a, roles: []}]}", public, "quiet"),
+        ] {
+            let file: SettingsFile = serde_saphyr::from_str(text).unwrap();
+            let found = match flags::<ServerArgs>(&[flag]).check_sign_in(file.access.as_ref()) {
+                Ok(None) => "quiet",
+                Ok(Some(_)) => "warns",
+                Err(_) => "refuses",
+            };
+            assert_eq!(found, expected, "{text} {flag}");
+        }
+    }
+
+    #[test]
     fn leaving_loopback_needs_sign_in_and_a_url() {
-        let (open, closed) = (AccessSettings::default(), documented_settings().access);
+        let (open, closed) = (AccessSettings::default(), documented_settings().access.unwrap());
         let allowed = |arguments: &[&str], access| {
             flags::<ServerArgs>(arguments).check_address(access).is_ok()
         };

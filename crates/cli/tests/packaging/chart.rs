@@ -142,6 +142,17 @@ fn the_manuals_values_give_the_server_a_plugin_and_a_cloud_identity() {
 
 #[test]
 #[ignore = "needs helm"]
+fn the_server_is_told_of_the_operators_lease_and_may_get_only_that() {
+    let chart = render(&Shell::new(), API);
+    let settings = text(&find(&chart, "ConfigMap", "sluice-api")["data"]["settings.yaml"]);
+    assert!(settings.contains("operatorNamespace: ops"), "{settings}");
+    let role = find(&chart, "Role", "sluice-api-lease");
+    assert_eq!(role["metadata"]["namespace"], "ops");
+    assert_eq!(role["rules"][0]["resourceNames"], json!([cluster::elector::NAME]));
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn consuls_ca_is_mounted_from_the_chosen_key() {
     let shell = Shell::new();
     for (flags, key) in [("", "ca.crt"), ("--set consul.caSecretKey=tls.crt", "tls.crt")] {
@@ -229,6 +240,7 @@ fn bad_values_are_refused_by_name() {
         ("--set rollout.featureGates=MinReady=true", "MinReadySecondsStrategy"),
         ("--set rollout.featureGates=RolloutHistory=true,Typo=true", "Typo"),
         ("--set api.enabled=true", "api.settings.access"),
+        (&format!("{API} --set-json api.settings.access.tokens=[]"), "nobody could sign in"),
         (&format!("{API} --set api.replicaCount=2"), "api.postgres.existingSecret"),
         (&format!("{API} --set api.namespace=ops"), "own namespace"),
         (&format!("{API} --set api.settings.stages[0].namespaces[0]=ops"), "own namespace"),

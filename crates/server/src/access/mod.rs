@@ -101,7 +101,7 @@ impl Access {
         client: &outbound::Client,
     ) -> Result<Self, String> {
         settings.check()?;
-        let issuers = settings.issuers.iter().map(|it| Issuer::new(it.clone(), client.clone()));
+        let issuers = settings.issuers().iter().map(|it| Issuer::new(it.clone(), client.clone()));
         let issuers = issuers.map(Arc::new).collect();
         let by_default = settings.requires_sign_in().then(Default::default);
         let operators = settings.operators.clone().or(by_default).map(Operators::new);
@@ -170,7 +170,7 @@ impl Access {
 
     /// Only hashes are compared, so the time this takes says nothing about a secret.
     async fn token_holder(&self, hash: &str, through: Through) -> Result<Principal, AccessError> {
-        for token in &self.settings.tokens {
+        for token in self.settings.tokens() {
             if settings::read_secret(&token.file).is_ok_and(|it| sha256_hex(it.as_bytes()) == hash)
             {
                 return Ok(self.principal(token.name.clone(), token.roles.clone(), through));

@@ -21,9 +21,9 @@ pub struct AccessSettings {
     /// Takes the client's address from the last entry of `X-Forwarded-For`.
     pub(crate) behind_proxy: bool,
     #[serde(deserialize_with = "with_value")]
-    pub(super) tokens: Vec<FileToken>,
+    tokens: Option<Vec<FileToken>>,
     #[serde(deserialize_with = "with_value")]
-    pub(super) issuers: Vec<IssuerSettings>,
+    issuers: Option<Vec<IssuerSettings>>,
     pub(super) operators: Option<OperatorAccess>,
 }
 
@@ -100,18 +100,33 @@ pub(super) fn read_secret(file: &Path) -> Result<String, String> {
 impl AccessSettings {
     /// Whether callers have to authenticate.
     pub fn requires_sign_in(&self) -> bool {
-        !(self.tokens.is_empty() && self.issuers.is_empty())
+        !(self.tokens().is_empty() && self.issuers().is_empty())
+    }
+
+    /// Whether the section reads like "nobody may call", though it lets everybody in.
+    pub fn is_left_empty(&self) -> bool {
+        let has_list = self.tokens.is_some() || self.issuers.is_some();
+        let has_more = self.contact.is_some() || self.behind_proxy || self.operators.is_some();
+        !self.requires_sign_in() && (has_list || !has_more)
+    }
+
+    pub(super) fn tokens(&self) -> &[FileToken] {
+        self.tokens.as_deref().unwrap_or_default()
+    }
+
+    pub(super) fn issuers(&self) -> &[IssuerSettings] {
+        self.issuers.as_deref().unwrap_or_default()
     }
 
     /// Finds the first mistake and names its place.
     pub(super) fn check(&self) -> Result<(), String> {
-        for (index, token) in self.tokens.iter().enumerate() {
+        for (index, token) in self.tokens().iter().enumerate() {
             let at = |field, error| format!("access.tokens[{index}].{field}: {error}");
             check_roles(&token.roles).map_err(|error| at("roles", error))?;
             read_secret(&token.file).map_err(|error| at("file", error))?;
         }
-        for (index, issuer) in self.issuers.iter().enumerate() {
-            let checked = issuer.check(&self.issuers[..index]);
+        for (index, issuer) in self.issuers().iter().enumerate() {
+            let checked = issuer.check(&self.issuers()[..index]);
             checked.map_err(|error| format!("access.issuers[{index}].{error}"))?;
         }
         let Some(operators) = &self.operators else { return Ok(()) };

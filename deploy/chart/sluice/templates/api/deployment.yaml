@@ -1,8 +1,10 @@
 {{- if .Values.api.enabled }}
 {{- $api := .Values.api }}
 {{- $postgres := $api.postgres.existingSecret }}
-{{- if not $api.settings.access }}
-{{- fail "api.settings.access is not set, so nobody could sign in: add tokens or issuers, as in docs/install/helm.md" }}
+{{- $access := $api.settings.access | default dict }}
+{{- $lists := pick $access "tokens" "issuers" }}
+{{- if or (not $access) (and $lists (not $access.tokens) (not $access.issuers)) }}
+{{- fail "api.settings.access is not set or empty, so nobody could sign in: add tokens or issuers, as in docs/install/helm.md" }}
 {{- end }}
 {{- if and (gt (int $api.replicaCount) 1) (not $postgres) }}
 {{- fail "api.replicaCount is above 1, but SQLite takes one replica: set api.postgres.existingSecret" }}
