@@ -11,7 +11,7 @@ use crate::model::{
     VerbOffers, VerbRequest,
 };
 use crate::record::{ForeignChange, ReleaseRecord, TargetRecord};
-use crate::{Caller, Claim, ErrorCode, ReleaseSettings};
+use crate::{Caller, Claim, ErrorCode, Refusal, ReleaseSettings};
 
 /// Who is looking, and when.
 #[derive(Clone, Copy)]
@@ -116,6 +116,7 @@ impl Viewer<'_> {
         let effect = match permitted
             .and_then(|()| verb::apply(release, verb, &request, self.caller, self.now))
             .and_then(|effect| ownership.check_verb(verb, &effect.results).map(|()| effect))
+            .and_then(|effect| check_way_back(verb, &effect).map(|()| effect))
         {
             Ok(effect) => effect,
             Err(refusal) => {
@@ -145,10 +146,9 @@ impl Viewer<'_> {
         let clusters = |when| {
             Some(results.iter().filter(|it| it.when == when).map(|it| it.cluster.clone()).collect())
         };
-        let moving = results
-            .iter()
-            .zip(&release.targets)
-            .filter(|(it, _)| verb == ReleaseVerb::Rollback || it.when == TakesEffect::Now);
+        let moving = results.iter().zip(&release.targets).filter(|(it, target)| {
+            (verb == ReleaseVerb::Rollback && !target.is_ahead()) || it.when == TakesEffect::Now
+        });
         VerbOffer {
             to_phase: (verb == ReleaseVerb::Promote).then(|| effect.release.phase()),
             to_version: effect.to_version,
@@ -160,6 +160,22 @@ impl Viewer<'_> {
             ..allowed
         }
     }
+}
+
+/// A rollback that would move no cluster is not offered. The verb still takes it, because a retry
+/// after it is the way back that never resumes the newer version.
+fn check_way_back(verb: ReleaseVerb, effect: &verb::VerbEffect) -> Result<(), Refusal> {
+    let accepted = effect.results.iter().filter(|it| it.when != TakesEffect::Never);
+    let targets = accepted.filter_map(|it| effect.release.target(&it.cluster));
+    if verb != ReleaseVerb::Rollback || !targets.clone().all(TargetRecord::is_ahead) {
+        return Ok(());
+    }
+    let detail = format!(
+        "A rollback never overwrites what the database lacks, as in {}.",
+        clusters_of(targets)
+    );
+    Err(Refusal::new(ErrorCode::WorkloadChanged, detail)
+        .with_remedy("Launch the version that you want, or cancel to keep what runs."))
 }
 
 pub fn needs_person(release: &ReleaseRecord, settings: &ReleaseSettings, now: Moment) -> bool {

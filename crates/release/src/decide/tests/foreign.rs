@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::fixtures::{NAME, caller, cluster, launched, patched, pod_spec, rollout, workload};
 use crate::decide::advance::advance;
 use crate::decide::observe::{self, WriteError, WriteResult};
+use crate::decide::view::Viewer;
 use crate::decide::write::{self, NextWrite};
 use crate::decide::{foreign, launch, verb};
 use crate::live::{
@@ -18,7 +19,7 @@ use crate::model::ReleaseVerb::{self, Cancel, Pause, Promote, Resume, Retry, Rol
 use crate::model::{Moment, ReasonCode, ReleaseOutcome, SideEffectKind, VerbRequest};
 use crate::record::{ReleaseRecord, TargetRecord, WriteReceipt};
 use crate::settings::ReleaseTimings;
-use crate::{Claim, ErrorCode};
+use crate::{Claim, ErrorCode, ReleaseSettings};
 
 const KIND: ServiceKind = ServiceKind::Deployment;
 
@@ -454,4 +455,19 @@ fn a_pending_cancellation_does_not_follow_a_retired_workload() {
         observe::caches(&mut release, &fleet, &claims, &timings, Moment::default());
         assert_eq!(release.targets[0].observed.foreign.is_some(), follows, "{service} {retired}");
     }
+}
+
+#[test]
+fn a_rollback_is_offered_only_for_the_clusters_that_it_would_move() {
+    let (caller, settings) = (caller(), ReleaseSettings::new(""));
+    let viewer = Viewer { caller: &caller, settings: &settings, now: Moment::default() };
+    let offer =
+        |release: &ReleaseRecord| viewer.release(release, &[], &[].into()).verbs.unwrap().rollback;
+    let mut release = doubted();
+    for target in &mut release.targets {
+        (target.observed.replicas, target.observed.updated) = (4, 1);
+    }
+    assert_eq!((offer(&release).allowed, offer(&release).pods), (true, Some(1)));
+    release.targets.truncate(1);
+    assert_eq!(offer(&release).code, Some(ErrorCode::WorkloadChanged));
 }
