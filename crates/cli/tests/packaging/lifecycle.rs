@@ -220,9 +220,28 @@ services:
             -o jsonpath={.status.lastCallbackStageId} | grep .",
     );
 
+    a_stopped_operator_is_noticed(shell);
+
     follow_uninstall_plan(shell);
     let kept = "kubectl -n sluice-system get persistentvolumeclaim/sluice-api secret/slack -o yaml";
     assert!(!shell.run(kept).contains("deletionTimestamp"));
+}
+
+/// `$WORK/bedrock.yaml` has the Deployment `app`.
+fn a_stopped_operator_is_noticed(shell: &Shell) {
+    let launch = "sluice launch -f $WORK/bedrock.yaml --stage dev";
+    shell.run(&format!("{launch} --image main:v3 --yes --wait --timeout 3m"));
+    shell.run("kubectl -n sluice-system delete deployment sluice");
+    shell.eventually(&format!(
+        "{launch} --image main:v4 --supersede --dry-run | grep 'Lease sluice-system/sluice'"
+    ));
+    let promoted = shell.run(
+        "sluice releases promote app/dev --from-phase 50 --wait --blocked-after 1s --timeout 3m \
+            || echo code $?",
+    );
+    assert!(promoted.contains("no operator") && promoted.ends_with("code 3"), "{promoted}");
+    shell.follow("install/helm", "With Helm");
+    shell.eventually("sluice releases show app/dev | grep succeeded");
 }
 
 #[test]
