@@ -192,7 +192,7 @@ pub fn needs_person(release: &ReleaseRecord, settings: &ReleaseSettings, now: Mo
             .any(|it| now.since(it.since) >= settings.timings.needs_you_after)
 }
 
-fn has_pod_trouble(target: &TargetRecord) -> bool {
+pub(super) fn has_pod_trouble(target: &TargetRecord) -> bool {
     target.known_reason().is_some_and(|reason| reason.code.is_pod_trouble())
 }
 

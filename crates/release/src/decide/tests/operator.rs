@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::fixtures::{cluster, launched, patched, rollout};
+use super::fixtures::{caller, cluster, launched, patched, rollout};
 use crate::decide::advance::advance;
-use crate::decide::operator;
 use crate::decide::reasons::ReasonScope;
+use crate::decide::{operator, verb};
 use crate::live::{ClusterCache, LeaseAnswer};
 use crate::model::ReleaseState::{Blocked, Failed, Paused, Running, Waiting};
 use crate::model::ReleaseVerb::{Pause, Promote, Resume, Retry, Rollback};
-use crate::model::{Moment, ReasonCode};
+use crate::model::{Moment, ReasonCode, TakesEffect, VerbRequest};
 use crate::record::ReleaseRecord;
 use crate::settings::ReleaseTimings;
 
@@ -143,13 +143,36 @@ fn what_waits_for_a_person_keeps_its_state_until_a_verb_needs_the_operator() {
         }
         follow(&mut release, cluster(&[]), |_, now| found(lease(0), now));
         assert_eq!(release.state(), state, "{verb}");
-        release.press(verb, None).unwrap();
+        assert_eq!(release.press(verb, None).unwrap(), [TakesEffect::Later], "{verb}");
         let code = release.targets[0].known_reason().unwrap().code;
         assert_eq!((release.state(), code), (Blocked, ReasonCode::NoOperator), "{verb}");
 
         // A restarted server needs two reads to see that it is renewed again.
         assert_eq!(follow(&mut release, cluster(&[]), |_, now| found(lease(now), now)), [0]);
         assert_eq!(release.state(), Running, "{verb}");
+    }
+}
+
+#[test]
+fn a_refusal_that_would_advise_waiting_names_what_blocks() {
+    for earlier in [&[][..], &[Promote, Promote], &[Rollback]] {
+        let mut release = launched(&["a"], "");
+        for verb in earlier {
+            release.report("a", "success");
+            release.press(*verb, None).unwrap();
+        }
+        let refusal = |release: &ReleaseRecord| {
+            let request = VerbRequest { from_phase: Some(release.phase()), ..Default::default() };
+            verb::apply(release, Promote, &request, &caller(), at(0)).err().unwrap().to_string()
+        };
+        assert!(!refusal(&release).contains("In a"), "{earlier:?}");
+        follow(&mut release, cluster(&[]), |_, now| found(lease(0), now));
+        let words = refusal(&release);
+        assert!(words.contains("In a (no operator): No operator has renewed"), "{words}");
+        assert!(words.ends_with("Start the operator in a."), "{words}");
+
+        release.targets[0].observed.silent_since = Some(at(0));
+        assert!(refusal(&release).contains("In a (no answer)"), "{earlier:?}");
     }
 }
 

@@ -3,6 +3,7 @@
 use bedrock::ServiceKind;
 
 use super::may_overwrite;
+use crate::decide::view::{has_pod_trouble, target_reason};
 use crate::decide::{clusters_of, freeze};
 use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, VerbRequest};
 use crate::record::{ReleaseRecord, TargetRecord};
@@ -159,6 +160,12 @@ pub(super) fn refusal_in_all(release: &ReleaseRecord, codes: &[ErrorCode], now: 
 
 pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
     let refuse = |detail: &str, remedy: &str| Refusal::new(code, detail).with_remedy(remedy);
+    let wait = |detail: &str, remedy: &str| match obstacle(release) {
+        Some((words, advice)) => {
+            refuse(&format!("{detail} {words}"), advice.as_deref().unwrap_or(remedy))
+        }
+        None => refuse(detail, remedy),
+    };
     let launch = "Launch the version that you want.";
     match (code, release.state()) {
         (ErrorCode::ClusterFailed, _) => {
@@ -173,13 +180,13 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
             refuse(&format!("A freeze holds it before {}%.", release.phase()), "Resume it first.")
         }
         (ErrorCode::NothingReached, _) if release.next_phase().is_none() => {
-            refuse("It is in its last phase.", "Wait until it is done.")
+            wait("It is in its last phase.", "Wait until it is done.")
         }
-        (ErrorCode::NothingReached, _) => refuse(
+        (ErrorCode::NothingReached, _) => wait(
             &format!("No cluster has reached {}% yet.", release.phase()),
             "Wait until one has.",
         ),
-        (ErrorCode::RollingBack, _) => refuse("It is rolling back.", "Let the rollback finish."),
+        (ErrorCode::RollingBack, _) => wait("It is rolling back.", "Let the rollback finish."),
         (ErrorCode::AlreadyPaused, _) => {
             Refusal::new(code, "It is already paused.").with_remedy("Resume it to continue.")
         }
@@ -211,4 +218,12 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         },
         _ => refuse("The release is over in these clusters.", launch),
     }
+}
+
+/// What would make it useless to wait, and its remedy.
+fn obstacle(release: &ReleaseRecord) -> Option<(String, Option<String>)> {
+    let is_stuck = |it: &&TargetRecord| it.state() <= ReleaseState::Silent || has_pod_trouble(it);
+    let target = release.unfinished().filter(is_stuck).min_by_key(|it| it.state())?;
+    let reason = target_reason(release, target);
+    Some((format!("In {} ({}): {}", target.cluster, reason.label, reason.message), reason.remedy))
 }

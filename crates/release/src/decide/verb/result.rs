@@ -4,7 +4,7 @@ use crate::ErrorCode;
 use crate::decide::reasons::silence;
 use crate::decide::view::target_reason;
 use crate::decide::{pods_at, side_effects};
-use crate::model::{ClusterResult, ReleaseState, ReleaseVerb, TakesEffect};
+use crate::model::{ClusterResult, ReasonCode, ReleaseState, ReleaseVerb, TakesEffect};
 use crate::record::{ReleaseRecord, TargetRecord};
 
 pub(super) fn result(
@@ -30,10 +30,13 @@ pub(super) fn result(
         false => foreign.is_some() || (target.paused && target.outcome.is_none()),
     };
     let is_behind = verb == ReleaseVerb::Promote && target.percent() < percent;
+    let lacks_operator =
+        !stops && target.known_reason().is_some_and(|it| it.code == ReasonCode::NoOperator);
+    let is_held = target.known_state() == ReleaseState::Held;
     let (when, reason) = match observed.silent_since.filter(|_| target.needs_write()) {
         _ if code.is_some() => (TakesEffect::Never, None),
         Some(since) => (TakesEffect::Later, Some(silence(release, target, since))),
-        None if waits || is_behind || target.known_state() == ReleaseState::Held => {
+        None if waits || is_behind || lacks_operator || is_held => {
             (TakesEffect::Later, Some(target_reason(release, target)))
         }
         None => (TakesEffect::Now, None),
