@@ -12,7 +12,7 @@ use futures::future::join_all;
 use http::{Request, StatusCode, header};
 use kube::Client;
 use kube::client::Body;
-use release::live::LeaseAnswer;
+use release::live::{LeaseAnswer, NamespaceCache};
 use release::model::{LaunchRequest, Moment, passes};
 use tracing::debug;
 
@@ -44,10 +44,11 @@ impl Fleet {
 
     /// Reads the Leases that the plan of a launch goes by.
     pub(crate) async fn read_leases_for(&self, request: &LaunchRequest, file: &Bedrock) {
-        let Ok((_, stage)) = file.stage(&request.service, &request.stage) else { return };
+        let Ok((service, stage)) = file.stage(&request.service, &request.stage) else { return };
         let chosen = stage.clusters.iter().filter(|it| passes(&request.clusters, *it));
         let served = Vec::from_iter(chosen.filter_map(|cluster| {
-            Some((cluster.as_str(), self.caches().get(cluster)?.own.namespace.clone()))
+            let own = self.caches().get(cluster)?.own.namespace.clone();
+            Some((cluster.as_str(), service.namespace.clone().unwrap_or(own)))
         }));
         self.read_leases(&served.iter().map(|(name, it)| (*name, it.as_str())).collect()).await;
     }
@@ -56,7 +57,11 @@ impl Fleet {
         let (caches, now) = (self.caches(), Moment::from(self.shared.clock.now()));
         let mut due = BTreeSet::new();
         for (cluster, namespace) in served {
-            let Some(cache) = caches.get(*cluster).filter(|it| it.own.answers()) else { continue };
+            let Some(cache) = caches.get(*cluster) else { continue };
+            // So a file can't send the server to a namespace that its settings don't allow.
+            if !cache.namespace(namespace).is_some_and(NamespaceCache::answers) {
+                continue;
+            }
             let places = cache.leases.due(namespace, &self.shared.timings, now);
             due.extend(places.into_iter().map(|it| ((*cluster).to_owned(), it.to_owned())));
         }

@@ -10,7 +10,7 @@ use release::model::ReasonCode::{NoOperator, PhaseReached, RolledBack, Succeeded
 use release::model::ReleaseVerb::{Pause, Promote, Resume, Rollback};
 use release::model::{LaunchRequest, ListQuery, ReleaseState};
 use release::settings::ClusterSettings;
-use serde_json::json;
+use serde_json::{Value, json};
 use simulation::{Operator, send};
 
 use crate::harness::{
@@ -117,7 +117,14 @@ async fn every_kind_and_verb_is_blocked_until_an_operator_is_back() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(rig.events().await.iter().all(|it| it.kind != "target.unblocked"));
 
-    let _second = operator(rig.cluster("a"), "second");
+    // The first one's webhook knows nothing of what has happened since.
+    let cluster = rig.cluster("a");
+    for kind in ["validating", "mutating"] {
+        let path = format!("/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations");
+        send(&cluster.client, "DELETE", &path, &Value::Null).await.unwrap();
+    }
+    let second = operator(cluster, "second");
+    cluster.harness.admit_by(second.admission.clone()).await;
     for (id, code) in &expected {
         rig.until_all(id, *code).await;
     }
