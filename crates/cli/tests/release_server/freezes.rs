@@ -34,10 +34,11 @@ async fn a_freeze_holds_a_pipeline_until_somebody_passes_it_or_resumes() {
     stack.check("freezes --stage dev", 0, &id).await;
     stack.check("freezes --stage prod", 0, "No freezes found").await;
 
+    stack.check(&launch("v1", "--yes --wait"), 0, "already runs").await;
     stack.check(&launch("v2", "--dry-run"), 0, "The launch will be held").await;
     stack.check(&launch("v2", "--yes --pass-freeze"), 2, "--note").await;
     stack.check(&launch("v2", "--yes"), 0, "warning: nothing moves. The freeze \"Audit\"").await;
-    stack.check(&launch("v2", "--yes --supersede --wait"), 3, "error: nothing moves.").await;
+    stack.check(&launch("v2", "--yes --wait"), 3, "error: nothing moves.").await;
 
     let verb = |verb: &str, flags: &str| format!("releases {verb} bedrock-tester-sts/dev {flags}");
     stack.check(&verb("show", ""), 0, " --pass-freeze --note REASON").await;

@@ -57,13 +57,14 @@ fn superseding(version: &str) -> LaunchRequest {
 
 async fn a_held_launch_writes_nothing_until_somebody_resumes_it(database: TestDatabase) {
     let mut rig = Rig::on(database, &["a"], |_| {}).await;
-    rig.install(request("db", "v1", &["a"])).await;
+    let running = rig.install(request("db", "v1", &["a"])).await;
     rig.install(request("web", "v1", &["a"])).await;
     let only_db = NewFreeze { services: Some(vec!["db".into()]), ..new_freeze("1h") };
     let frozen = rig.releases.create_freeze(&call(), &only_db).await.unwrap();
     rig.install(request("web", "v2", &["a"])).await;
 
     let writes = count_writes(&rig, "a");
+    assert_eq!(rig.launch(request("db", "v1", &["a"])).await.id, running.id);
     let plan = rig.releases.plan(&caller(), &request("db", "v2", &["a"])).await.unwrap();
     assert_eq!(plan.freezes, std::slice::from_ref(&frozen));
     assert_eq!(plan.targets[0].reason.as_ref().unwrap().code, Frozen);
@@ -71,6 +72,7 @@ async fn a_held_launch_writes_nothing_until_somebody_resumes_it(database: TestDa
     assert_eq!((held.state, held.reason.code, held.needs_you), (ReleaseState::Held, Frozen, false));
     assert!(held.reason.message.contains("Year end"));
     assert!(held.reason.message.contains(&frozen.end.to_string()));
+    assert_eq!(rig.launch(request("db", "v2", &["a"])).await.id, held.id);
     assert_eq!(rig.try_verb(&held.id, Resume).await.unwrap_err().code(), ErrorCode::Frozen);
 
     rig.restart().await;
