@@ -57,7 +57,7 @@ impl Releases {
         let entry = AuditEntry {
             service: request.services.iter().flatten().next().cloned(),
             stage: Some(request.stage.clone()),
-            note: Some(request.reason.clone()),
+            note: Some(request.reason.trim().to_owned()),
             ..call.audit_entry("freeze", self.now())
         };
         let result = self.try_create_freeze(call, request, &entry).await;

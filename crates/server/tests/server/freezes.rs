@@ -5,8 +5,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use release::ErrorCode;
-use release::model::ReasonCode::{FreezeEnded, Frozen, PhaseReached, RolledBack, Superseded};
-use release::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Rollback};
+use release::model::ReasonCode::{
+    FreezeEnded, Frozen, InvalidManifest, PhaseReached, RolledBack, Succeeded, Superseded,
+};
+use release::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
 use release::model::{
     FreezeView, LaunchRequest, LiftRequest, ListQuery, NewFreeze, ReleaseState, SideEffectKind,
     VerbRequest,
@@ -15,13 +17,21 @@ use server::Releases;
 use tokio::time::sleep;
 
 use crate::harness::{
-    Interference, Rig, TestDatabase, call, caller, edited, is_write, on_both_databases, request,
+    Interference, Rig, TestDatabase, call, caller, edited, eventually, is_write, on_both_databases,
+    request,
 };
+use crate::phases::{at_first_phase, is_paused, on_both_kinds, web};
 
 on_both_databases!(
     a_held_launch_writes_nothing_until_somebody_resumes_it,
     the_release_before_a_held_launch_can_be_rolled_back,
     a_restore_brings_back_a_freeze_and_what_it_held,
+);
+
+on_both_kinds!(
+    a_launch_and_its_promotion_each_wait_for_a_resume,
+    a_cluster_that_returns_in_a_freeze_does_not_take_its_promotion,
+    pausing_a_held_launch_pauses_the_rollout_that_it_took_over,
 );
 
 /// Several ticks of the driver.
@@ -208,12 +218,67 @@ async fn a_server_that_was_down_for_a_whole_freeze_starts_nothing() {
     rig.until_all(&id, PhaseReached).await;
 }
 
-#[tokio::test]
-async fn a_cluster_that_returns_in_a_freeze_does_not_take_its_promotion() {
+async fn a_launch_and_its_promotion_each_wait_for_a_resume(kind: &str) {
     let rig = Rig::start(&["a"]).await;
+    rig.install(web(kind, "v1")).await;
+    let frozen = freeze(&rig.releases).await;
+    let held = rig.launch(web(kind, "v2")).await;
+    assert_eq!(held.reason.code, Frozen);
+    let id = held.id;
+    let outlast = async |frozen, pods| {
+        sleep(A_WHILE).await;
+        lift(&rig.releases, &frozen).await;
+        sleep(A_WHILE).await;
+        rig.until_all(&id, FreezeEnded).await;
+        assert_eq!(rig.cluster("a").pods_at("v2").await, pods);
+        rig.verb(&id, Resume).await;
+        rig.until_all(&id, PhaseReached).await;
+        assert_eq!(rig.cluster("a").pods_at("v2").await, pods + 1);
+    };
+    outlast(frozen, 0).await;
+
+    let frozen = freeze(&rig.releases).await;
+    assert_eq!(rig.verb(&id, Promote).await.release.reason.code, Frozen);
+    outlast(frozen, 1).await;
+    rig.verb(&id, Promote).await;
+    rig.until_all(&id, Succeeded).await;
+}
+
+async fn pausing_a_held_launch_pauses_the_rollout_that_it_took_over(kind: &str) {
+    let (rig, _) = at_first_phase(kind).await;
+    freeze(&rig.releases).await;
+    let id = rig.launch(LaunchRequest { supersede: true, ..web(kind, "v3") }).await.id;
+    assert!(!is_paused(&rig, kind).await);
+    rig.verb(&id, Pause).await;
+    eventually("the pause", async || is_paused(&rig, kind).await.then_some(())).await;
+    rig.verb(&id, Rollback).await;
+    rig.until_all(&id, RolledBack).await;
+    assert_eq!(rig.cluster("a").pods_at("v1").await, 4);
+}
+
+#[tokio::test]
+async fn a_restart_in_a_freeze_does_not_repeat_a_rejected_write() {
+    let mut rig = Rig::start(&["a"]).await;
     rig.install(request("db", "v1", &["a"])).await;
+    let rejection = || Interference::Refuse(http::StatusCode::UNPROCESSABLE_ENTITY);
+    rig.cluster("a").interfere(move |it| is_write(it).then(rejection));
     let id = rig.launch(request("db", "v2", &["a"])).await.id;
+    rig.until_all(&id, InvalidManifest).await;
+    let frozen = freeze(&rig.releases).await;
+
+    // From here on, the cluster would accept it.
+    let writes = count_writes(&rig, "a");
+    rig.restart().await;
+    sleep(A_WHILE).await;
+    lift(&rig.releases, &frozen).await;
+    sleep(A_WHILE).await;
+    assert_eq!(writes(), 0);
+    rig.verb(&id, Retry).await;
     rig.until_all(&id, PhaseReached).await;
+}
+
+async fn a_cluster_that_returns_in_a_freeze_does_not_take_its_promotion(kind: &str) {
+    let (rig, id) = at_first_phase(kind).await;
     rig.cluster("a").set_reachable(false);
     rig.verb(&id, Promote).await;
     let frozen = freeze(&rig.releases).await;

@@ -70,18 +70,18 @@ pub fn holds_write(release: &ReleaseRecord, target: &TargetRecord, now: Moment) 
     let moves_on = target.outcome.is_none()
         && !target.paused
         && !target.attempts.is_empty()
-        && !has_reached(target)
-        && !target.write_waits_for_person();
+        && !has_reached(target);
     moves_on
         && target.needs_write()
         && blocker(release, target, attempted_phase(release, target), now).is_some()
 }
 
 /// Turns such writes into pauses. Withholding one is not enough: it may be under way, or have
-/// arrived without an answer.
+/// arrived without an answer. One that the cluster has rejected stays a failure, for `retry`.
 pub(super) fn stop_writes(release: &mut ReleaseRecord, now: Moment) {
     for index in 0..release.targets.len() {
-        if holds_write(release, &release.targets[index], now) {
+        let target = &release.targets[index];
+        if holds_write(release, target, now) && !target.write_waits_for_person() {
             let target = &mut release.targets[index];
             (target.paused, target.setup.freeze.paused) = (true, true);
             target.request_write();
@@ -117,10 +117,16 @@ pub(super) fn go_on(
         if std::mem::take(&mut target.setup.freeze.paused) {
             target.paused = false;
             target.request_write();
-        } else if target.setup.inherits_rollout && target.wanted == 0 {
-            // The pause of the inherited rollout, which the held launch left out.
-            target.request_write();
+        } else {
+            pause_inherited(target);
         }
+    }
+}
+
+/// Asks for the pause of an inherited rollout, which a held launch leaves out.
+pub(super) fn pause_inherited(target: &mut TargetRecord) {
+    if target.setup.inherits_rollout && target.wanted == 0 {
+        target.request_write();
     }
 }
 

@@ -92,6 +92,9 @@ pub fn apply(
     release.emit_ask(event, &ask, message);
     for index in accepted() {
         change(&before.id, &mut release.targets[index], verb, &ask);
+        if verb == ReleaseVerb::Pause {
+            freeze::pause_inherited(&mut release.targets[index]);
+        }
         if verb == ReleaseVerb::Retry {
             let doubts = foreign::doubts(before, &release.targets[index]);
             let names: Vec<_> = doubts.flat_map(|(_, found)| found.names()).cloned().collect();
