@@ -299,7 +299,8 @@ async fn a_mutated_write_is_recognised_without_its_receipt(kind: &str) {
 async fn a_rollback_keeps_a_scaling_by_hand(kind: &str) {
     let (rig, id) = at_first_phase(kind).await;
     let workload = format!("{}s/web-dev", kind.to_lowercase());
-    rig.cluster("a").send("PATCH", &workload, json!({"spec": {"replicas": 6}})).await;
+    // The operator would revert a scaling of the StatefulSet itself.
+    edit(&rig, kind, json!({"replicas": 6})).await;
     rig.until(&id, |it| it.targets[0].ready_replicas == 6).await;
     assert_eq!(rig.verb(&id, Rollback).await.results[0].side_effects, []);
     rig.until_all(&id, RolledBack).await;
