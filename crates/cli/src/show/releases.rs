@@ -138,11 +138,13 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
     let phases = Vec::from_iter(plan.phases.iter().map(|phase| format!("{phase}%"))).join(" → ");
     let rollback =
         plan.rollback.as_ref().map(|it| format!("to {}, {}", it.to_version, about(it.seconds)));
-    let head = paragraph([
-        format!("Launch:    {} {} in {}{production}", plan.service, plan.version, plan.stage),
-        format!("Phases:    {phases}, {}", about(plan.seconds)),
-        format!("Rollback:  {}", rollback.as_deref().unwrap_or("no earlier version")),
-    ]);
+    let head = [
+        Some(format!("Launch:    {} {} in {}{production}", plan.service, plan.version, plan.stage)),
+        plan.namespace.as_ref().map(|it| format!("Namespace: {it}")),
+        Some(format!("Phases:    {phases}, {}", about(plan.seconds))),
+        Some(format!("Rollback:  {}", rollback.as_deref().unwrap_or("no earlier version"))),
+    ];
+    let head = paragraph(head.into_iter().flatten());
     let rows = Vec::from_iter(plan.targets.iter().map(|target| {
         vec![
             cell(&target.cluster),
@@ -198,4 +200,27 @@ fn change(change: &PlannedChange, clusters: usize) -> Vec<String> {
         format!("~ {object}: {}", change.path),
         format!("    {} → {}", value(&change.before), value(&change.after)),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_plan_has_the_namespace_only_if_the_service_names_one() {
+        let mut answer = json!({
+            "hash": "h", "asOf": "2026-01-01T00:00:00Z", "service": "cache", "stage": "dev",
+            "production": false, "version": "v1", "phases": [100], "seconds": 10,
+            "inTheWay": [], "targets": [], "changes": [],
+        });
+        let second_line = |answer: &Value| {
+            let text = plan(Paint { on: false }, &serde_json::from_value(answer.clone()).unwrap());
+            text.lines().nth(1).unwrap().to_owned()
+        };
+        assert!(second_line(&answer).starts_with("Phases:"));
+        answer["namespace"] = json!("data");
+        assert_eq!(second_line(&answer), "Namespace: data");
+    }
 }

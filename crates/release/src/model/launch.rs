@@ -136,6 +136,9 @@ pub struct LaunchPlan {
     pub service: String,
     pub stage: String,
     pub production: bool,
+    /// The service's namespace, if it names one. Otherwise it runs in each cluster's own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
     pub version: String,
     pub phases: Vec<u8>,
     /// The estimated duration, without the time spent waiting for people.

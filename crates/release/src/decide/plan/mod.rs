@@ -301,6 +301,7 @@ impl Planner<'_> {
         let kept = self.input.ownership.kept_outside(&self.stage.clusters);
         let Self {
             input: PlanInput { viewer, latest, .. },
+            service,
             mut release,
             targets,
             changes,
@@ -364,6 +365,7 @@ impl Planner<'_> {
             service: release.service.clone(),
             stage: release.stage.clone(),
             production: viewer.settings.is_production(&release.stage),
+            namespace: service.namespace.clone(),
             version: release.version.clone(),
             phases: release.phases.clone(),
             seconds: longest(true).saturating_add(longest(false)),
