@@ -9,7 +9,7 @@ use bedrock::workload_name;
 
 use super::launch::check_cluster;
 use super::listed;
-use crate::live::{FleetCache, LiveMetadata, NamespaceCache, Site, siblings};
+use crate::live::{FleetCache, LiveMetadata, NamespaceCache, Site, aliases, siblings};
 use crate::model::{LaunchRequest, passes};
 use crate::{Claim, Refusal, ReleaseSettings};
 
@@ -203,10 +203,11 @@ impl<'a> Destination<'a> {
     fn check_single_writer(self, cluster: &'a str) -> Result<(), Refusal> {
         let site = self.site(cluster);
         let launched = self.twin_claims(cluster).filter(|it| !it.retired).map(Site::from);
-        // A cluster that merely has a second name can be launched under either.
-        let launched = launched.filter(|it| it.namespace.or(site.namespace).is_some());
         let chosen = siblings(self.fleet, cluster).filter(|(name, _)| self.is_chosen(name));
-        let mut twins = launched.chain(chosen.map(|(name, _)| self.site(name)));
+        // Aliases may be different clusters behind a gateway, which tells them apart by credentials.
+        let mut twins = launched
+            .chain(chosen.map(|(name, _)| self.site(name)))
+            .filter(|it| aliases(self.fleet, cluster).all(|alias| alias != it.cluster));
         let Some(twin) = twins.find(|it| it.is_same(site, self.fleet)) else { return Ok(()) };
         let LaunchRequest { service, stage, .. } = self.request;
         let detail = format!(

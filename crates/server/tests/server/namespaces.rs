@@ -4,14 +4,15 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use http::StatusCode;
-use release::ReleaseSettings;
 use release::model::ReasonCode::{NamespaceUnavailable, PhaseReached, RolledBack, Succeeded};
 use release::model::ReleaseVerb::{Promote, Rollback};
 use release::model::{LaunchRequest, ListQuery, ReleaseState, RetireRequest};
 use release::settings::ClusterSettings;
+use release::{ErrorCode, ReleaseSettings};
 use serde_json::{Value, json};
 use simulation::send;
 
+use crate::freezes::freeze;
 use crate::harness::{
     Interference, Rig, TestCluster, TestDatabase, call, caller, edited, eventually,
     on_both_databases, request,
@@ -96,6 +97,7 @@ async fn a_release_stays_in_its_namespace_through_a_restart_without_the_setting(
     rig.install(in_data("web", "v1")).await;
     let plan = rig.releases.plan(&caller(), &in_data("web", "v2")).await.unwrap();
     assert_eq!(plan.rollback.unwrap().to_version, "v1");
+    assert_eq!(plan.namespace.as_deref(), Some("data"));
     assert_eq!(plan.changes[0].object.namespace, "data");
     let id = rig.launch(in_data("web", "v2")).await.id;
     assert_eq!(rig.until_all(&id, PhaseReached).await.targets[0].namespace, "data");
@@ -251,6 +253,17 @@ async fn a_service_moves_only_after_it_is_retired() {
 }
 
 #[tokio::test]
+async fn a_held_move_does_not_reopen_the_namespace_that_was_given_up() {
+    let rig = start(TestDatabase::sqlite()).await;
+    rig.install(request("web", "v1", &["a"])).await;
+    let old = rig.install(request("web", "v2", &["a"])).await.id;
+    rig.releases.retire(&call(), "web", &RetireRequest::default()).await.unwrap();
+    freeze(&rig.releases).await;
+    assert_eq!(rig.launch(in_data("web", "v3")).await.state, ReleaseState::Held);
+    assert_eq!(rig.try_verb(&old, Rollback).await.unwrap_err().code(), ErrorCode::NotLatest);
+}
+
+#[tokio::test]
 async fn a_new_database_learns_the_namespace_and_the_service_name_from_the_workload() {
     let mut rig = start(TestDatabase::sqlite()).await;
     let web = |version| with_key("service_name: web", in_data("web", version));
@@ -297,8 +310,8 @@ async fn a_service_name_can_be_neither_changed_nor_added_nor_removed() {
 
 #[tokio::test]
 async fn an_adopted_workload_keeps_its_service_name() {
-    let rig = start(TestDatabase::sqlite()).await;
-    let client = &rig.cluster("a").client;
+    let mut rig = start(TestDatabase::sqlite()).await;
+    let client = &rig.cluster("a").client.clone();
     let set = |name: &str| {
         let (labels, image) = (json!({"app": name}), "registry.example.com/app:v0");
         json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": name}, "spec": {
@@ -307,15 +320,18 @@ async fn an_adopted_workload_keeps_its_service_name() {
             "template": {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": image}]}},
         }})
     };
-    let rollout = json!({
-        "apiVersion": "bedrock.operator.slack.com/v1", "kind": "StatefulsetRollout",
-        "metadata": {"name": "shop-dev"},
-        "spec": {"percent": 100, "rolloutIdentity": "by-hand", "statefulset": set("shop-dev")},
-    });
     send(client, "POST", &format!("{APPS}/data/statefulsets"), &set("web-dev")).await.unwrap();
-    send(client, "POST", &format!("{ROLLOUTS}/data/statefulsetrollouts"), &rollout).await.unwrap();
+    let rollouts = format!("{ROLLOUTS}/data/statefulsetrollouts");
+    for name in ["shop-dev", "cart-dev"] {
+        let rollout = json!({
+            "apiVersion": "bedrock.operator.slack.com/v1", "kind": "StatefulsetRollout",
+            "metadata": {"name": name},
+            "spec": {"percent": 100, "rolloutIdentity": "by-hand", "statefulset": set(name)},
+        });
+        send(client, "POST", &rollouts, &rollout).await.unwrap();
+    }
     eventually("the Pods", async || {
-        (tags(&rig, "data").await.split(' ').count() == 8).then_some(())
+        (tags(&rig, "data").await.split(' ').count() == 12).then_some(())
     })
     .await;
     for service in ["web", "shop"] {
@@ -327,7 +343,17 @@ async fn an_adopted_workload_keeps_its_service_name() {
         rig.install(in_data(service, "v2")).await;
         rig.install(with_key("service_name: peers", in_data(service, "v3"))).await;
     }
-    assert_eq!(tags(&rig, "data").await, ["v3"; 8].join(" "));
+    rig.install(in_data("cart", "v3")).await;
+    assert_eq!(tags(&rig, "data").await, ["v3"; 12].join(" "));
+
+    // A plan can't see the name while the cluster is silent.
+    rig.cluster("a").set_reachable(false);
+    rig.restart().await;
+    let id = rig.launch(LaunchRequest { phases: vec![100], ..in_data("cart", "v4") }).await.id;
+    rig.cluster("a").set_reachable(true);
+    rig.until_all(&id, Succeeded).await;
+    let rollout = send(client, "GET", &format!("{rollouts}/cart-dev"), &Value::Null).await.unwrap();
+    assert_eq!(rollout["spec"]["statefulset"]["spec"]["serviceName"], "peers");
 }
 
 #[tokio::test]
@@ -357,4 +383,20 @@ async fn clusters_that_are_namespaces_of_one_keep_their_stages_apart() {
     assert_says(&refusal(&rig, in_data("web", "v2")).await, &["Keep only b"]);
     rig.install(request("web", "v2", &["a", "b"])).await;
     expect_workloads(&rig, &["lab/web-dev v2 done", "data/web-dev v2 done"]).await;
+}
+
+#[tokio::test]
+async fn one_launch_reaches_different_clusters_behind_one_address() {
+    let rig = Rig::with(&["a", "b"], allow).await;
+    for name in ["a", "b"] {
+        let cluster = rig.cluster(name);
+        create_namespace(cluster, "data").await;
+        let settings = ClusterSettings { name: name.into(), ..ClusterSettings::default() };
+        let address = Some("https://gateway.invalid".to_owned());
+        rig.releases.fleet().insert_at(settings, cluster.client.clone(), address);
+    }
+    rig.install(request("shop", "v1", &["a", "b"])).await;
+    rig.install(with_key("namespace: data", request("web", "v1", &["a", "b"]))).await;
+    let (shop, web) = ("default/shop-dev v1 done", "data/web-dev v1 done");
+    expect_workloads(&rig, &[shop, shop, web, web]).await;
 }

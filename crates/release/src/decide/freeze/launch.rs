@@ -35,9 +35,11 @@ pub fn hold_launch(
         planned.reason.get_or_insert_with(|| reason(longest, now));
     }
     for target in &mut release.targets {
+        // What ran in another namespace has been given up, and must not be rolled back.
         let previous = latest
             .iter()
-            .find_map(|old| Some((old, old.target(&target.cluster).filter(|it| it.latest)?)));
+            .find_map(|old| Some((old, old.target(&target.cluster).filter(|it| it.latest)?)))
+            .filter(|(_, it)| it.setup.namespace == target.setup.namespace);
         // A cancellation that is still on its way has to arrive.
         if !previous.is_some_and(|(_, it)| it.needs_write()) {
             target.wanted = 0;

@@ -45,7 +45,6 @@ impl Writer for StatefulsetRolloutWriter {
 /// Once the cluster has the spec, only the attempt's fields change, so that it lasts if somebody scales by
 /// hand or lifts an annotation.
 fn merged(mut desired: Value, found: &Found, has_spec: bool) -> Value {
-    let policy = found.workload.as_ref().and_then(|set| set.pointer("/spec/podManagementPolicy"));
     if let Some(live) = found.rollout.as_ref().filter(|_| has_spec) {
         let ours = std::mem::replace(&mut desired["spec"], live["spec"].clone());
         for field in ["percent", "pauseRequested", "rolloutIdentity", "bapi"] {
@@ -59,9 +58,19 @@ fn merged(mut desired: Value, found: &Found, has_spec: bool) -> Value {
                 };
             }
         }
-    } else if let Some(policy) = policy {
-        // It is immutable, and the plan didn't know it if the cluster was silent.
-        desired["spec"]["statefulset"]["spec"]["podManagementPolicy"] = policy.clone();
+    } else {
+        keep_immutable(&mut desired["spec"]["statefulset"]["spec"], found);
     }
     desired
+}
+
+/// The plan didn't know these fields if the cluster was silent.
+fn keep_immutable(spec: &mut Value, Found { rollout, workload }: &Found) {
+    if let Some(policy) = workload.as_ref().and_then(|it| it.pointer("/spec/podManagementPolicy")) {
+        spec["podManagementPolicy"] = policy.clone();
+    }
+    let name = rollout.as_ref().and_then(|it| it.pointer("/spec/statefulset/spec/serviceName"));
+    if let Some(name) = name.filter(|_| spec["serviceName"].is_null()) {
+        spec["serviceName"] = name.clone();
+    }
 }
