@@ -65,6 +65,6 @@ pub(crate) fn containers(pod: &Value) -> impl Iterator<Item = (&'static str, usi
 }
 
 /// The entries of a list that may be absent, with their indexes.
-pub(crate) fn entries(list: &Value) -> impl Iterator<Item = (usize, &Value)> {
-    list.as_array().into_iter().flatten().enumerate()
+pub(crate) fn entries(list: &Value) -> impl DoubleEndedIterator<Item = (usize, &Value)> {
+    list.as_array().map_or(&[][..], Vec::as_slice).iter().enumerate()
 }

@@ -151,6 +151,7 @@ impl<'a> Faults<'a> {
                 );
             }
         }
+        self.repeats(container, path);
         let runs_once = list == "initContainers" && container["restartPolicy"] != "Always";
         for field in PROBES.into_iter().chain(["lifecycle"]) {
             if runs_once && container.get(field).is_some() {
@@ -171,6 +172,29 @@ impl<'a> Faults<'a> {
             self.one_action(&container["lifecycle"][hook], HOOK_ACTIONS, path, &what);
         }
         self.resources(&container["resources"], name, &format!("{path}.resources"));
+    }
+
+    fn repeats(&mut self, container: &Value, path: &str) {
+        let name = name_of(container);
+        for (field, key, remedy) in [
+            ("volumeMounts", "mountPath", "Keep one of them."),
+            (
+                "ports",
+                "name",
+                "Rename one, or delete it: in a pod_spec, ports merge by containerPort.",
+            ),
+        ] {
+            let mut seen = BTreeSet::new();
+            // Backwards, to report the entry that a merge has added: it comes first.
+            for (index, entry) in entries(&container[field]).rev() {
+                if let Some(value) =
+                    entry[key].as_str().filter(|it| !it.is_empty() && !seen.insert(*it))
+                {
+                    let message = format!("two {field} of {name} have the {key} {value:?}");
+                    self.add(format!("{path}.{field}[{index}].{key}"), message, remedy);
+                }
+            }
+        }
     }
 
     fn one_action(&mut self, handler: &Value, actions: [&str; 4], path: String, what: &str) {

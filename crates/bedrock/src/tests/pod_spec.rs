@@ -156,6 +156,11 @@ fn a_mistake_in_a_pod_spec_is_reported_once_at_its_layer() {
         ("volumes: [{name: data, emptyDir: {}, secret: {}}]".into(), "emptyDir and secret", "one"),
         (web("image: null"), "web has no image", "Give"),
         (web("volumeMounts: [{name: dta, mountPath: /b}]"), "unknown volume \"dta\"", "\"data\""),
+        (
+            web("volumeMounts: [{name: data, mountPath: /b}, {name: data, mountPath: /b}]"),
+            "two volumeMounts of web have the mountPath \"/b\"",
+            "Keep one",
+        ),
         (web("env: [{name: A, valueFrom: {}}]"), "both value and valueFrom", "value: null"),
         (web("readinessProbe: {exec: {}}"), "exec and tcpSocket", "null"),
         (web("livenessProbe: {periodSeconds: 1}"), "does nothing", "httpGet"),
@@ -183,6 +188,17 @@ fn a_line_that_a_later_layer_breaks_is_named_with_the_cluster() {
         parse(&text).unwrap_err()[0].path,
         "services.web.containers[0].volume_mounts[0].name"
     );
+}
+
+#[test]
+fn a_port_with_another_number_is_a_second_port() {
+    let port = |it| format!("pod_spec: {{containers: [{{name: web, ports: [{it}]}}]}}");
+    let (own, moved) = ("{name: http, containerPort: 80}", "{name: http, containerPort: 81}");
+    let text = file(&port(own), &port(moved), "");
+    refused(&text, 14, "two ports of web have the name \"http\"", "merge by containerPort");
+    let both = format!("{moved}, {{containerPort: 80, $patch: delete}}");
+    let ports = pod(&text.replace(moved, &both), "us-1")["containers"][0]["ports"].take();
+    assert_eq!(ports, json!([{"name": "http", "containerPort": 81}]));
 }
 
 #[test]
