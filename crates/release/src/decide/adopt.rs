@@ -79,7 +79,7 @@ pub(super) fn as_found(
         }
         None => {
             let set = &mut found.rollout["spec"]["statefulset"];
-            for field in ["template", "replicas"] {
+            for field in ["template", "replicas", "minReadySeconds"] {
                 set["spec"][field] = spec[field].clone();
             }
             set
@@ -90,8 +90,9 @@ pub(super) fn as_found(
     }
     // Without replicas in bedrock.yaml, an autoscaler owns the number.
     let autoscaled = workload_of(new)["spec"]["replicas"].is_null();
-    workload["spec"].as_object_mut()?.retain(|key, _| {
-        !(key == "paused" || key == "strategy" || (autoscaled && key == "replicas"))
+    workload["spec"].as_object_mut()?.retain(|key, value| {
+        let is_kept = key == "paused" || key == "strategy" || (autoscaled && key == "replicas");
+        !(is_kept || value.is_null())
     });
     if let Some(strategy) = live.source()?.metadata.surge.as_ref().and_then(|it| it.restoring()) {
         workload["spec"]["strategy"] = strategy;

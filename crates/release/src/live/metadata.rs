@@ -1,5 +1,6 @@
 //! What objects of all kinds have.
 
+use api::batches::names::{ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE};
 use api::slack::RELEASE_URL;
 use bedrock::{IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, SERVICE_LABEL};
 use serde::Deserialize;
@@ -66,7 +67,7 @@ impl LiveMetadata {
             service: text(&metadata["labels"][SERVICE_LABEL]),
             fence: text(&annotations[FENCE_ANNOTATION]),
             surge: LiveSurge::read(object).map(Box::new),
-            manifest: json!({"spec": object["spec"]}).to_string().as_str().into(),
+            manifest: own_manifest(object).to_string().as_str().into(),
             order: ORDER_ANNOTATIONS.map(|name| text(&annotations[name])),
         }
     }
@@ -96,6 +97,26 @@ impl LiveMetadata {
     pub fn has_identity(&self, identity: &str) -> bool {
         self.identity.as_deref() == Some(identity)
     }
+}
+
+/// The MinReadySeconds strategy holds a Deployment with the largest values. They are no change to list
+/// in a plan, and nothing to roll back to, so this has the saved ones in their place.
+fn own_manifest(object: &Value) -> Value {
+    let mut manifest = json!({"spec": object["spec"]});
+    let is_raised = object["spec"]["minReadySeconds"] == i32::MAX - 1;
+    if let Some(spec) = manifest["spec"].as_object_mut().filter(|_| is_raised) {
+        for (field, annotation) in [
+            ("minReadySeconds", ORIGINAL_MIN_READY),
+            ("progressDeadlineSeconds", ORIGINAL_PROGRESS_DEADLINE),
+        ] {
+            let saved = object["metadata"]["annotations"][annotation].as_str();
+            match saved.and_then(|it| it.parse::<u32>().ok()) {
+                Some(0) | None => spec.remove(field),
+                Some(seconds) => spec.insert(field.to_owned(), seconds.into()),
+            };
+        }
+    }
+    manifest
 }
 
 /// A condition that reports a problem.

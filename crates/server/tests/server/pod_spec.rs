@@ -3,7 +3,9 @@
 use release::model::{LaunchRequest, ReasonCode, ReleaseState, ReleaseVerb};
 use serde_json::{Value, json};
 
-use crate::harness::{Rig, caller, edited, eventually, request};
+use crate::harness::{
+    Rig, TestCluster, TestDatabase, caller, edited, eventually, request, settings,
+};
 
 const KEYS: &str = "min_ready_seconds: 1
     pod_labels: {strategy: fast}
@@ -187,4 +189,102 @@ async fn a_rollback_restores_the_surge_of_a_deployment_that_was_taken_over() {
     assert_eq!(bounds(&rig).await[0], 1);
     roll_back(&rig, &id).await;
     assert_eq!(bounds(&rig).await[0], 4);
+}
+
+#[tokio::test]
+async fn under_the_min_ready_strategy_the_files_values_are_planned_and_restored() {
+    let gates = controller::Gates { min_ready_seconds_strategy: true, ..Default::default() };
+    let clusters = [("a".to_owned(), TestCluster::with_gates(gates).await)];
+    let rig = Rig::over(TestDatabase::sqlite(), clusters.into(), settings()).await;
+    let min_ready = async || {
+        rig.cluster("a").get("deployments/web-dev").await["spec"]["minReadySeconds"].take()
+    };
+    let own = async || {
+        let is_own = |it: &Value| *it != i32::MAX - 1;
+        let seconds =
+            eventually("the end of the hold", async || Some(min_ready().await).filter(is_own));
+        json!([seconds.await, bounds(&rig).await])
+    };
+    let keys = |surge: u8| format!("max_surge: {surge}\n    min_ready_seconds: 1");
+    rig.install(deployment("v1", "max_surge: 2")).await;
+
+    let id = until_waiting(&rig, deployment("v2", &keys(1))).await;
+    assert_eq!(min_ready().await, i32::MAX - 1);
+    // The step of 1 Pod, and the surge.
+    assert_eq!(rig.cluster("a").pods_at("v2").await, 2);
+    assert_eq!(planned(&rig, &deployment("v3", &keys(1)), "Seconds").await, [json!(null); 0]);
+    assert_eq!(planned(&rig, &deployment("v3", ""), "Seconds").await, [json!([1, null])]);
+    roll_back(&rig, &id).await;
+    assert_eq!(own().await, json!([null, [2, "25%"]]));
+
+    rig.install(deployment("v4", &keys(0))).await;
+    assert_eq!(own().await, json!([1, [0, "25%"]]));
+    rig.install(deployment("v5", "")).await;
+    assert_eq!(own().await, json!([null, ["25%", "25%"]]));
+}
+
+#[tokio::test]
+async fn min_ready_seconds_alone_restarts_no_pod_of_a_statefulset() {
+    let rig = Rig::start(&["a"]).await;
+    let cluster = rig.cluster("a");
+    let pods = async || -> Vec<Value> {
+        let pods = cluster.get("pods").await;
+        pods["items"].as_array().unwrap().iter().map(|it| it["metadata"]["uid"].clone()).collect()
+    };
+    let launch = |version, keys| LaunchRequest {
+        images: stateful("v1", "").images,
+        ..stateful(version, keys)
+    };
+    rig.install(launch("v1", "")).await;
+    let before = pods().await;
+    for (version, keys, seconds) in
+        [("v2", "min_ready_seconds: 1", json!(1)), ("v3", "", json!(null))]
+    {
+        rig.install(launch(version, keys)).await;
+        assert_eq!(values(&cluster.get("statefulsets/web-dev").await)[0], seconds, "{version}");
+        assert_eq!(pods().await, before, "{version}");
+    }
+}
+
+/// For such a field, `false` is not the same as nothing.
+#[tokio::test]
+async fn a_field_that_is_false_reaches_the_pods() {
+    let rig = Rig::start(&["a"]).await;
+    rig.install(stateful("v1", "")).await;
+    let launch = stateful("v2", "pod_spec: {automountServiceAccountToken: false}");
+    rig.install(LaunchRequest { images: stateful("v1", "").images, ..launch }).await;
+    let pod = rig.cluster("a").get("pods/web-dev-0").await;
+    assert_eq!(pod["spec"]["automountServiceAccountToken"], false);
+}
+
+#[tokio::test]
+async fn a_rollback_restores_min_ready_seconds_of_a_statefulset_that_was_taken_over() {
+    let rig = Rig::start(&["a", "b"]).await;
+    let had = [("a", json!(2)), ("b", json!(null))];
+    let (labels, path) = (json!({"app": "web-dev"}), "statefulsets/web-dev");
+    let containers = json!([{"name": "app", "image": "app:old"}]);
+    for (name, seconds) in &had {
+        let found = json!({
+            "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "web-dev"},
+            "spec": {
+                "replicas": 4,
+                "minReadySeconds": seconds,
+                "podManagementPolicy": "Parallel",
+                "selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": containers}},
+            },
+        });
+        rig.cluster(name).send("POST", "statefulsets", found).await;
+    }
+    let launch = edited(stateful("v1", "min_ready_seconds: 1"), r#"["a"]"#, "[a, b]");
+    eventually("the caches to have them", async || {
+        (planned(&rig, &launch, "minReady").await.len() == 2).then_some(())
+    })
+    .await;
+    let id = rig.install(launch).await.id;
+    assert_eq!(values(&rig.cluster("a").get(path).await)[0], 1);
+    roll_back(&rig, &id).await;
+    for (name, seconds) in had {
+        assert_eq!(values(&rig.cluster(name).get(path).await)[0], seconds, "{name}");
+    }
 }

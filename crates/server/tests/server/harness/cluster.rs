@@ -44,8 +44,12 @@ pub(crate) struct TestCluster {
 
 impl TestCluster {
     pub(crate) async fn start() -> Self {
+        Self::with_gates(controller::Gates::default()).await
+    }
+
+    pub(crate) async fn with_gates(gates: controller::Gates) -> Self {
         let cluster = Self::without_operator().await;
-        let mut settings = controller::ControllerSettings::default();
+        let mut settings = controller::ControllerSettings { gates, ..Default::default() };
         settings.engine.interval = SignedDuration::from_millis(100);
         settings.rollout.initial_wait = SignedDuration::ZERO;
         let gate = Arc::clone(&cluster.operator_gate);
