@@ -1,10 +1,10 @@
 //! The flags that name and describe a version, for `launch` and `register`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use bedrock::Bedrock;
 use release::model::{GitSource, VersionRequest};
 
+use crate::bedrock_file::{self, only, usage};
 use crate::exit::Failure;
 
 #[derive(clap::Args, Debug)]
@@ -73,12 +73,16 @@ impl BuildFlags {
     /// The new version, or `None` without a file.
     pub(super) fn describe(&self, name: &VersionName) -> Result<Option<VersionRequest>, Failure> {
         let Some(file) = &self.file else { return Ok(None) };
-        let (text, parsed) = read_bedrock(file)?;
-        let mut request = VersionRequest {
-            service: match name.service() {
-                Some(service) => service.to_owned(),
-                None => only(parsed.services.keys().map(String::as_str), "--service NAME")?,
-            },
+        let text = crate::manifests::read(file)?;
+        let parsed = bedrock_file::parse(&file.display().to_string(), &text)?;
+        let service = match name.service() {
+            Some(service) => service.to_owned(),
+            None => only(parsed.services.keys().map(String::as_str), "--service NAME")?,
+        };
+        let built = parsed.built_images(parsed.service(&service).map_err(|it| usage(&it))?);
+        Ok(Some(VersionRequest {
+            service,
+            images: bedrock_file::images(&self.image, &built)?,
             version: name.version().map(str::to_owned),
             bedrock: text,
             git: Some(GitSource {
@@ -88,41 +92,6 @@ impl BuildFlags {
                 origin: self.origin.clone(),
             }),
             title: self.title.clone(),
-            ..VersionRequest::default()
-        };
-        let service = parsed
-            .service(&request.service)
-            .map_err(|error| Failure::Usage(format!("{} {}", error.message, error.remedy)))?;
-        for image in &self.image {
-            let (name, image) = match image.split_once('=') {
-                Some((name, image)) => (name.to_owned(), image),
-                None => (only(parsed.built_images(service), "--image NAME=IMAGE")?, image.as_str()),
-            };
-            if request.images.insert(name.clone(), image.to_owned()).is_some() {
-                return Err(Failure::Usage(format!("--image is given twice for {name}")));
-            }
-        }
-        Ok(Some(request))
-    }
-}
-
-fn read_bedrock(path: &Path) -> Result<(String, Bedrock), Failure> {
-    let file = path.display();
-    let text = crate::manifests::read(path)?;
-    let parsed = bedrock::parse(&text).map_err(|errors| {
-        let lines = errors
-            .iter()
-            .map(|it| format!("{file}:{}:{}: {}. {}", it.line, it.column, it.message, it.remedy));
-        Failure::Failed(lines.collect::<Vec<_>>().join("\n"))
-    })?;
-    Ok((text, parsed))
-}
-
-/// The only choice, or an error that asks for `flag`.
-fn only<'a>(choices: impl IntoIterator<Item = &'a str>, flag: &str) -> Result<String, Failure> {
-    match Vec::from_iter(choices).as_slice() {
-        [one] => Ok((*one).to_owned()),
-        [] => Err(Failure::Usage(format!("the file has nothing for {flag}; leave it out"))),
-        all => Err(Failure::Usage(format!("give {flag}, with one of: {}", all.join(", ")))),
+        }))
     }
 }
