@@ -167,6 +167,12 @@ async fn each_end_of_a_launch_has_its_exit_code_and_a_restart_keeps_the_releases
     stack.write("bedrock.yaml", &quick_bedrock().replace("replicas: 2", "replicas: 3"));
     stack.check(&launch("broken", "--yes"), 1, "add --supersede").await;
     stack.check(&launch("broken", "--yes --supersede --wait --timeout 1s"), 4, "goes on").await;
+    // The operator's status can be ahead of the StatefulSet's new size.
+    eventually("the server has seen the third Pod", async || {
+        let shown = stack.check("releases show bedrock-tester-sts/dev -o json", 0, "").await;
+        shown.parse::<serde_json::Value>().unwrap()["targets"][0]["replicas"] == 3
+    })
+    .await;
     for command in ["show bedrock-tester-sts/dev", "rollback bedrock-tester-sts/dev --dry-run"] {
         let says = "! bedrock-tester-sts-dev in playground is scaled: 3 → 2 Pods.";
         stack.check(&format!("releases {command}"), 0, says).await;
