@@ -3,8 +3,8 @@
 use jiff::Timestamp;
 use release::ErrorCode;
 use release::model::{
-    ClusterResult, LaunchPlan, Listing, PlannedChange, PlannedTarget, ReleaseEvent, ReleaseState,
-    ReleaseVerb, ReleaseView, Retirement, TargetView, VersionView,
+    ClusterResult, LaunchPlan, Listing, PlannedChange, PlannedTarget, ReasonCode, ReleaseEvent,
+    ReleaseState, ReleaseVerb, ReleaseView, Retirement, TargetView, VersionView,
 };
 use serde_json::Value;
 use server::http::{printable, summary};
@@ -88,7 +88,12 @@ pub(crate) fn progress(release: &ReleaseView) -> String {
 
 /// The first few of these clusters with their reasons, or `None` if there is none.
 pub(crate) fn lagging(targets: &[&TargetView]) -> Option<String> {
-    let named = targets.iter().take(3).map(|it| format!("{} ({})", it.cluster, it.reason.label));
+    let named = targets.iter().take(3).map(|it| match it.reason.code {
+        ReasonCode::Paused if !it.seen => {
+            format!("{} (no operator has seen the pause)", it.cluster)
+        }
+        _ => format!("{} ({})", it.cluster, it.reason.label),
+    });
     let more = (targets.len() > 3).then(|| format!("and {} more", targets.len() - 3));
     (!targets.is_empty()).then(|| printable(&Vec::from_iter(named.chain(more)).join(", ")))
 }

@@ -113,6 +113,9 @@ pub(super) fn overrule(
 ) -> (ReleaseState, StateReason) {
     use ReasonCode::{ChangedSincePlan, HoldLost, LeakFound};
     let observed = &target.observed;
+    if reason.code == ReasonCode::Paused && !observed.seen {
+        return (state, unseen_pause(target, reason));
+    }
     let waits_for_operator = match state {
         ReleaseState::Running => true,
         // The last word of that operator, such as a budget without room, may no longer be true.
@@ -126,6 +129,18 @@ pub(super) fn overrule(
     match observed.no_operator.as_ref().filter(|_| waits_for_operator) {
         Some(absence) => (ReleaseState::Blocked, absence.clone()),
         None => (state, reason),
+    }
+}
+
+/// A pause stays one, but says if no operator is there to see it.
+fn unseen_pause(target: &TargetRecord, pause: StateReason) -> StateReason {
+    let observed = &target.observed;
+    let ignored = observed.report.reason().filter(|it| it.code == ReasonCode::NoOperator);
+    let Some(absence) = observed.no_operator.as_ref().or(ignored) else { return pause };
+    StateReason {
+        label: format!("{}, {}", pause.label, absence.label),
+        message: format!("{} {}", pause.message, absence.message),
+        ..absence.clone()
     }
 }
 

@@ -154,6 +154,23 @@ fn what_waits_for_a_person_keeps_its_state_until_a_verb_needs_the_operator() {
 }
 
 #[test]
+fn a_pause_that_nobody_sees_names_the_missing_operator() {
+    for (seen, code) in [(false, ReasonCode::NoOperator), (true, ReasonCode::Paused)] {
+        let mut release = launched(&["a"], "");
+        let shows = |it: &ReleaseRecord| (it.state(), it.targets[0].known_reason().unwrap().code);
+        release.press(Pause, None).unwrap();
+        release.targets[0].observed.seen = seen;
+        follow(&mut release, cluster(&[]), |_, now| found(lease(0), now));
+        assert_eq!(shows(&release), (Paused, code));
+        let label = &release.targets[0].known_reason().unwrap().label;
+        assert_eq!(label == "paused at 1%, no operator", !seen, "{label}");
+
+        follow(&mut release, cluster(&[]), |_, now| found(lease(now), now));
+        assert_eq!(shows(&release), (Paused, ReasonCode::Paused));
+    }
+}
+
+#[test]
 fn a_refusal_that_would_advise_waiting_names_what_blocks() {
     for earlier in [&[][..], &[Promote, Promote], &[Rollback]] {
         let mut release = launched(&["a"], "");
