@@ -38,7 +38,11 @@ async fn the_pipeline_of_the_manual_runs_twice_and_rolls_back_what_fails() {
         "#!/bin/sh\necho \"$VERSION $1\" >>tested\n[ \"$VERSION $1\" != 'v3 prod' ]\n",
     );
     std::fs::set_permissions(stack.path("test.sh"), PermissionsExt::from_mode(0o755)).unwrap();
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_sluice"), stack.path("sluice")).unwrap();
+    // Somebody cancels v4 in place of its promotion.
+    let cancel = r#"[ "$VERSION $2" != 'v4 promote' ] || set -- releases cancel "$3""#;
+    let binary = env!("CARGO_BIN_EXE_sluice");
+    stack.write("sluice", &format!("#!/bin/sh\n{cancel}\nexec '{binary}' \"$@\"\n"));
+    std::fs::set_permissions(stack.path("sluice"), PermissionsExt::from_mode(0o755)).unwrap();
     let path = format!("{}:{}", stack.path("").display(), std::env::var("PATH").unwrap());
     for (version, code, says) in [
         ("v1", 0, "v1 is registered"),
@@ -46,6 +50,7 @@ async fn the_pipeline_of_the_manual_runs_twice_and_rolls_back_what_fails() {
         ("v2", 0, "v2 already runs in dev\nv2 already runs in prod\n"),
         ("v3", 1, "v2 → v3: rolledBack"),
         ("v3", 1, "warning: v3 was rolled back in prod by local"),
+        ("v4", 1, "(cancelled)"),
     ] {
         let mut shell = stack.program("sh");
         shell.args(["-c", block("sh\n")]).env("PATH", &path).env("VERSION", version);
@@ -55,12 +60,13 @@ async fn the_pipeline_of_the_manual_runs_twice_and_rolls_back_what_fails() {
     }
     assert_eq!(
         std::fs::read_to_string(stack.path("tested")).unwrap().replace('\n', ", "),
-        "v1 dev, v1 prod, v2 dev, v2 prod, v2 prod, v3 dev, v3 prod, v3 prod, "
+        "v1 dev, v1 prod, v2 dev, v2 prod, v2 prod, v2 dev, v2 prod, \
+         v3 dev, v3 prod, v3 dev, v3 prod, v4 dev, v4 prod, "
     );
     let listed: Value = stack.check("releases --stage prod -o json", 0, "").await.parse().unwrap();
     let releases = listed["items"].as_array().unwrap().iter();
     let releases = Vec::from_iter(releases.map(|it| it["reason"]["label"].as_str().unwrap()));
-    assert_eq!(releases, ["back on v2", "back on v2", "v2", "v1"]);
+    assert_eq!(releases, ["cancelled", "back on v2", "back on v2", "v2", "v1"]);
 }
 
 #[tokio::test]
@@ -87,6 +93,11 @@ async fn a_wait_succeeds_only_when_every_cluster_is_there() {
     let text = stack.check(&fewer, 0, &format!("warning: {lags}")).await;
     assert!(text.contains("This launch joins that release."), "{text}");
     stack.check(&format!("releases show shop/prod {wait}"), 3, lags).await;
+    let unseen = "not every cluster has taken the pause: ";
+    let text = stack.check(&format!("releases pause shop/prod {wait}"), 3, unseen).await;
+    assert!(text.rsplit(unseen).next().unwrap().contains("no operator"), "{text}");
+    let patient = "releases show shop/prod --wait --timeout 1s";
+    stack.check(patient, 4, "is paused; to go on: sluice releases resume ").await;
     let rollback = format!("releases rollback shop/prod --cluster us-1 {wait}");
     stack.check(&rollback, 0, "us-1: back on v1").await;
 }

@@ -52,6 +52,7 @@ error_codes! {
     NotPaused 409 "The release isn't paused",
     NoEarlierVersion 409 "There is no earlier version",
     NotLatest 409 "A newer release was launched",
+    RanBefore 409 "It ran the version before this launch; name it to roll it back",
     NotOwner 409 "The workload is not the service's",
     NotFailed 409 "There is nothing to retry",
     Frozen 409 "A freeze is in force",

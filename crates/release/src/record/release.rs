@@ -123,6 +123,12 @@ impl ReleaseRecord {
         self.targets.iter().any(|target| target.outcome.is_none() || target.needs_write())
     }
 
+    /// Whether a rollback has to name this cluster. It ran the version before, and the launch was for
+    /// the others: their failure is no reason to replace all its Pods.
+    pub(crate) fn spares(&self, target: &TargetRecord) -> bool {
+        target.setup.already_runs && self.targets.iter().any(|it| !it.setup.already_runs)
+    }
+
     pub(crate) fn is_rolling_back(&self) -> bool {
         self.outcome().is_none() && self.unfinished().all(|target| target.rolling_back)
     }

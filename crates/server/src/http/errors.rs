@@ -87,6 +87,7 @@ fn advice(code: ErrorCode) -> &'static str {
         AlreadyPaused | NotPaused => "Somebody may have been faster; its events say who.",
         NoEarlierVersion => "Launch a version that works, or cancel.",
         NotLatest => "Roll back the newer release, or launch the version you want.",
+        RanBefore => "Name the cluster in the request, or launch the version you want.",
         NotOwner => "The service was retired there, or the workload is somebody else's.",
         NotFailed => "The release's reason says what it waits for.",
         Frozen => "Wait for its end, or send passFreeze with a note.",

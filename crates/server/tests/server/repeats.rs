@@ -117,7 +117,7 @@ async fn a_repeat_joins_the_release_unless_it_asks_for_something_else() {
 }
 
 #[tokio::test]
-async fn a_cluster_that_runs_the_version_takes_no_phases_and_rolls_back_with_the_others() {
+async fn a_cluster_that_runs_the_version_takes_no_phases_and_stays_through_a_rollback() {
     for_both_kinds(async |kind| {
         let rig = Rig::start(&["a", "b"]).await;
         let web =
@@ -138,8 +138,9 @@ async fn a_cluster_that_runs_the_version_takes_no_phases_and_rolls_back_with_the
         assert_eq!(repeat(&rig, &web("d2")).await, (Some(Repeat::UnderWay), id.clone()));
 
         rig.verb(&id, Rollback).await;
-        rig.until_all(&id, RolledBack).await;
-        assert_eq!(rig.cluster("a").pods_at("d1").await, 4);
+        rig.until_states(&id, &[ReleaseState::Done, ReleaseState::Done]).await;
+        assert_eq!(pods().await, before);
+        assert_eq!(rig.cluster("b").pods_at("d1").await, 4);
     })
     .await;
 }

@@ -32,11 +32,27 @@ enum Arrival {
 
 impl Goal {
     /// The goal of an accepted verb. `chosen` is its `--cluster`.
-    pub(super) fn of(verb: ReleaseVerb, chosen: &[String], results: &[ClusterResult]) -> Self {
+    pub(super) fn of(
+        verb: ReleaseVerb,
+        chosen: &[String],
+        results: &[ClusterResult],
+        release: &ReleaseView,
+    ) -> Self {
+        // To resume or retry a rollback is to ask for its end.
+        let accepted = results.iter().filter(|it| it.code.is_none() && passes(chosen, &it.cluster));
+        let accepted = Vec::from_iter(accepted.map(|it| it.cluster.clone()));
+        let rolls_back =
+            |name: &String| release.targets.iter().any(|it| it.cluster == *name && it.rolling_back);
+        if verb.goes_on() && !accepted.is_empty() && accepted.iter().all(rolls_back) {
+            return Self { stop: Some((ReleaseVerb::Rollback, accepted)) };
+        }
         let stops = !verb.goes_on();
         let concerned = results.iter().filter(|it| {
             passes(chosen, &it.cluster)
-                && !matches!(it.code, Some(ErrorCode::Finished | ErrorCode::NotLatest))
+                && !matches!(
+                    it.code,
+                    Some(ErrorCode::Finished | ErrorCode::NotLatest | ErrorCode::RanBefore)
+                )
         });
         Self { stop: stops.then(|| (verb, concerned.map(|it| it.cluster.clone()).collect())) }
     }
@@ -173,6 +189,18 @@ mod tests {
             let judge = |enough| Goal::default().judge(&release(state, targets), enough);
             assert_eq!((judge(None), judge(Some(1))), (of_all, of_one), "{targets}");
             assert_eq!(judge(Some(9)), of_all, "{targets}");
+        }
+    }
+
+    #[test]
+    fn a_rollback_that_is_resumed_or_retried_is_awaited_as_one() {
+        let results: Vec<ClusterResult> =
+            serde_json::from_value(json!([{"cluster": "0", "pods": 1, "when": "now"}])).unwrap();
+        for verb in [ReleaseVerb::Resume, ReleaseVerb::Retry] {
+            for (targets, verdict) in [("running<", Reached), ("running", Failed)] {
+                let goal = Goal::of(verb, &[], &results, &release("running", targets));
+                assert_eq!(goal.judge(&release("done", "rolledBack<"), None), verdict, "{verb}");
+            }
         }
     }
 

@@ -182,7 +182,7 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
     if flags.dry_run {
         return Ok(Exit::Done);
     }
-    let goal = Goal::of(verb, &flags.cluster, &response.results);
+    let goal = Goal::of(verb, &flags.cluster, &response.results, &response.release);
     flags.release.wait.finish(server, response.release, &goal, *output, out).await
 }
 

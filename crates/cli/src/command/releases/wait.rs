@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use release::model::{ReleaseState, ReleaseView, Repeat};
 use server::client::{ReleaseClient, StreamItem};
+use server::http::printable;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::goal::{Goal, Verdict};
@@ -59,7 +60,19 @@ impl WaitFlags {
         }
         out.document(format.into(), &release, |_| show::details(&release, server))?;
         if exit == Exit::TimedOut {
-            print_error(&format!("error: timed out after {:?}; the release goes on", self.timeout));
+            let outlook = match release.state {
+                ReleaseState::Paused => {
+                    format!(
+                        "is paused; to go on: sluice releases resume {}",
+                        printable(&release.id)
+                    )
+                }
+                _ => "goes on".to_owned(),
+            };
+            print_error(&format!(
+                "error: timed out after {:?}; the release {outlook}",
+                self.timeout
+            ));
         } else if waits && let Some(clusters) = show::lagging(&goal.lagging(&release)) {
             let level = if exit == Exit::Done { "warning" } else { "error" };
             print_error(&format!(

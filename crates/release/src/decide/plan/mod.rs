@@ -349,15 +349,12 @@ impl Planner<'_> {
                 .max()
                 .unwrap_or(0)
         };
-        let rollback = earlier_version(&release.targets).map(|version| PlannedRollback {
+        let undone = release.targets.iter().zip(&targets).filter(|(it, _)| !release.spares(it));
+        let records = undone.clone().map(|(record, _)| record);
+        let rollback = earlier_version(records.clone()).map(|version| PlannedRollback {
             to_version: version.to_owned(),
-            pods: total(targets.iter().filter(|it| it.from.is_some()).map(|it| it.replicas)),
-            seconds: release
-                .targets
-                .iter()
-                .map(|it| estimate(it, it.observed.replicas))
-                .max()
-                .unwrap_or(0),
+            pods: total(undone.filter(|(_, it)| it.from.is_some()).map(|(_, it)| it.replicas)),
+            seconds: records.map(|it| estimate(it, it.observed.replicas)).max().unwrap_or(0),
         });
         let plan = LaunchPlan {
             hash,

@@ -72,3 +72,20 @@ fn resume_returns_to_the_reached_phase() {
         assert_eq!(release.state(), expected);
     }
 }
+
+#[test]
+fn a_cluster_that_ran_the_version_before_is_only_rolled_back_by_name() {
+    use crate::model::TakesEffect::{Never, Now};
+    let mut release = launched(&["a", "b"], "");
+    release.targets[0].setup.already_runs = true;
+    assert_eq!(release.press(Rollback, None), Ok(vec![Never, Now]));
+    assert_eq!(release.press(Rollback, None), Err(RollingBack));
+    release.report("b", "success");
+    assert_eq!(release.press(Rollback, None), Err(RanBefore));
+    assert_eq!(release.press(Rollback, Some("a")), Ok(vec![Now]));
+
+    // This launch was for no other cluster.
+    let mut release = launched(&["a"], "");
+    release.targets[0].setup.already_runs = true;
+    assert_eq!(release.press(Rollback, None), Ok(vec![Now]));
+}

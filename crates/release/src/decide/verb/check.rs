@@ -82,6 +82,7 @@ pub(super) fn objection(
 ) -> Option<ErrorCode> {
     use ReleaseVerb::{Pause, Promote, Resume, Retry, Rollback};
     let finished = target.outcome.is_some();
+    let is_spared = request.clusters.is_empty() && release.spares(target) && !target.rolling_back;
     Some(match verb {
         Rollback if !target.is_current() => ErrorCode::NotLatest,
         Rollback if target.outcome == Some(ReleaseOutcome::RolledBack) => ErrorCode::Finished,
@@ -89,6 +90,7 @@ pub(super) fn objection(
         Rollback if target.is_touched() && target.earlier_objects.is_none() => {
             ErrorCode::NoEarlierVersion
         }
+        Rollback if is_spared && target.is_touched() => ErrorCode::RanBefore,
         Rollback if finished => return None,
         _ if finished => ErrorCode::Finished,
         Promote | Rollback if target.rolling_back => ErrorCode::RollingBack,
@@ -154,7 +156,8 @@ pub(super) fn promotion(
 /// The refusal of a verb to which every selected target has one of these objections.
 pub(super) fn refusal_in_all(release: &ReleaseRecord, codes: &[ErrorCode], now: Moment) -> Refusal {
     let frozen = freeze::refusal(release, now).filter(|_| codes.contains(&ErrorCode::Frozen));
-    let code = codes.iter().copied().find(|code| *code != ErrorCode::Finished);
+    let telling = codes.iter().copied().filter(|code| *code != ErrorCode::Finished);
+    let code = telling.min_by_key(|code| *code == ErrorCode::RanBefore);
     frozen.unwrap_or_else(|| refusal(release, code.unwrap_or(ErrorCode::Finished)))
 }
 
@@ -206,6 +209,11 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         (ErrorCode::NotFailed, _) => Refusal::new(code, "No cluster has failed.")
             .with_remedy("Its state says what it waits for."),
         (ErrorCode::NoEarlierVersion, _) => refuse("No earlier version ran here.", launch),
+        (ErrorCode::RanBefore, _) => {
+            let spared = clusters_of(release.targets.iter().filter(|it| release.spares(it)));
+            let detail = format!("{} ran in {spared} before this launch.", release.version);
+            refuse(&detail, "Name a cluster to roll it back too.")
+        }
         (ErrorCode::NotLatest, _) => {
             refuse("A newer release was launched here.", "Roll that one back.")
         }
