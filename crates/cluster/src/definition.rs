@@ -3,7 +3,6 @@
 //!
 //! RBAC: `list` and `watch` on the `customresourcedefinitions` of these names.
 
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::FutureExt;
@@ -11,11 +10,11 @@ use futures::future::BoxFuture;
 use kube::Client;
 use serde::Deserialize;
 use serde_json::Value;
-use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::watch::{Source, WatchUpdate, Watched, watch};
 
-/// The retry delay when the CRD exists but its kind is not served, or the CRD watch fails.
+/// The retry delay when the CRD exists but its kind is not served, or the CRD watch keeps failing.
 const ABSENT: Duration = Duration::from_secs(30);
 /// The polling interval in single-namespace mode, which may not watch cluster-scoped CRDs.
 pub(crate) const UNWATCHED: Duration = Duration::from_secs(300);
@@ -50,14 +49,14 @@ impl Watched for Definition {
     }
 }
 
-/// The last known state of a CRD.
-enum CrdState {
-    /// The CRD is missing, or serves none of the versions that we need.
-    Absent,
-    /// The CRD is served, at this resourceVersion.
-    There(String),
-    /// The watch has failed.
-    Unknown,
+/// What the watch of a CRD has shown.
+#[derive(Clone, Default)]
+struct CrdState {
+    /// Its resourceVersion, if it serves a version that we need.
+    served: Option<String>,
+    /// The watch has failed, and has not recovered yet.
+    broken: bool,
+    forbidden: bool,
 }
 
 /// Resolves when listing the kind is worth another try: its CRD has appeared, or has changed since
@@ -70,50 +69,58 @@ pub(crate) fn wait_until_served<'a>(
     tried: &'a mut String,
 ) -> BoxFuture<'a, ()> {
     async move {
-        let (latest, changed) = (Arc::new(Mutex::new(CrdState::Absent)), Arc::new(Notify::new()));
-        let (shared, notifier) = (Arc::clone(&latest), Arc::clone(&changed));
-        let on_update = move |seen: WatchUpdate<Definition>| {
-            let state = match seen {
-                WatchUpdate::All(all, _) => read(source, all.first()),
-                WatchUpdate::Applied(one) => read(source, Some(&one)),
-                WatchUpdate::Deleted(_) => CrdState::Absent,
-                WatchUpdate::Broken { .. } => CrdState::Unknown,
-                WatchUpdate::Open | WatchUpdate::Served(_) => return,
-            };
-            *shared.lock().unwrap_or_else(PoisonError::into_inner) = state;
-            notifier.notify_one();
-        };
+        let (sender, mut latest) = tokio::sync::watch::channel(CrdState::default());
+        let on_update = move |seen| sender.send_modify(|state| state.update(source, seen));
         let definitions =
             Source::of("customresourcedefinitions", &["/apis/apiextensions.k8s.io/v1"]);
         let definitions = Source { name: Some(name), ..definitions };
         let mut watching = watch(client.clone(), definitions, None, jitter, on_update).boxed();
+        // When to try without a sign from the watch.
+        let mut due: Option<Instant> = None;
         loop {
             tokio::select! {
                 biased;
                 () = &mut watching => {}
-                () = changed.notified() => {}
+                _ = latest.changed() => {}
+                () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => return,
             }
-            let state = {
-                let mut latest = latest.lock().unwrap_or_else(PoisonError::into_inner);
-                std::mem::replace(&mut *latest, CrdState::Absent)
-            };
-            match state {
-                CrdState::Absent => {}
-                CrdState::There(version) if *tried != version => {
+            let state = latest.borrow_and_update().clone();
+            match state.served {
+                Some(version) if *tried != version => {
                     *tried = version;
                     return;
                 }
-                CrdState::There(_) | CrdState::Unknown => return tokio::time::sleep(ABSENT).await,
+                // The watch's own retries would only fill the log.
+                _ if state.forbidden => return sleep(ABSENT).await,
+                None if !state.broken => due = None,
+                _ => due = due.or(Some(Instant::now() + ABSENT)),
             }
         }
     }
     .boxed()
 }
 
-fn read(source: Source, definition: Option<&Definition>) -> CrdState {
-    let asked = |served: &String| source.served.contains(&served.as_str());
-    match definition.filter(|definition| definition.served.iter().any(asked)) {
-        Some(definition) => CrdState::There(definition.resource_version.clone()),
-        None => CrdState::Absent,
+impl CrdState {
+    fn update(&mut self, source: Source, seen: WatchUpdate<Definition>) {
+        let served = match seen {
+            WatchUpdate::All(all, _) => all.first().and_then(|one| one.serving(source)),
+            WatchUpdate::Applied(one) => one.serving(source),
+            WatchUpdate::Deleted(_) => None,
+            WatchUpdate::Open => self.served.take(),
+            WatchUpdate::Served(_) => return,
+            WatchUpdate::Broken { forbidden, .. } => {
+                (self.broken, self.forbidden) = (true, forbidden);
+                return;
+            }
+        };
+        *self = Self { served, ..Self::default() };
+    }
+}
+
+impl Definition {
+    /// Its resourceVersion, if it serves one of the source's versions.
+    fn serving(&self, source: Source) -> Option<String> {
+        let asked = |served: &String| source.served.contains(&served.as_str());
+        self.served.iter().any(asked).then(|| self.resource_version.clone())
     }
 }

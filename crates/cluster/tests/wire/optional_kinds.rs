@@ -9,6 +9,7 @@ use http::{Method, Request};
 use kube::Client;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
+use simcluster::fault::{FaultPlan, Faults, Rates};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/shop/rollouts";
@@ -22,6 +23,11 @@ struct Stage {
 impl Stage {
     /// A cluster without Kruise, and a Rollout of a CloneSet.
     async fn set() -> Self {
+        Self::behind(&Faults::new(FaultPlan::new(1, Rates::NONE))).await
+    }
+
+    /// The same, with watches that meet these faults.
+    async fn behind(faults: &Faults) -> Self {
         let clock = Clock::starting_at("2026-01-01T00:00:00Z".parse().unwrap());
         let sim = SimCluster::new(Options::new(1, Arc::new(move || clock.now())));
         tokio::spawn(sim.drive());
@@ -45,7 +51,8 @@ impl Stage {
             },
         });
         stage.ask(Method::POST, ROLLOUTS, rollout).await;
-        for (_, watch) in stage.caches.watches(&stage.client, None, 1) {
+        let watching = Client::new(faults.wrap(sim.router()), "default");
+        for (_, watch) in stage.caches.watches(&watching, None, 1) {
             tokio::spawn(watch);
         }
         pass(1).await;
@@ -155,4 +162,26 @@ async fn a_kind_served_only_in_its_older_version_is_used_in_that_version() {
     pass(31).await;
     let path = "/apis/apps.kruise.io/v1alpha1/namespaces/shop/clonesets/web";
     assert_eq!(stage.path().as_deref(), Some(path));
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_short_failure_of_its_watch_a_new_definition_is_noticed_at_once() {
+    let faults = Faults::new(FaultPlan::new(1, Rates::NONE));
+    faults.refuse(|_, path| path.starts_with(DEFINITIONS));
+    let stage = Stage::behind(&faults).await;
+    faults.accept();
+    pass(4).await;
+    stage.install(&["v1beta1"]).await;
+    pass(1).await;
+    assert!(stage.path().is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_kind_is_found_although_its_definition_cannot_be_watched() {
+    let faults = Faults::new(FaultPlan::new(1, Rates::NONE));
+    faults.refuse(|_, path| path.starts_with(DEFINITIONS));
+    let stage = Stage::behind(&faults).await;
+    stage.install(&["v1beta1"]).await;
+    pass(31).await;
+    assert!(stage.path().is_some());
 }
