@@ -261,6 +261,15 @@ impl Caches {
         seen.is_some_and(|seen| seen.pod.uid != pod.uid || seen.pod.deletion.is_some())
     }
 
+    /// Whether a budget's controller has yet to note that this evicted Pod is terminating.
+    pub(crate) fn is_eviction_unconfirmed(&self, namespace: &str, pod: &Victim) -> bool {
+        let stores = self.lock();
+        let seen = stores.pods.get(&Key::new(namespace, pod.name.as_str()));
+        // While the watch of Pods lags, that of budgets may too.
+        let lags = seen.is_some_and(|it| it.pod.uid == pod.uid && it.pod.deletion.is_none());
+        stores.budgets.in_namespace(namespace).any(|it| lags || it.disrupted.contains(&pod.name))
+    }
+
     /// Whether the workload's controller has seen this generation.
     pub(crate) fn is_observed(&self, workload: &WorkloadKey, generation: i64) -> bool {
         self.lock().workload(workload).is_some_and(|it| it.status.observed_generation >= generation)

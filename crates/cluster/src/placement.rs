@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use api::update_rules::{InvalidRule, UpdateRules};
 use engine::order::{self, DomainRecord, NodeAccess, Placement};
+use engine::world::Uid;
 
 use crate::cached::CachedPod;
 use crate::cached::labels::Labels;
@@ -23,8 +24,18 @@ pub struct Basis {
     changes: u64,
     /// The domain in which the status has last announced the eviction of a ready Pod.
     pub domain: Option<String>,
+    /// Whether any lost Pod outdates the decision, because no budget would refuse the next eviction for it.
+    pub stops_at_a_loss: bool,
     /// Whether the rollout is unfinished, and has a Pod whose domain only its Node can tell.
     pub needs_nodes: bool,
+}
+
+impl Basis {
+    /// Takes in what a status has announced: the Pods in `evicting`, and their domain.
+    pub fn announce(&mut self, evicting: &[Uid], record: &DomainRecord, placement: &Placement) {
+        self.domain.clone_from(&record.last);
+        self.stops_at_a_loss |= evicting.iter().any(|uid| placement.leaders.contains(uid));
+    }
 }
 
 /// The changes that outdate a decision, numbered as they arrive.
@@ -41,6 +52,8 @@ struct Latest {
     order: u64,
     /// By domain, of a ready Pod that went down.
     down: BTreeMap<String, u64>,
+    /// Of a ready Pod that went down although its eviction was not announced.
+    lost: u64,
 }
 
 impl PlacementChanges {
@@ -54,6 +67,11 @@ impl PlacementChanges {
         self.by_subject.entry(subject).or_default().down.insert(domain, self.count);
     }
 
+    fn lost(&mut self, subject: Subject) {
+        self.count += 1;
+        self.by_subject.entry(subject).or_default().lost = self.count;
+    }
+
     /// Drops what is noted of a subject that is gone.
     pub(crate) fn forget(&mut self, subject: &Subject) {
         self.by_subject.remove(subject);
@@ -61,12 +79,13 @@ impl PlacementChanges {
 }
 
 impl Caches {
-    /// Whether the rules, leaders and domains are as they were observed, and no Pod of another domain has gone
-    /// down since.
+    /// Whether the rules, leaders and domains are as they were observed, and no Pod has gone down since that
+    /// the decision needs to be up.
     pub fn is_placement_current(&self, subject: &Subject, basis: &Basis) -> bool {
         self.lock().placement_changes.by_subject.get(subject).is_none_or(|latest| {
             let elsewhere = |domain| basis.domain.as_ref().is_some_and(|ours| ours != domain);
             latest.order <= basis.changes
+                && (latest.lost <= basis.changes || !basis.stops_at_a_loss)
                 && !latest.down.iter().any(|(domain, at)| *at > basis.changes && elsewhere(domain))
         })
     }
@@ -91,6 +110,7 @@ impl Stores {
         let mut basis = Basis {
             changes: self.placement_changes.count,
             domain: record.last.clone(),
+            stops_at_a_loss: rules.is_some_and(|(rules, _)| rules.max_unavailable.is_some()),
             needs_nodes: false,
         };
         let Some((rules, _)) = rules else { return (placement, basis) };
@@ -155,10 +175,33 @@ impl Stores {
                 || (before.is_some() && same.is_some_and(|it| domain(it) != before))
             {
                 self.placement_changes.reordered(subject);
-            } else if let Some(domain) = before.filter(|_| is_up(old) && !is_up(same)) {
-                let domain = domain.to_owned();
-                self.placement_changes.went_down(subject, domain);
+            } else if let Some(gone) = old.filter(|_| is_up(old) && !is_up(same)) {
+                if let Some(domain) = before.map(str::to_owned) {
+                    self.placement_changes.went_down(subject.clone(), domain);
+                }
+                if !self.evicting(&subject).is_some_and(|uids| uids.contains(&gone.pod.uid.0)) {
+                    self.placement_changes.lost(subject);
+                }
             }
+        }
+    }
+
+    /// The UIDs that a subject's status announces, including a write that its watch has not shown yet.
+    fn evicting(&self, subject: &Subject) -> Option<&Vec<String>> {
+        match subject.front {
+            Front::StatefulsetRollout => {
+                let seen = self.statefulset_rollouts.get(&subject.key)?;
+                let written = self.written.statefulset_rollouts.newer_than(&seen.meta);
+                let stored = seen.object.as_ref().ok()?.status.as_ref();
+                Some(&written.map(|it| &it.status).or(stored)?.evicting)
+            }
+            Front::BatchRelease => {
+                let seen = self.releases.get(&subject.key)?;
+                let written = self.written.releases.newer_than(&seen.meta);
+                let stored = seen.object.as_ref().ok()?.status.as_ref();
+                Some(&written.map(|it| &it.status).or(stored)?.evicting)
+            }
+            Front::Rollout => None,
         }
     }
 

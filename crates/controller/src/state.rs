@@ -30,6 +30,8 @@ pub(crate) struct ReconcileState {
     pub(crate) notices: Notices,
     /// When the status was last written.
     pub(crate) wrote_at: Option<Timestamp>,
+    /// When the counts that are being gathered are written.
+    pub(crate) counts_due: Option<Timestamp>,
     /// Paces the reconciles and the groups of Pods.
     pub(crate) pace: Pace,
     /// Requests that the last reconcile left running. The loop takes them over.
@@ -77,6 +79,7 @@ impl ReconcileState {
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },
             notices: Notices::default(),
             wrote_at: None,
+            counts_due: None,
             pace: Pace::default(),
             detached: Vec::new(),
             finished: Vec::new(),

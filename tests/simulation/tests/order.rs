@@ -38,6 +38,14 @@ fn seeds_50_to_99() {
     check(50..100);
 }
 
+/// In both, the domain that was updated last is not the last by name.
+#[test]
+#[ignore = "slow"]
+fn an_undo_after_the_end_starts_in_the_domain_that_was_updated_last() {
+    check(124..125);
+    check(198..199);
+}
+
 #[test]
 #[ignore = "slow"]
 fn every_check_fails_without_the_annotations() {

@@ -37,6 +37,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
 
+    /// The domain in which a ready Pod was last evicted. A rollback starts there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_domain: Option<String>,
+
     /// Status of a blue-green release. Stored, but not supported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]

@@ -2,8 +2,9 @@
 //!
 //! The API server charges each eviction to the budget's status. If anyone else has just written that, it
 //! sleeps for 500 ms and tries again. Evictions sent all at once would collide with each other, and sent one
-//! after another they would each wait for those that sleep. So the next one is sent when the previous one is
-//! answered, or after 40 ms at the latest.
+//! after another they would each wait for those that sleep. The budget's controller also writes that
+//! status, just after each eviction. So the next one is sent when the previous one is answered and the
+//! controller has confirmed it, or when either is overdue.
 
 use std::time::Duration;
 
@@ -21,8 +22,11 @@ use crate::caches::Caches;
 use crate::disrupt::{Disruption, Removal, disrupt};
 use crate::subject::WorkloadKey;
 
-/// The longest wait for an answer before the next eviction is sent: about the time of one that does not sleep.
-const STRIDE: Duration = Duration::from_millis(40);
+/// The longest wait for an answer before the next eviction is sent: one that does not sleep takes less.
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(70);
+
+/// The longest wait after that answer for the budget's controller to confirm the eviction.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_millis(30);
 
 /// With this many evictions unanswered, the server is not asleep but overloaded, and the next one waits.
 const MOST_UNANSWERED: usize = 16;
@@ -30,8 +34,8 @@ const MOST_UNANSWERED: usize = 16;
 /// How long the workload's controller has to see a partition. After that a later reconcile evicts the Pods.
 const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How often the cache is asked meanwhile.
-const CACHE_POLL: Duration = Duration::from_millis(5);
+/// How often the caches are asked while a controller is awaited.
+const CACHE_POLL: Duration = Duration::from_millis(2);
 
 /// The evictions that an action left without an answer. Each yields the report of its one Pod.
 pub type LateAnswers = FuturesUnordered<BoxFuture<'static, ActReport>>;
@@ -54,10 +58,25 @@ impl ActionRun<'_> {
             let request = request(self.api_client.clone(), namespace.clone(), pod.clone(), way);
             self.report.unanswered.insert(pod.uid.clone());
             self.report.late.push(request.in_current_span().boxed());
-            let stride_ends = Instant::now() + STRIDE;
+            let deadline = Instant::now() + ANSWER_TIMEOUT;
             while self.report.unanswered.contains(&pod.uid)
-                && timeout_at(stride_ends, self.next_answer()).await.is_ok()
+                && timeout_at(deadline, self.next_answer()).await.is_ok()
             {}
+            let charged = way == Removal::Evict && self.report.accepted.contains(&pod.uid);
+            if charged && sent + 1 < pods.len() {
+                self.await_confirmation(caches, &namespace, pod).await;
+            }
+        }
+    }
+
+    async fn await_confirmation(&mut self, caches: &Caches, namespace: &str, pod: &Victim) {
+        let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
+        while caches.is_eviction_unconfirmed(namespace, pod) && Instant::now() < deadline {
+            // An earlier refusal that arrives meanwhile ends the group.
+            tokio::select! { biased;
+                Some(answer) = self.report.late.next() => self.report.add_answer(answer),
+                () = sleep(CACHE_POLL) => {}
+            }
         }
     }
 

@@ -1,8 +1,11 @@
 //! Cached PodDisruptionBudgets: their selectors and allowed disruptions.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use api::batches::IntOrString;
 use engine::world::{Budget, BudgetLimit};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::meta::{Meta, null_is_empty};
@@ -18,6 +21,8 @@ pub struct CachedBudget {
     pub selector: Option<Selector>,
     /// The budget as the engine sees it.
     pub budget: Budget,
+    /// `status.disruptedPods`: the evicted Pods that its controller has not seen terminating yet.
+    pub disrupted: BTreeSet<String>,
 }
 
 impl CachedBudget {
@@ -36,7 +41,7 @@ impl Watched for CachedBudget {
 #[serde(default, rename_all = "camelCase")]
 pub struct Selector {
     #[serde(deserialize_with = "null_is_empty")]
-    match_labels: std::collections::BTreeMap<String, String>,
+    match_labels: BTreeMap<String, String>,
     #[serde(deserialize_with = "null_is_empty")]
     match_expressions: Vec<Expression>,
 }
@@ -104,6 +109,8 @@ struct RawStatus {
     desired_healthy: i64,
     expected_pods: i64,
     #[serde(deserialize_with = "null_is_empty")]
+    disrupted_pods: BTreeMap<String, IgnoredAny>,
+    #[serde(deserialize_with = "null_is_empty")]
     conditions: Vec<RawCondition>,
 }
 
@@ -144,6 +151,7 @@ impl From<Raw> for CachedBudget {
             always_allow_unhealthy: spec.unhealthy_pod_eviction_policy == "AlwaysAllow",
             sync_failed: sync_failed.map(|condition| condition.message.clone()),
         };
-        Self { meta: metadata, selector: spec.selector, budget }
+        let disrupted = status.disrupted_pods.into_keys().collect();
+        Self { meta: metadata, selector: spec.selector, budget, disrupted }
     }
 }

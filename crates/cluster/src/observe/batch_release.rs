@@ -130,8 +130,9 @@ pub fn observe(
     }
     let status = release.status.as_ref().map(batches::engine_release_status).unwrap_or_default();
     let rules = stores.rules_of(&seen.subject());
-    let (placement, basis) =
+    let (mut placement, basis) =
         stores.place(rules, &pods, &status.domains, status.phase == Some(Phase::Completed));
+    placement.last_updated = stores.status_of_owner(seen).and_then(|it| it.last_domain.clone());
     let world = World {
         release: asked,
         status,

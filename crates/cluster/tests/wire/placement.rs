@@ -172,6 +172,33 @@ async fn an_action_stops_when_what_it_rests_on_changes() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_lost_pod_stops_an_action_under_a_limit_but_an_evicted_one_does_not() {
+    let stage = Stage::new().await;
+    let mut limited = annotated(&json!({"sluice.dev/max-unavailable": "2"}), 102);
+    limited["status"] = json!({"evicting": [pod(3, 200)["metadata"]["uid"]]});
+    stage.fake.push("statefulsetrollouts", "MODIFIED", limited).await;
+    for (ordinal, stops) in [(3, false), (0, true)] {
+        let gone = stage.fake.push("pods", "DELETED", pod(ordinal, 200));
+        assert_eq!(stage.effect(gone).await, (true, stops), "web-{ordinal}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lost_pod_stops_the_eviction_of_a_leader_but_not_of_others_in_its_domain() {
+    let stage = Stage::new().await;
+    stage.access().await;
+    stage.fake.push("pods", "MODIFIED", labelled(0, "role", "primary")).await;
+    let seen = stage.fake.look("web").unwrap();
+    stage.fake.push("pods", "DELETED", pod(2, 201)).await;
+    for (victim, goes_on) in [(0, false), (1, true)] {
+        let (mut basis, world) = (seen.basis.clone(), &seen.world);
+        let evicting = [world.pods[victim].uid.clone()];
+        basis.announce(&evicting, &world.status.domains, &world.placement);
+        assert_eq!(stage.fake.caches.is_placement_current(&web(), &basis), goes_on);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_annotation_that_cannot_be_read_reaches_the_engine() {
     let stage = Stage::new().await;
     let wrong = annotated(

@@ -10,7 +10,7 @@ use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
 use futures::StreamExt;
 use serde_json::json;
 
-use super::fake_cluster::{FakeCluster, pod, set, usual};
+use super::fake_cluster::{FakeCluster, budget, pod, set, usual};
 use super::fake_server::{Reply, SentRequest, failure};
 use crate::failure_of;
 
@@ -119,7 +119,7 @@ async fn a_slow_eviction_holds_up_no_other_and_counts_until_it_is_answered() {
     let began = tokio::time::Instant::now();
     let (asked, mut report) =
         all(&evict(&[3, 2, 1]), vec![Reply::Silence, accepted(), accepted()]).await;
-    assert_eq!((asked.len(), began.elapsed().as_millis() / 10), (3, 4));
+    assert_eq!((asked.len(), began.elapsed().as_millis() / 10), (3, 10));
     let (mut late, mut outcome) = (std::mem::take(&mut report.late), Outcome::default());
     report.add_to(&mut outcome);
     assert_eq!(outcome.accepted, [1, 2, 3].map(uid).into());
@@ -130,6 +130,28 @@ async fn a_slow_eviction_holds_up_no_other_and_counts_until_it_is_answered() {
     answer.add_to(&mut outcome);
     assert_eq!((outcome.accepted, outcome.unanswered), ([1, 2].map(uid).into(), [].into()));
     assert_eq!(outcome.refused, [].into(), "it may have taken effect");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_next_eviction_waits_until_the_budgets_controller_has_confirmed_the_last() {
+    let fake = FakeCluster::start(usual(), |_| accepted()).await;
+    let seen = fake.look("web").unwrap();
+    let (mut charged, mut terminating) = (budget("web"), pod(3, 102));
+    charged["status"]["disruptedPods"] = json!({"web-3": "2026-01-01T00:01:00Z"});
+    terminating["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:01:00Z");
+    let cluster = async {
+        for (plural, object, evictions) in [
+            ("poddisruptionbudgets", charged, 1),
+            ("pods", terminating, 0),
+            ("poddisruptionbudgets", budget("web"), 1),
+        ] {
+            fake.push(plural, "MODIFIED", object).await;
+            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+            assert_eq!(fake.log.take().len(), evictions, "after {plural}");
+        }
+    };
+    let action = evict(&[3, 2]);
+    tokio::join!(act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes), cluster);
 }
 
 #[tokio::test(start_paused = true)]

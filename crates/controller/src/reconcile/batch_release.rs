@@ -62,6 +62,7 @@ impl Resource for Observed {
         let (old, new) = (&self.world.status, &decision.status);
         Plan {
             change: new.change(old),
+            gathers_counts: old.batch_state.is_some_and(|it| it != BatchState::Ready),
             new_receipts: false,
             events: notices_between(old, new)
                 .into_iter()
@@ -103,7 +104,8 @@ impl Resource for Observed {
         let (client, caches) = (scope.api_client(), scope.caches());
         self.resource_version =
             status::batch_release(client, caches, self, &decision.status, notices).await?;
-        self.basis.domain.clone_from(&decision.status.domains.last);
+        let status = &decision.status;
+        self.basis.announce(&status.evicting, &status.domains, &self.world.placement);
         Ok(())
     }
 

@@ -119,6 +119,8 @@ pub(super) struct Plan<R: Resource> {
     pub(super) decision: R::Decision,
     /// How the new status differs from the observed one.
     pub(super) change: Change,
+    /// Whether even the first change of counts waits for the interval, because more are about to follow.
+    pub(super) gathers_counts: bool,
     /// Whether a message or callback has a receipt that the status lacks.
     pub(super) new_receipts: bool,
     /// To be sent once they are stored in the status.

@@ -6,7 +6,7 @@ use cluster::act::rollout::act;
 use cluster::kind::RevisionSource;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
 use cluster::{ActReport, Error, PendingWrites, status};
-use engine::front::rollout::{Action, Phase, RolloutSettings, Status, decide};
+use engine::front::rollout::{Action, Phase, RolloutSettings, Status, StepState, decide};
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 
@@ -25,7 +25,7 @@ impl Resource for Observed {
     type Decision = engine::front::rollout::Decision;
     type Action = Action;
 
-    const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
+    const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
     const ANNOUNCES_ACTIONS: bool = false;
 
     fn observe(scope: &Scope<'_>, state: &mut ReconcileState) -> Observation<Self> {
@@ -67,6 +67,10 @@ impl Resource for Observed {
         let contested_until = contested_until.or(self.world.label_contested.then_some(now));
         Plan {
             change: new.change(old),
+            gathers_counts: old
+                .canary
+                .as_ref()
+                .is_some_and(|it| it.state == StepState::StepUpgrade),
             new_receipts: self.slack.as_ref().is_some_and(|it| !it.stored),
             events: decision.notices.iter().map(|it| to_event(it.clone(), "Release")).collect(),
             action: decision.action.clone(),

@@ -112,13 +112,19 @@ impl<R: Resource> Sequence<'_, R> {
     }
 
     /// When the status is to be written; `None` if it says nothing new. Only a change of counts can wait.
-    fn status_due(&self, plan: &Plan<R>) -> Option<Timestamp> {
+    fn status_due(&mut self, plan: &Plan<R>) -> Option<Timestamp> {
         if plan.new_receipts || self.has_new_events(plan) {
             return Some(self.now);
         }
         match plan.change {
-            Change::None => None,
+            Change::None => {
+                self.state.counts_due = None;
+                None
+            }
             Change::State => Some(self.now),
+            Change::Numbers if plan.gathers_counts => {
+                Some(*self.state.counts_due.get_or_insert(after(self.now, R::COUNTS_INTERVAL)))
+            }
             Change::Numbers => {
                 Some(self.state.wrote_at.map_or(self.now, |at| after(at, R::COUNTS_INTERVAL)))
             }
@@ -135,6 +141,7 @@ impl<R: Resource> Sequence<'_, R> {
     fn status_written(&mut self, plan: &Plan<R>) {
         self.scope.context().metrics.status_write();
         self.state.backoff.write_succeeded();
+        self.state.counts_due = None;
         // Recording a receipt must not delay the reaction to the next event.
         if !(plan.new_receipts && plan.change == Change::None) {
             self.state.wrote_at = Some(self.now);

@@ -74,6 +74,7 @@ impl Resource for Observed {
         };
         Plan {
             change: new.change(old),
+            gathers_counts: false,
             new_receipts: self.new_receipts || self.slack.as_ref().is_some_and(|it| !it.stored),
             events: events.collect(),
             action,
@@ -119,7 +120,8 @@ impl Resource for Observed {
         let (client, caches) = (scope.api_client(), scope.caches());
         self.resource_version =
             status::statefulset_rollout(client, caches, self, &decision.status, notices).await?;
-        self.basis.domain.clone_from(&decision.status.domains.last);
+        let status = &decision.status;
+        self.basis.announce(&status.evicting, &status.domains, &self.world.placement);
         Ok(())
     }
 

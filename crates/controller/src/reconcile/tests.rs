@@ -19,13 +19,19 @@ use crate::{ControllerSettings, Metrics, Triggers};
 #[derive(Clone, Copy)]
 struct Case {
     change: Change,
+    gathers_counts: bool,
     action: Option<Role>,
     failing: Option<&'static str>,
     throttled: bool,
 }
 
-const ACTING: Case =
-    Case { change: Change::State, action: Some(Role::Ordinary), failing: None, throttled: false };
+const ACTING: Case = Case {
+    change: Change::State,
+    gathers_counts: false,
+    action: Some(Role::Ordinary),
+    failing: None,
+    throttled: false,
+};
 const RETRY_AFTER: u32 = 40;
 
 thread_local! {
@@ -65,10 +71,11 @@ impl<const ANNOUNCES: bool> Resource for Fake<ANNOUNCES> {
     }
 
     fn decide(&self, _: &Scope<'_>, _: &mut ReconcileState, _: Timestamp) -> Plan<Self> {
-        let Case { change, action, .. } = CASE.with_borrow(|case| *case);
+        let Case { change, gathers_counts, action, .. } = CASE.with_borrow(|case| *case);
         Plan {
             decision: (),
             change,
+            gathers_counts,
             new_receipts: false,
             events: Vec::new(),
             action,
@@ -216,6 +223,18 @@ async fn a_change_of_counts_waits_for_the_interval() {
     assert_eq!(fixture.run::<true>(counts).await, expect("history annotation", Some(5)));
     let unchanged = Case { change: Change::None, ..counts };
     assert_eq!(fixture.run::<true>(unchanged).await, expect("history annotation", None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn gathered_counts_are_written_an_interval_after_their_first_change() {
+    let mut fixture = Fixture::new();
+    let counts = Case { change: Change::Numbers, gathers_counts: true, action: None, ..ACTING };
+    assert_eq!(fixture.run::<true>(counts).await, expect("history annotation", Some(5)));
+    tokio::time::advance(std::time::Duration::from_secs(4)).await;
+    assert_eq!(fixture.run::<true>(counts).await, expect("history annotation", Some(5)));
+    tokio::time::advance(std::time::Duration::from_secs(1)).await;
+    assert_eq!(fixture.run::<true>(counts).await, expect("status history annotation", None));
+    assert_eq!(fixture.run::<true>(counts).await, expect("history annotation", Some(10)));
 }
 
 #[tokio::test(start_paused = true)]

@@ -68,6 +68,8 @@ pub struct Placement {
     pub domains: BTreeMap<Uid, String>,
     /// The Pods that [`UpdateRules::update_last`] selects.
     pub leaders: BTreeSet<Uid>,
+    /// The domain that an earlier release updated last, whose record is gone with its BatchRelease.
+    pub last_updated: Option<String>,
     /// Whether `domains` has the labels of Nodes.
     pub nodes: NodeAccess,
 }

@@ -47,14 +47,16 @@ impl<'a> Sequence<'a> {
         let chooses = Mover::of(inputs) == Mover::Evict;
         let label = rules.update_by.as_deref().filter(|_| chooses);
         // A new revision starts again at the first name.
-        let goes_on = inputs.recorded.rolling_back
-            || record.revision == inputs.facts.workload.update_revision;
+        let rolling_back = inputs.recorded.rolling_back;
+        let goes_on = rolling_back || record.revision == inputs.facts.workload.update_revision;
+        let recorded = record.last.as_deref().filter(|_| goes_on && label == Some(&record.label));
+        let earlier = inputs.facts.placement.last_updated.as_deref();
         Self {
             inputs,
             account,
             label,
             selector: rules.update_last.as_deref().filter(|_| chooses),
-            begun: record.last.as_deref().filter(|_| goes_on && label == Some(&record.label)),
+            begun: recorded.or(earlier.filter(|_| rolling_back && label.is_some())),
             domains: label.map(|it| domains::of_slots(inputs, account, it)).unwrap_or_default(),
         }
     }

@@ -163,6 +163,7 @@ impl Led {
             last_progress: status.last_progress,
             stuck: false,
             domain: status.domains.current.clone(),
+            last_domain: status.domains.last.clone(),
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
                 let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;
                 Some((reason, it.message.clone()))

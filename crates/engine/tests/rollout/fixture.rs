@@ -87,6 +87,7 @@ pub(crate) fn healthy() -> World {
     let status = Status {
         inherited_replicas: None,
         domain: None,
+        last_domain: None,
         history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
@@ -149,6 +150,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
     world.status = Status {
         inherited_replicas: None,
         domain: None,
+        last_domain: None,
         history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),
@@ -214,6 +216,7 @@ pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
         updated: moved,
         updated_ready: moved,
         domain: None,
+        last_domain: None,
         observed_rollout_id: "v2".to_owned(),
         message: String::new(),
         held: None,

@@ -1445,6 +1445,9 @@ items:
                   description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
                   format: int32
                   type: integer
+                lastDomain:
+                  description: The domain in which a ready Pod was last evicted. A rollback starts there.
+                  type: string
                 message:
                   description: A human-readable explanation of the phase.
                   type: string
@@ -1896,6 +1899,9 @@ items:
                   description: "Set if the latest release superseded an unfinished one: the workload's replicas when that one began."
                   format: int32
                   type: integer
+                lastDomain:
+                  description: The domain in which a ready Pod was last evicted. A rollback starts there.
+                  type: string
                 message:
                   description: A human-readable explanation of the phase.
                   type: string

@@ -117,6 +117,8 @@ async fn raced_to_its_end(kind: Kind, steps: Value, answer: Value) -> usize {
             break;
         }
         last = seen["status"]["currentStepIndex"].as_u64().unwrap();
+        // Counts are written every five seconds, and a Pod is back sooner than that.
+        tokio::time::sleep(Duration::from_secs(5)).await;
         if !answered.lock().unwrap().contains(&last) {
             lose_a_new_pod(&client).await;
         }

@@ -105,6 +105,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         canary: status.canary_status.as_ref().map(canary_in),
         inherited_replicas: status.inherited_replicas.map(narrow),
         domain: status.domain.clone(),
+        last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
     }
 }
@@ -159,6 +160,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         blue_green_status: kept.blue_green_status,
         inherited_replicas: status.inherited_replicas.map(i64::from),
         domain: status.domain.clone(),
+        last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),
@@ -243,6 +245,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
             .or_else(|| condition(&status.conditions, "StrategyBatching", "True"))
             .map(|it| it.message.clone()),
         domain: status.domain,
+        last_domain: status.domain_record.last,
         observed_rollout_id: status.observed_rollout_id,
         message: status.message,
     }

@@ -68,6 +68,9 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     rollback::decide(&mut cx);
     held::note(&mut cx);
     cx.status.domain = cx.release().and_then(|release| release.domain.clone());
+    if let Some(last) = cx.release().and_then(|release| release.last_domain.clone()) {
+        cx.status.last_domain = Some(last);
+    }
     protection::report(&mut cx);
     protection::restore_label(&mut cx);
     phase::upkeep(&mut cx);

@@ -29,6 +29,8 @@ pub struct Status {
     pub inherited_replicas: Option<u32>,
     /// `domain`: the one that its BatchRelease is updating.
     pub domain: Option<String>,
+    /// `lastDomain`: the one in which a BatchRelease last evicted a ready Pod.
+    pub last_domain: Option<String>,
 }
 
 /// `status.canaryStatus`.

@@ -248,6 +248,8 @@ pub struct OwnedRelease {
     pub updated_ready: u32,
     /// `status.domain`.
     pub domain: Option<String>,
+    /// `status.domainRecord.last`.
+    pub last_domain: Option<String>,
     /// `status.lastProgressTime`.
     pub last_progress: Option<Timestamp>,
     /// Its condition `Stuck`.
