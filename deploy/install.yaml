@@ -1,5 +1,5 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.3.0 with `cargo xtask image`, or name yours with --image.
+# No image is published: build sluice:0.4.0 with `cargo xtask image`, or name yours with --image.
 # Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     pod-security.kubernetes.io/enforce: restricted
   name: sluice-system
 ---
@@ -19,7 +19,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice
   namespace: sluice-system
 ---
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice
 rules:
 - apiGroups:
@@ -323,7 +323,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -340,7 +340,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice-own
   namespace: sluice-system
 rules:
@@ -381,7 +381,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice-own
   namespace: sluice-system
 roleRef:
@@ -399,7 +399,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice-webhook
   namespace: sluice-system
 spec:
@@ -418,7 +418,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice-metrics
   namespace: sluice-system
 spec:
@@ -437,7 +437,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -454,7 +454,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -473,7 +473,7 @@ spec:
       labels:
         app.kubernetes.io/component: operator
         app.kubernetes.io/name: sluice
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
     spec:
       automountServiceAccountToken: true
       containers:
@@ -482,7 +482,7 @@ spec:
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
         - --webhook-bind-address=:9443
-        image: sluice:0.3.0
+        image: sluice:0.4.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
