@@ -132,9 +132,9 @@ fn a_promotion_is_held_and_after_the_freeze_waits_for_a_resume() {
         assert_eq!(story.press(Resume), Err(ErrorCode::Frozen));
 
         if is_lifted {
-            story.lift(0)
+            story.lift(0);
         } else {
-            story.at(1000)
+            story.at(1000);
         }
         assert_eq!((story.shows(), story.needs_person()), (vec![(FreezeEnded, 1)], true));
         assert!(!story.release.targets[0].needs_write());
