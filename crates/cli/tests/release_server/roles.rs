@@ -83,7 +83,8 @@ async fn check_table(apply: impl AsyncFn(&Stack, &str, &str, &str) -> String) {
     let admin = async |arguments: &str| -> Value {
         let (_, text) =
             finish(&mut stack.sluice(&format!("{arguments} --token-file admin -o json"))).await;
-        text.parse().expect(&text)
+        // After a cancellation or rollback, the wait also prints that the phase was not reached.
+        serde_json::Deserializer::from_str(&text).into_iter().next().expect(&text).expect(&text)
     };
     admin(&launch("v1", "--yes --wait")).await;
     let mut release = admin(&launch("v2", "--yes --wait")).await;
