@@ -156,15 +156,23 @@ impl Bedrock {
             let remedy = suggest(name, &names(self.images.keys()));
             return refuse(format!("bedrock.yaml has no image {name:?}."), remedy);
         }
-        let valid =
-            |image: &String| !image.is_empty() && image.bytes().all(|b| b.is_ascii_graphic());
-        match built.into_iter().find(|name| !images.get(*name).is_some_and(valid)) {
-            Some(name) => refuse(
-                format!("{service} needs a reference for the image {name:?}."),
+        for name in built {
+            let message = match images.get(name).filter(|image| !image.is_empty()) {
+                None => format!("{service} needs a reference for the image {name:?}."),
+                Some(image) if image.contains("://") => {
+                    format!("The reference for the image {name:?} is a URL; drop its scheme.")
+                }
+                Some(image) if !image.bytes().all(|byte| byte.is_ascii_graphic()) => {
+                    format!("The reference for the image {name:?} has a blank or is not ASCII.")
+                }
+                Some(_) => continue,
+            };
+            return refuse(
+                message,
                 format!("Give one such as registry.example.com/{name}@sha256:DIGEST."),
-            ),
-            None => Ok(()),
+            );
         }
+        Ok(())
     }
 }
 

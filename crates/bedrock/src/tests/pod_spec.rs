@@ -319,3 +319,14 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_malformed_reference_is_not_called_missing() {
+    let bedrock = parse(&file("", "", "")).unwrap();
+    for (image, words) in [("", "needs"), ("web:1 ", "blank"), ("https://example.com/web:1", "URL")]
+    {
+        let images = BTreeMap::from([("web".to_owned(), image.to_owned())]);
+        let error = bedrock.check_images("web", &images).unwrap_err();
+        assert!(error.message.contains(words), "{error}");
+    }
+}
