@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use engine::shell::quoted;
 use outbound::{ExtraRoots, Secret};
 use release::ErrorCode;
+use release::model::ReleaseState;
 use server::access::secure_url;
 use server::client::{ClientError, ReleaseClient};
 use server::http::printable;
@@ -113,9 +114,14 @@ impl From<ClientError> for Failure {
                 return Self::Failed(format!("{why}; {remedy}, or start `sluice server`"));
             }
         };
+        let is_held = problem.releases.iter().any(|it| it.state == ReleaseState::Held);
         // The server's remedies for these speak of headers and fields.
         let remedy = match problem.code {
             ErrorCode::SignInRequired => Some("Set SLUICE_TOKEN or --token-file to a valid token."),
+            ErrorCode::ReleaseInTheWay if is_held => Some(
+                "To pass a freeze that holds it, run `sluice releases resume` with --pass-freeze \
+                 and --note. To launch over it, add --supersede.",
+            ),
             ErrorCode::ReleaseInTheWay => {
                 Some("Finish it first. To launch over it, add --supersede.")
             }

@@ -39,6 +39,8 @@ async fn a_freeze_holds_a_pipeline_until_somebody_passes_it_or_resumes() {
     stack.check(&launch("v2", "--yes --pass-freeze"), 2, "--note").await;
     stack.check(&launch("v2", "--yes"), 0, "warning: nothing moves. The freeze \"Audit\"").await;
     stack.check(&launch("v2", "--yes --wait"), 3, "error: nothing moves.").await;
+    let passing = launch("v2", "--yes --pass-freeze --note Outage");
+    stack.check(&passing, 1, "run `sluice releases resume` with --pass-freeze").await;
 
     let verb = |verb: &str, flags: &str| format!("releases {verb} bedrock-tester-sts/dev {flags}");
     stack.check(&verb("show", ""), 0, " --pass-freeze --note REASON").await;
