@@ -10,6 +10,7 @@ mod claim;
 pub mod decide;
 pub mod ids;
 pub mod limits;
+pub mod links;
 pub mod live;
 pub mod model;
 pub mod pattern;

@@ -9,6 +9,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::access_limit::with_value;
+use crate::links::{LinkSubject, LinkTemplate};
+use crate::model::Link;
 use crate::pattern::{check_pattern, matches};
 
 /// The settings of a release service.
@@ -25,6 +27,8 @@ pub struct ReleaseSettings {
     pub kubeconfig: Option<PathBuf>,
     /// A directory with one kubeconfig per cluster, named after it. Files may come, change and go.
     pub kubeconfig_directory: Option<PathBuf>,
+    /// Where people have their dashboards and logs.
+    pub links: Vec<LinkTemplate>,
     pub timings: ReleaseTimings,
 }
 
@@ -45,12 +49,18 @@ impl ReleaseSettings {
             clusters: Vec::new(),
             kubeconfig: None,
             kubeconfig_directory: None,
+            links: Vec::new(),
             timings: ReleaseTimings::default(),
         }
     }
 
     pub fn release_url(&self, id: &str) -> String {
         format!("{}/releases/{id}", self.public_url)
+    }
+
+    /// The links for a workload, or for one of its Pods.
+    pub fn links_for(&self, subject: LinkSubject<'_>) -> Vec<Link> {
+        self.links.iter().filter_map(|template| template.link(subject)).collect()
     }
 
     /// Whether a stage is marked as production.
@@ -83,7 +93,7 @@ impl ReleaseSettings {
         self.stages.iter().filter(lists).map(|stage| &stage.name).collect()
     }
 
-    /// Returns the first mistake in the stages and clusters, with its place.
+    /// Returns the first mistake in the stages, clusters and links, with its place.
     pub fn check(&self) -> Result<(), String> {
         for (index, StageSettings { name, clusters, namespaces, .. }) in
             self.stages.iter().enumerate()
@@ -112,6 +122,14 @@ impl ReleaseSettings {
             if let Some(namespace) = &cluster.operator_namespace {
                 check_name(&format!("clusters[{index}].operatorNamespace"), namespace)?;
             }
+            if cluster.user_context.as_ref().is_some_and(|it| it.contains(char::is_control)) {
+                return Err(format!(
+                    "clusters[{index}].userContext has a control character. Give one context's name."
+                ));
+            }
+        }
+        for (index, link) in self.links.iter().enumerate() {
+            link.check().map_err(|error| format!("links[{index}].{error}"))?;
         }
         Ok(())
     }
@@ -166,6 +184,10 @@ pub struct ClusterSettings {
     /// Its kubeconfig context; by default its name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub context: Option<String>,
+    /// Its context in people's kubeconfigs, for the commands that they are shown; by default
+    /// `context`. If it is empty, commands name none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_context: Option<String>,
     /// Connects with the server's own ServiceAccount.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_cluster: bool,

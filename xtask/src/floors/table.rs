@@ -51,6 +51,7 @@ pub(crate) const MODULE_ORDER: &[(&str, &[&str])] = &[
             "record",
             "caller",
             "settings",
+            "links",
             "refusal",
             "pattern",
             "ids",

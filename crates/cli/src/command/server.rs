@@ -15,6 +15,7 @@ use process::http_server::HttpServer;
 use process::logs::LogFormat;
 use process::tls::CertificateFiles;
 use release::ReleaseSettings;
+use release::links::LinkTemplate;
 use release::settings::{ClusterSettings, StageSettings};
 use serde::Deserialize;
 use serde_json::json;
@@ -131,6 +132,7 @@ pub(crate) struct ServerArgs {
 struct SettingsFile {
     stages: Vec<StageSettings>,
     clusters: Vec<ClusterSettings>,
+    links: Vec<LinkTemplate>,
     #[serde(deserialize_with = "release::access_limit::with_value")]
     access: Option<AccessSettings>,
 }
@@ -308,6 +310,7 @@ impl ServerArgs {
             clusters,
             kubeconfig: self.kubeconfig.clone(),
             kubeconfig_directory: self.kubeconfig_dir.clone(),
+            links: file.links.clone(),
             ..defaults
         };
         settings.check().map_err(failed)?;
@@ -368,6 +371,9 @@ mod tests {
             ("--kubeconfig-dir=d", "stages: [{name: prod, clusters: [b, '*-1']}]", "*-1"),
             ("--cluster=a", "clusters: [{name: a, namespace: a/b}]", "clusters[0].namespace"),
             ("--cluster=a", "clusters: [{name: ''}]", "clusters[0].name"),
+            ("--cluster=a", r#"clusters: [{name: a, userContext: "a\n"}]"#, "[0].userContext"),
+            ("--cluster=a", "links: [{label: a, url: 'https://a/${node}'}]", "links[0].url"),
+            ("--cluster=a", "links: [{label: '', url: 'https://a'}]", "links[0].label"),
             ("--cluster==a", "{}", "--cluster =a"),
             ("--cluster=a=x,a=y", "{}", "--cluster a=y"),
         ] {

@@ -1,9 +1,8 @@
 //! The wording of trouble: labels, remedies and commands.
 
 use bedrock::ServiceKind;
-use engine::shell::quoted;
 
-use crate::live::ObjectKind;
+use crate::live::{ObjectKind, kubectl};
 use crate::model::{ClusterObject, Culprit, Moment, ReasonCode, StateReason};
 use crate::record::{ReleaseRecord, TargetRecord};
 
@@ -231,8 +230,7 @@ impl ReasonScope {
         namespace: &'a str,
         arguments: impl IntoIterator<Item = &'a str>,
     ) -> String {
-        let start = ["kubectl", "--context", &self.context, "-n", namespace];
-        start.into_iter().chain(arguments).map(quoted).collect::<Vec<_>>().join(" ")
+        kubectl(&self.context, namespace, arguments)
     }
 }
 

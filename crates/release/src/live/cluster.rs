@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::iter::once;
 
+use engine::shell::quoted;
+
 use super::{NamespaceCache, OperatorLeases};
 
 /// By cluster.
@@ -11,6 +13,7 @@ pub type FleetCache = BTreeMap<String, ClusterCache>;
 /// An entry of the server's settings. Several may lead to one API server.
 #[derive(Clone, Default)]
 pub struct ClusterCache {
+    /// Its context in people's kubeconfigs. If it is empty, commands name none.
     pub context: String,
     /// The API server's URL, normalised. `None` for a cluster inside this process.
     pub address: Option<String>,
@@ -48,6 +51,17 @@ impl ClusterCache {
     pub fn namespaces_mut(&mut self) -> impl Iterator<Item = &mut NamespaceCache> {
         once(&mut self.own).chain(self.named.values_mut())
     }
+}
+
+/// A command for people to paste, with a [`ClusterCache::context`].
+pub fn kubectl<'a>(
+    context: &'a str,
+    namespace: &'a str,
+    arguments: impl IntoIterator<Item = &'a str>,
+) -> String {
+    let context = ["--context", context].into_iter().filter(|_| !context.is_empty());
+    let words = once("kubectl").chain(context).chain(["-n", namespace]).chain(arguments);
+    words.map(quoted).collect::<Vec<_>>().join(" ")
 }
 
 /// The other clusters of the fleet that have this one's API server.

@@ -16,7 +16,7 @@ mod workload;
 
 pub use cache::{NamespaceCache, ObjectIndex, PodIndex, TemplateSource, WorkloadObjects};
 pub(crate) use cluster::siblings;
-pub use cluster::{ClusterCache, FleetCache, aliases};
+pub use cluster::{ClusterCache, FleetCache, aliases, kubectl};
 pub use kind::ObjectKind;
 pub use lease::{LeaseAnswer, OperatorLeases};
 pub(crate) use lease::{LeaseReading, LiveLease};

@@ -24,6 +24,9 @@ pub struct Overview {
 pub struct OverviewCounts {
     pub all: u32,
     pub needs_you: u32,
+    /// How many more need a person, outside `q`, `service`, `stage` and `cluster`.
+    #[serde(default)]
+    pub hidden: u32,
     pub moving: u32,
     pub held: u32,
     pub silent: u32,

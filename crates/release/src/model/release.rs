@@ -148,6 +148,13 @@ pub struct TargetView {
     pub missing: Vec<String>,
 }
 
+/// A link from the templates in the server's settings.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Link {
+    pub label: String,
+    pub url: String,
+}
+
 /// Where a release is announced.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

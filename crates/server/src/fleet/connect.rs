@@ -65,6 +65,11 @@ impl Fleet {
             }
             let mut cluster = cluster.clone();
             let name = cluster.name.clone();
+            // People's kubeconfigs don't know its name, and there is no other to mistake it for.
+            let is_alone = settings.clusters.len() == 1 && settings.kubeconfig_directory.is_none();
+            if cluster.in_cluster && is_alone && cluster.context.is_none() {
+                cluster.user_context.get_or_insert_default();
+            }
             cluster.context.get_or_insert_with(|| name.clone());
             fleet
                 .add(cluster, settings.kubeconfig.as_deref())
@@ -76,7 +81,7 @@ impl Fleet {
 
     async fn add(
         &self,
-        mut cluster: ClusterSettings,
+        cluster: ClusterSettings,
         file: Option<&Path>,
     ) -> Result<(), kubeconfig::Error> {
         let environment = Environment::current();
@@ -87,8 +92,7 @@ impl Fleet {
         };
         let options =
             Options { mode: Mode::Service, context: cluster.context.clone(), environment };
-        let Connection { client, address, context, .. } = Connection::open(source, options).await?;
-        cluster.context = context.or(cluster.context);
+        let Connection { client, address, .. } = Connection::open(source, options).await?;
         self.insert_at(cluster, client, Some(address));
         Ok(())
     }

@@ -77,7 +77,8 @@ impl Fleet {
 
     /// The same for a cluster whose API server has an address.
     pub fn insert_at(&self, settings: ClusterSettings, client: Client, address: Option<String>) {
-        let ClusterSettings { name, context, namespace, dc, operator_namespace, .. } = settings;
+        let context = settings.user_context.or(settings.context);
+        let ClusterSettings { name, namespace, dc, operator_namespace, .. } = settings;
         let namespace = namespace.unwrap_or_else(|| client.default_namespace().to_owned());
         let mut links = self.links.lock().expect(POISONED);
         links.remove(&name);

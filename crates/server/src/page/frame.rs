@@ -6,6 +6,7 @@ use axum::response::{Html, IntoResponse, Response};
 use engine::shell::quoted;
 use http::header::CACHE_CONTROL;
 use http::request::Parts;
+use release::live::kubectl;
 use release::model::{Moment, TargetView};
 use release::{Caller, ErrorCode};
 
@@ -58,9 +59,7 @@ impl Frame {
     pub(super) fn describe_pod(&self, target: &TargetView) -> String {
         let caches = self.releases().fleet().caches();
         let context = caches.get(&target.cluster).map_or(&target.cluster, |cache| &cache.context);
-        ["kubectl", "--context", context, "-n", &target.namespace, "describe", "pod"]
-            .map(quoted)
-            .join(" ")
+        kubectl(context, &target.namespace, ["describe", "pod"])
     }
 }
 

@@ -55,6 +55,25 @@ fn open_cell(frame: &Frame) -> Option<(&str, &str)> {
 }
 
 impl OverviewScreen {
+    /// How many things need a person, of those that pass the filter.
+    fn needs_count(&self) -> u32 {
+        self.overview.counts.needs_you
+    }
+
+    /// How many more the filter hides.
+    fn hidden_count(&self) -> u32 {
+        self.overview.counts.hidden
+    }
+
+    fn title_count(&self) -> u32 {
+        self.needs_count() + self.hidden_count()
+    }
+
+    /// Whether there is nothing at all to show.
+    fn is_blank(&self) -> bool {
+        self.overview.services.is_empty() && self.filter_in_words().is_empty()
+    }
+
     fn tabs(&self) -> Vec<Tab> {
         let (url, counts) = (&self.frame.url, &self.overview.counts);
         let tab = |label, show: Show, count| url.tab(label, "show", show.name(), Some(count));

@@ -276,14 +276,14 @@ impl<'a> Survey<'a> {
             }
         }
         let Viewer { settings, now, .. } = self.viewer;
-        let mut urgent: Vec<_> = self
+        let (mut urgent, hidden): (Vec<_>, Vec<_>) = self
             .unfinished()
-            .filter(|it| {
+            .filter(|it| self.viewer.may_view(&it.service, &it.stage))
+            .filter(|it| needs_person(it, settings, now))
+            .partition(|it| {
                 self.shows(&it.service, &it.stage)
-                    && needs_person(it, settings, now)
                     && services.iter().any(|row| row.name == it.service)
-            })
-            .collect();
+            });
         urgent.sort_by_cached_key(|it| {
             // A running release only needs a person when it is stuck.
             let state = match it.state() {
@@ -295,6 +295,7 @@ impl<'a> Survey<'a> {
         let counts = OverviewCounts {
             all: narrow(services.len()),
             needs_you: narrow(urgent.len()),
+            hidden: narrow(hidden.len()),
             ..OverviewCounts::default()
         };
         let needs_you =
