@@ -26,6 +26,30 @@ pub trait Permissions: Send + Sync {
     fn may_freeze(&self, _service: Option<&str>, _stage: &str) -> Result<(), Refusal> {
         self.require_unlimited(AccessRole::Admin)
     }
+
+    /// Whether the caller may see the rollouts of the namespace, or with `None` of any.
+    fn may_view_rollouts(&self, _namespace: Option<&str>) -> bool {
+        self.require_unlimited(AccessRole::View).is_ok()
+    }
+
+    /// Refuses with `RoleMissing` unless the caller may change the rollouts of the namespace.
+    fn may_change_rollouts(&self, _namespace: &str) -> Result<(), Refusal> {
+        self.require_unlimited(AccessRole::Admin)
+    }
+
+    /// Refuses with `RoleMissing` unless the caller may read the Events and logs of these Pods.
+    fn may_read_logs(&self, _of: LogScope<'_>) -> Result<(), Refusal> {
+        self.require_unlimited(AccessRole::Admin)
+    }
+}
+
+/// Whose Pods somebody asks about.
+#[derive(Clone, Copy, Debug)]
+pub enum LogScope<'a> {
+    /// Those of the rollouts in a namespace.
+    Namespace(&'a str),
+    /// Those of a service's releases.
+    Service { service: &'a str, stage: &'a str },
 }
 
 struct Unrestricted;
@@ -97,6 +121,8 @@ impl Call {
             stage: None,
             cluster: None,
             release: None,
+            namespace: None,
+            rollout: None,
             before: None,
             after: None,
             note: None,

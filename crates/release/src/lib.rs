@@ -18,7 +18,7 @@ pub mod record;
 mod refusal;
 pub mod settings;
 
-pub use caller::{Call, Caller, IdempotencyKey, Permissions};
+pub use caller::{Call, Caller, IdempotencyKey, LogScope, Permissions};
 pub use claim::Claim;
 pub use model::{ErrorCode, FieldError};
 pub use refusal::{Evidence, Refusal};

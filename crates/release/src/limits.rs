@@ -31,6 +31,13 @@ pub const LAUNCH_BYTES: usize = 128 << 20;
 /// Changed fields that a plan lists for one object in one cluster.
 pub const LISTED_CHANGES: usize = 500;
 
+/// Lines of a container's log that are shown.
+pub const LOG_LINES: usize = 100;
+/// Bytes in those lines.
+pub const LOG_BYTES: usize = 32 << 10;
+/// Events of a Pod that are shown.
+pub const POD_EVENTS: usize = 20;
+
 /// Files that are read or planned at once.
 pub const WORKERS: usize = 2;
 /// Reads of one caller that run at once.

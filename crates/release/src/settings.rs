@@ -27,6 +27,8 @@ pub struct ReleaseSettings {
     pub kubeconfig: Option<PathBuf>,
     /// A directory with one kubeconfig per cluster, named after it. Files may come, change and go.
     pub kubeconfig_directory: Option<PathBuf>,
+    /// The further namespaces whose rollouts are shown, in every cluster; `*` for all.
+    pub watch_namespaces: Vec<String>,
     /// Where people have their dashboards and logs.
     pub links: Vec<LinkTemplate>,
     pub timings: ReleaseTimings,
@@ -49,6 +51,7 @@ impl ReleaseSettings {
             clusters: Vec::new(),
             kubeconfig: None,
             kubeconfig_directory: None,
+            watch_namespaces: Vec::new(),
             links: Vec::new(),
             timings: ReleaseTimings::default(),
         }
@@ -119,6 +122,10 @@ impl ReleaseSettings {
             if let Some(namespace) = &cluster.namespace {
                 check_name(&format!("clusters[{index}].namespace"), namespace)?;
             }
+            check_watched(
+                &format!("clusters[{index}].watchNamespaces"),
+                &cluster.watch_namespaces,
+            )?;
             if let Some(namespace) = &cluster.operator_namespace {
                 check_name(&format!("clusters[{index}].operatorNamespace"), namespace)?;
             }
@@ -128,6 +135,7 @@ impl ReleaseSettings {
                 ));
             }
         }
+        check_watched("watchNamespaces", &self.watch_namespaces)?;
         for (index, link) in self.links.iter().enumerate() {
             link.check().map_err(|error| format!("links[{index}].{error}"))?;
         }
@@ -145,6 +153,11 @@ impl ReleaseSettings {
         }
         Err(format!("{pattern:?} matches no cluster. Correct it, or add the cluster."))
     }
+}
+
+/// Only a watch of all namespaces could find those with a prefix.
+fn check_watched(path: &str, namespaces: &[String]) -> Result<(), String> {
+    namespaces.iter().filter(|it| *it != "*").try_for_each(|name| check_name(path, name))
 }
 
 fn check_name(path: &str, name: &str) -> Result<(), String> {
@@ -200,6 +213,9 @@ pub struct ClusterSettings {
     /// Where the operator has its Lease; by default `sluice-system` or the services' namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operator_namespace: Option<String>,
+    /// The further namespaces whose rollouts are shown; `*` for all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub watch_namespaces: Vec<String>,
 }
 
 /// Intervals and time limits.

@@ -11,12 +11,14 @@ pub mod http;
 mod page;
 mod problem;
 mod random;
+mod rollouts;
 mod router;
 mod service;
 mod store;
 
-pub use fleet::{ConnectError, Fleet};
+pub use fleet::{ConnectError, Fleet, WatchedCluster};
 pub use problem::{Problem, ProblemDetails};
+pub use rollouts::Rollouts;
 pub use service::{LiveUpdate, ReleaseStats, Releases, ServiceError};
 pub use store::{
     Backup, BackupContents, BackupError, DataError, Database, OpenError, SqliteFile, StoreError,

@@ -45,6 +45,11 @@ struct Signs<'a> {
 }
 
 impl RolloutActivity {
+    /// Whether it becomes [`Self::Stuck`] when the operator falls silent.
+    pub fn needs_operator(self) -> bool {
+        self == Self::Moving
+    }
+
     pub(crate) fn of_percent(all: &PercentSummary, rollout: &StatefulsetRollout) -> TimedActivity {
         let status = StatefulsetRolloutProgress::of(rollout);
         let stopped = status.conditions.if_false(statefulset_rollout::ConditionKind::Progressing);
@@ -82,7 +87,7 @@ impl RolloutActivity {
     fn timed(self, signs: &Signs<'_>) -> TimedActivity {
         let silent_since = signs.warnings.iter().find_map(|it| it.silent_since);
         match self {
-            Self::Moving if silent_since.is_some() => (Self::Stuck, silent_since),
+            _ if self.needs_operator() && silent_since.is_some() => (Self::Stuck, silent_since),
             Self::Moving if PodProblem::reports_failed_start(signs.message) => {
                 (Self::Stuck, signs.changed)
             }

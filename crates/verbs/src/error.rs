@@ -158,6 +158,8 @@ pub enum RefusalReason {
     Unsupported,
     /// The rollout is not in a state that the verb applies to.
     WrongState,
+    /// The rollout is no longer what its caller saw.
+    Changed,
     /// The workload does not exist.
     NoWorkload,
     /// The plan has no such step.

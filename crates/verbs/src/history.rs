@@ -61,13 +61,13 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
         Front::StatefulsetRollout => {
             let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
-            let rows = facts.workload.as_ref().map(|set| rows(set, stable));
+            let rows = facts.workload.as_ref().map(|set| revisions(set, stable));
             History { revisions: rows.unwrap_or_default(), releases: Vec::new() }
         }
         Front::Rollout => {
             let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
-            let rows = facts.workload.as_ref().map(|workload| rows(workload, stable));
+            let rows = facts.workload.as_ref().map(|workload| revisions(workload, stable));
             History {
                 revisions: rows.unwrap_or_default(),
                 releases: releases(session, found).await?,
@@ -83,7 +83,8 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
     Ok(history)
 }
 
-fn rows(workload: &WorkloadFacts, stable: Option<&Revision>) -> Vec<RevisionEntry> {
+/// The revisions of a workload, newest first.
+pub fn revisions(workload: &WorkloadFacts, stable: Option<&Revision>) -> Vec<RevisionEntry> {
     let rows = workload.revisions.iter().map(|revision| RevisionEntry {
         revision: revision.number,
         pods: workload.pods.iter().filter(|pod| pod.revision == revision.hash).count(),

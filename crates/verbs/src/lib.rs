@@ -10,6 +10,7 @@
 //! | find the cause and the way out | [`diagnosis`], [`commands`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
+//! | show one with buttons | [`sighting`], [`change::offer`] |
 //!
 //! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
 //! BatchRelease that no Rollout owns.
@@ -28,6 +29,7 @@ pub mod observe;
 pub mod patch;
 pub mod resource;
 pub mod session;
+pub mod sighting;
 pub mod state;
 pub mod view;
 pub mod wait;

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{BatchRelease, Rollout, WorkloadRef};
+use api::bedrock::{StatefulsetRollout, pod_version};
 use cluster::{Front, Kind};
 use futures::join;
 use jiff::Timestamp;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
 use crate::activity::RolloutActivity;
 use crate::facts::{decoded, kind, stored};
@@ -17,7 +19,7 @@ use crate::view::RolloutSummary;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
 use crate::view::steps::StepsSummary;
-use crate::warning::OperatorLeases;
+use crate::warning::{OperatorLeases, Warning};
 use crate::{Session, VerbError, resource};
 
 /// A rollout with what it is doing.
@@ -29,6 +31,46 @@ pub struct ListedRollout {
     /// Since when it has been stuck, or waiting for an approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
+}
+
+impl ListedRollout {
+    /// `silence` is the warning about its operator.
+    pub fn of_percent(rollout: &StatefulsetRollout, silence: Option<Warning>) -> Self {
+        let mut summary = PercentSummary::of(rollout);
+        summary.warnings.extend(silence);
+        let (activity, since) = RolloutActivity::of_percent(&summary, rollout);
+        Self { summary: RolloutSummary::Percent(summary), activity, since }
+    }
+
+    /// The same for a Rollout, given its workload and BatchRelease.
+    pub fn of_steps(
+        rollout: &Rollout,
+        workload: Option<&Value>,
+        release: Option<&Value>,
+        silence: Option<Warning>,
+    ) -> Self {
+        let mut summary = StepsSummary::of(rollout, workload, release);
+        summary.warnings.extend(silence);
+        let (activity, since) = RolloutActivity::of_steps(&summary, rollout);
+        Self { summary: RolloutSummary::Steps(summary), activity, since }
+    }
+}
+
+/// The parts of a workload that its Rollout's activity, version and counts depend on, for a cache.
+pub fn essentials(workload: &Value) -> Value {
+    let only = |object: &Value, keep: &dyn Fn(&str, &Value) -> bool| -> Map<String, Value> {
+        let fields = object.as_object().into_iter().flatten().filter(|(key, it)| keep(key, it));
+        fields.map(|(key, value)| (key.clone(), value.clone())).collect()
+    };
+    let (metadata, spec) = (&workload["metadata"], &workload["spec"]);
+    let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED];
+    let marks = only(&metadata["annotations"], &|key, _| marks.contains(&key));
+    let labels = json!({"app.kubernetes.io/version": pod_version(&spec["template"]).version});
+    json!({
+        "metadata": {"generation": metadata["generation"], "annotations": marks},
+        "spec": {"replicas": spec["replicas"], "template": {"metadata": {"labels": labels}}},
+        "status": only(&workload["status"], &|_, value| value.is_number()),
+    })
 }
 
 /// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
@@ -69,33 +111,32 @@ pub async fn list_matching(
     let leases = OperatorLeases::read(session).await;
     let mut rows = BTreeMap::new();
     let silence = |raw| leases.silence(&key_of(raw).namespace);
-    let mut add = |front, raw: &Value, summary, (activity, since)| {
-        let row = ListedRollout { summary, activity, since };
+    let mut add = |front, raw: &Value, row| {
         rows.insert((key_of(raw), resource::word(front)), row);
     };
     for raw in &percent {
         let rollout = decoded(raw, "statefulsetrollout")?;
-        let mut summary = PercentSummary::of(&rollout);
-        summary.warnings.extend(silence(raw));
-        let activity = RolloutActivity::of_percent(&summary, &rollout);
-        add(Front::StatefulsetRollout, raw, RolloutSummary::Percent(summary), activity);
+        add(Front::StatefulsetRollout, raw, ListedRollout::of_percent(&rollout, silence(raw)));
     }
     let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
     for raw in &steps {
         let rollout: Rollout = decoded(raw, "rollout")?;
         let workload = workloads.get(&key(raw, &rollout.spec.workload_ref));
-        let mut summary = StepsSummary::of(&rollout, workload, owned.get(&key_of(raw)).copied());
-        summary.warnings.extend(silence(raw));
-        let activity = RolloutActivity::of_steps(&summary, &rollout);
-        add(Front::Rollout, raw, RolloutSummary::Steps(summary), activity);
+        let release = owned.get(&key_of(raw)).copied();
+        add(
+            Front::Rollout,
+            raw,
+            ListedRollout::of_steps(&rollout, workload, release, silence(raw)),
+        );
     }
     for raw in &releases {
         let release: BatchRelease = decoded(raw, "batchrelease")?;
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
         let mut summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
         summary.warnings.extend(silence(raw));
-        let activity = RolloutActivity::of_batch(&summary, &release);
-        add(Front::BatchRelease, raw, RolloutSummary::Batch(summary), activity);
+        let (activity, since) = RolloutActivity::of_batch(&summary, &release);
+        let summary = RolloutSummary::Batch(summary);
+        add(Front::BatchRelease, raw, ListedRollout { summary, activity, since });
     }
     Ok(rows.into_values().collect())
 }

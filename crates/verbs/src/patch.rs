@@ -53,6 +53,15 @@ impl PatchRequest {
         Self { format, path, title: workload.title(), body, before: Some(workload.raw.clone()) }
     }
 
+    /// Makes a merge patch fail unless this field of the metadata is still what was read. The other
+    /// patches always carry the resourceVersion.
+    pub(crate) fn guarded_by(mut self, field: &str) -> Self {
+        if let (PatchFormat::Merge, Some(before)) = (self.format, &self.before) {
+            self.body["metadata"][field] = before["metadata"][field].clone();
+        }
+        self
+    }
+
     /// The patch itself.
     pub(crate) fn body(&self) -> &Value {
         &self.body

@@ -28,6 +28,8 @@ pub struct Session {
     pub commands: Commands,
     /// Its name in `managedFields`. Under the default, [`COMMAND_MANAGER`], changed fields are given back.
     pub field_manager: &'static str,
+    /// Where the operator has its Lease, if the caller knows.
+    pub operator_namespace: Option<String>,
     address: String,
     clock: Clock,
     is_dry_run: bool,
@@ -43,6 +45,7 @@ impl Session {
             namespace: namespace.to_owned(),
             commands: Commands::default(),
             field_manager: COMMAND_MANAGER,
+            operator_namespace: None,
             address: address.trim_end_matches('/').to_owned(),
         }
     }

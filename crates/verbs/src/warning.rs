@@ -97,7 +97,7 @@ pub(crate) async fn operator_silence(session: &Session, namespace: &str) -> Opti
 }
 
 /// The leader election Leases of the cluster's operators.
-pub(crate) struct OperatorLeases {
+pub struct OperatorLeases {
     leases: Vec<Value>,
     commands: Commands,
     now: Timestamp,
@@ -106,24 +106,31 @@ pub(crate) struct OperatorLeases {
 impl OperatorLeases {
     /// Reads those that the user may see.
     pub(crate) async fn read(session: &Session) -> Self {
+        Self::read_for(session, &[session.namespace.as_str()]).await
+    }
+
+    /// The same for the rollouts of these namespaces, each of which may have an operator of its own.
+    pub async fn read_for(session: &Session, served: &[&str]) -> Self {
         let (group, name) = ("/apis/coordination.k8s.io/v1", elector::NAME);
         let path = format!("{group}/leases?fieldSelector=metadata.name%3D{name}");
-        let leases = match session.list(&path, "leases").await {
-            Err(VerbError::Forbidden(_)) => {
-                let mut leases = Vec::new();
-                for namespace in [session.namespace.as_str(), DEFAULT_NAMESPACE] {
-                    let path = format!("{group}/namespaces/{namespace}/leases/{name}");
-                    leases.extend(session.get(&path, "lease").await);
+        let (mut leases, homes) = match session.operator_namespace.as_deref() {
+            Some(home) => (Vec::new(), vec![home]),
+            None => match session.list(&path, "leases").await {
+                Err(VerbError::Forbidden(_)) => {
+                    (Vec::new(), [served, &[DEFAULT_NAMESPACE]].concat())
                 }
-                leases
-            }
-            listed => listed.unwrap_or_default(),
+                listed => (listed.unwrap_or_default(), Vec::new()),
+            },
         };
+        for namespace in homes {
+            let path = format!("{group}/namespaces/{namespace}/leases/{name}");
+            leases.extend(session.get(&path, "lease").await);
+        }
         Self { leases, commands: session.commands.clone(), now: session.now() }
     }
 
     /// A warning if the Lease of this namespace's operator has expired. Without a Lease nothing is known.
-    pub(crate) fn silence(&self, namespace: &str) -> Option<Warning> {
+    pub fn silence(&self, namespace: &str) -> Option<Warning> {
         let leases = self.leases.iter().filter_map(|raw| {
             let (home, lease) = (raw["metadata"]["namespace"].as_str()?, LeaseRecord::read(raw));
             // A Lease does not say what its holder serves; one elsewhere may be another team's.

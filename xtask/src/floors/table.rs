@@ -38,8 +38,8 @@ pub(crate) const MODULE_ORDER: &[(&str, &[&str])] = &[
     (
         "server",
         &[
-            "router", "page", "http", "client", "problem", "access", "driver", "service", "fleet",
-            "store", "random",
+            "router", "page", "http", "client", "problem", "access", "driver", "service",
+            "rollouts", "fleet", "store", "random",
         ],
     ),
     (

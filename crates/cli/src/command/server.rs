@@ -132,6 +132,8 @@ pub(crate) struct ServerArgs {
 struct SettingsFile {
     stages: Vec<StageSettings>,
     clusters: Vec<ClusterSettings>,
+    #[serde(rename = "watchNamespaces")]
+    watch_namespaces: Vec<String>,
     links: Vec<LinkTemplate>,
     #[serde(deserialize_with = "release::access_limit::with_value")]
     access: Option<AccessSettings>,
@@ -310,6 +312,7 @@ impl ServerArgs {
             clusters,
             kubeconfig: self.kubeconfig.clone(),
             kubeconfig_directory: self.kubeconfig_dir.clone(),
+            watch_namespaces: file.watch_namespaces.clone(),
             links: file.links.clone(),
             ..defaults
         };
@@ -374,6 +377,8 @@ mod tests {
             ("--cluster=a", r#"clusters: [{name: a, userContext: "a\n"}]"#, "[0].userContext"),
             ("--cluster=a", "links: [{label: a, url: 'https://a/${node}'}]", "links[0].url"),
             ("--cluster=a", "links: [{label: '', url: 'https://a'}]", "links[0].label"),
+            ("--cluster=a", "watchNamespaces: ['shop-*']", "watchNamespaces: \"shop-*"),
+            ("--cluster=a", "clusters: [{name: a, watchNamespaces: [A]}]", "[0].watchNamespaces"),
             ("--cluster==a", "{}", "--cluster =a"),
             ("--cluster=a=x,a=y", "{}", "--cluster a=y"),
         ] {

@@ -17,7 +17,7 @@ named_enum! {
     }
 }
 
-/// A role for some services and stages. A name that ends in `*` is a prefix.
+/// A role for some services, stages and namespaces. A name that ends in `*` is a prefix.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RoleGrant {
@@ -28,16 +28,35 @@ pub struct RoleGrant {
     /// All stages if left out.
     #[serde(default, deserialize_with = "with_value", skip_serializing_if = "Option::is_none")]
     pub stages: Option<Vec<String>>,
+    /// Whose rollouts it is for. If left out, a role for all services and stages sees them all, and
+    /// any other none. A role that names only namespaces is for no service.
+    #[serde(default, deserialize_with = "with_value", skip_serializing_if = "Option::is_none")]
+    pub namespaces: Option<Vec<String>>,
+    /// Whether it may read the Events and logs of the Pods that it sees. `admin` always may.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub logs: bool,
 }
 
 impl RoleGrant {
-    /// Whether it holds for every service and stage.
+    /// The role without limits.
+    pub fn new(role: AccessRole) -> Self {
+        Self { role, services: None, stages: None, namespaces: None, logs: false }
+    }
+
+    /// Whether it holds for every service, stage and namespace.
     pub fn is_unlimited(&self) -> bool {
-        self.has_all_services() && is_all(self.stages.as_deref())
+        self.has_all_services()
+            && is_all(self.stages.as_deref())
+            && is_all(self.namespaces.as_deref())
     }
 
     pub fn has_all_services(&self) -> bool {
-        is_all(self.services.as_deref())
+        self.has_services() && is_all(self.services.as_deref())
+    }
+
+    /// Whoever writes only `namespaces` means a limit, and not every service besides.
+    pub fn has_services(&self) -> bool {
+        self.namespaces.is_none() || self.services.is_some() || self.stages.is_some()
     }
 }
 
@@ -49,7 +68,12 @@ impl fmt::Display for RoleGrant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.role)?;
         self.services.iter().try_for_each(|services| write!(f, " for {}", services.join(", ")))?;
-        self.stages.iter().try_for_each(|stages| write!(f, " in {}", stages.join(", ")))
+        self.stages.iter().try_for_each(|stages| write!(f, " in {}", stages.join(", ")))?;
+        if let Some(namespaces) = &self.namespaces {
+            let and = if self.has_services() { " and" } else { "" };
+            write!(f, "{and} for the rollouts in {}", namespaces.join(", "))?;
+        }
+        f.write_str(if self.logs { " with logs" } else { "" })
     }
 }
 

@@ -37,6 +37,7 @@ error_codes! {
     SignInRequired 401 "Sign in first",
     RoleMissing 403 "You don't have the role for this",
     CrossSite 403 "The request came from another site",
+    ClusterRefused 403 "The cluster does not allow this",
     NotFound 404 "Not found",
     MethodNotAllowed 405 "The method is not allowed here",
     PlanChanged 409 "The plan has changed",
@@ -58,6 +59,9 @@ error_codes! {
     Frozen 409 "A freeze is in force",
     Finished 409 "The release is over",
     FreezeOver 409 "The freeze is over",
+    RolloutChanged 409 "The rollout has changed",
+    NotApplicable 409 "This does not apply to the rollout now",
+    BelongsToRelease 409 "The rollout belongs to a release",
     PreconditionFailed 412 "The release has changed",
     TooLarge 413 "The request is too large",
     UnknownHost 421 "The host name is not allowed",
@@ -67,6 +71,7 @@ error_codes! {
     NoteRequired 422 "This needs a note",
     KeyReused 422 "The idempotency key was used for another request",
     TooManyRequests 429 "Too many requests",
+    ClusterUnavailable 503 "The cluster is unavailable",
     StoreUnavailable 503 "The database is unavailable",
 }
 

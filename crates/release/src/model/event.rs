@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Moment, StateReason, Through, named_enum};
+use super::{Moment, RolloutKey, StateReason, Through, named_enum};
 
 /// Something that happened to a version, release, target, cluster or freeze.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -77,6 +77,12 @@ pub struct AuditEntry {
     pub cluster: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<String>,
+    /// Of a rollout that was changed without a release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    /// That rollout, as in `rollout/web`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rollout: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -89,4 +95,14 @@ pub struct AuditEntry {
     pub request_id: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
+}
+
+impl AuditEntry {
+    /// The same entry about a rollout.
+    #[must_use]
+    pub fn about(self, key: &RolloutKey) -> Self {
+        let RolloutKey { cluster, namespace, kind, name } = key.clone();
+        let rollout = Some(format!("{kind}/{name}"));
+        Self { cluster: Some(cluster), namespace: Some(namespace), rollout, ..self }
+    }
 }

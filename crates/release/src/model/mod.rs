@@ -7,12 +7,15 @@ mod freeze;
 mod launch;
 mod moment;
 mod overview;
+mod pod_report;
 mod pods;
 mod query;
 mod reason;
 mod release;
 mod repeat;
 mod retire;
+mod rollout;
+mod rollout_detail;
 mod verb;
 
 pub use access::*;
@@ -22,12 +25,15 @@ pub use freeze::*;
 pub use launch::*;
 pub use moment::*;
 pub use overview::*;
+pub use pod_report::*;
 pub use pods::*;
 pub use query::*;
 pub use reason::*;
 pub use release::*;
 pub use repeat::*;
 pub use retire::*;
+pub use rollout::*;
+pub use rollout_detail::*;
 pub use verb::*;
 
 /// Defines an enum whose variants have the same names in JSON, URLs and the database.

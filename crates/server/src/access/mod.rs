@@ -119,7 +119,7 @@ impl Access {
         through: Through,
     ) -> Result<Principal, AccessError> {
         if !self.settings.requires_sign_in() {
-            let admin = RoleGrant { role: AccessRole::Admin, services: None, stages: None };
+            let admin = RoleGrant::new(AccessRole::Admin);
             return Ok(self.principal("local".to_owned(), vec![admin], through));
         }
         let now = self.releases.now();

@@ -2,14 +2,14 @@
 
 use release::model::{AccessRole, RoleGrant};
 use release::pattern::{check_pattern, matches};
-use release::{ErrorCode, Permissions, Refusal};
+use release::{ErrorCode, LogScope, Permissions, Refusal};
 
 pub(super) fn check_roles(roles: &[RoleGrant]) -> Result<(), String> {
     if roles.is_empty() {
         return Err("give at least one role: view, release or admin".to_owned());
     }
     for grant in roles {
-        for patterns in grant.services.iter().chain(&grant.stages) {
+        for patterns in grant.services.iter().chain(&grant.stages).chain(&grant.namespaces) {
             if patterns.is_empty() {
                 return Err("an empty list allows nothing; leave it out to allow all".to_owned());
             }
@@ -30,11 +30,7 @@ pub(crate) struct Roles {
 
 impl Roles {
     fn allow(&self, role: AccessRole, service: &str, stage: Option<&str>) -> bool {
-        self.grants.iter().any(|grant| {
-            grant.role >= role
-                && covers(grant.services.as_deref(), service)
-                && stage.is_none_or(|stage| covers(grant.stages.as_deref(), stage))
-        })
+        self.grants.iter().any(|grant| grant.role >= role && has_service(grant, service, stage))
     }
 
     pub(crate) fn require_admin(&self) -> Result<(), Refusal> {
@@ -71,7 +67,9 @@ impl Permissions for Roles {
     }
 
     fn may_view_stage(&self, stage: &str) -> bool {
-        self.grants.iter().any(|grant| covers(grant.stages.as_deref(), stage))
+        self.grants
+            .iter()
+            .any(|grant| grant.has_services() && covers(grant.stages.as_deref(), stage))
     }
 
     fn may_freeze(&self, service: Option<&str>, stage: &str) -> Result<(), Refusal> {
@@ -88,6 +86,50 @@ impl Permissions for Roles {
             return Ok(());
         }
         Err(self.missing(&format!("admin for {} in {stage}", service.unwrap_or("all services"))))
+    }
+
+    fn may_view_rollouts(&self, namespace: Option<&str>) -> bool {
+        self.grants.iter().any(|grant| has_namespace(grant, namespace))
+    }
+
+    fn may_change_rollouts(&self, namespace: &str) -> Result<(), Refusal> {
+        // A role that was given for releases must not gain other people's workloads by an upgrade.
+        let least = |it: &RoleGrant| {
+            if it.namespaces.is_some() { AccessRole::Release } else { AccessRole::Admin }
+        };
+        if self.grants.iter().any(|it| it.role >= least(it) && has_namespace(it, Some(namespace))) {
+            return Ok(());
+        }
+        Err(self.missing(&format!("release for the rollouts in {namespace}")))
+    }
+
+    fn may_read_logs(&self, of: LogScope<'_>) -> Result<(), Refusal> {
+        let mut grants = self.grants.iter().filter(|it| it.logs || it.role == AccessRole::Admin);
+        let (allowed, what) = match of {
+            LogScope::Namespace(namespace) => (
+                grants.any(|it| has_namespace(it, Some(namespace))),
+                format!("the rollouts in {namespace}"),
+            ),
+            LogScope::Service { service, stage } => (
+                grants.any(|it| has_service(it, service, Some(stage))),
+                format!("{service} in {stage}"),
+            ),
+        };
+        if allowed { Ok(()) } else { Err(self.missing(&format!("view for {what} with logs"))) }
+    }
+}
+
+fn has_service(grant: &RoleGrant, service: &str, stage: Option<&str>) -> bool {
+    grant.has_services()
+        && covers(grant.services.as_deref(), service)
+        && stage.is_none_or(|stage| covers(grant.stages.as_deref(), stage))
+}
+
+/// `None` is any namespace.
+fn has_namespace(grant: &RoleGrant, namespace: Option<&str>) -> bool {
+    match grant.namespaces.as_deref() {
+        None => grant.is_unlimited(),
+        patterns => namespace.is_none_or(|name| covers(patterns, name)),
     }
 }
 

@@ -220,6 +220,9 @@ impl ReleaseDriver {
         if changes.objects || freezes_changed {
             service.publish(LiveUpdate::Fleet);
         }
+        for namespace in service.fleet().take_rollout_changes() {
+            service.publish(LiveUpdate::Rollouts { namespace });
+        }
         let was_urgent = std::mem::take(&mut self.urgent);
         for release in releases {
             let urgent = needs_person(release, service.settings(), service.now());

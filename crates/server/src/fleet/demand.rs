@@ -54,7 +54,9 @@ impl Fleet {
 
     pub(super) fn meet_demand(&self) {
         let mut links = self.links.lock().expect(POISONED);
-        let wanted = self.shared.demand.lock().expect(POISONED).namespaces();
+        let demand = self.shared.demand.lock().expect(POISONED);
+        let (wanted, launched) = (demand.namespaces(), demand.launched.clone());
+        drop(demand);
         let mut caches = self.shared.caches.write().expect(POISONED);
         for (name, cluster) in caches.iter_mut() {
             // A cache without its watches would go stale unnoticed.
@@ -71,6 +73,9 @@ impl Fleet {
                 link.watch(&namespace);
                 cluster.named.insert(namespace, cache);
             }
+        }
+        for (name, link) in links.iter() {
+            self.shared.choose_scopes(name, link, &launched);
         }
     }
 }

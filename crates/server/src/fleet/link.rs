@@ -9,6 +9,7 @@ use tokio::task::AbortHandle;
 
 use super::FleetState;
 use super::namespace::NamespaceWatcher;
+use super::rollouts::RolloutWatcher;
 use super::watch::ClusterWatcher;
 
 pub(super) struct ClusterLink {
@@ -19,6 +20,7 @@ pub(super) struct ClusterLink {
     name: String,
     stale: Sender<()>,
     _probe: Task,
+    _rollouts: Task,
 }
 
 pub(super) struct NamespaceLink {
@@ -26,10 +28,10 @@ pub(super) struct NamespaceLink {
     _watches: Task,
 }
 
-struct Task(AbortHandle);
+pub(super) struct Task(AbortHandle);
 
 impl Task {
-    fn spawn(work: impl Future<Output = ()> + Send + 'static) -> Self {
+    pub(super) fn spawn(work: impl Future<Output = ()> + Send + 'static) -> Self {
         Self(tokio::spawn(work).abort_handle())
     }
 }
@@ -49,7 +51,13 @@ impl ClusterLink {
             name: name.to_owned(),
             client: client.clone(),
         };
+        let rollouts = RolloutWatcher {
+            fleet: Arc::clone(fleet),
+            cluster: name.to_owned(),
+            client: client.clone(),
+        };
         Self {
+            _rollouts: Task::spawn(rollouts.run(stale.subscribe())),
             _probe: Task::spawn(watcher.run(stale.clone())),
             client,
             namespaces: BTreeMap::new(),

@@ -7,6 +7,7 @@ mod link;
 mod lookup;
 mod namespace;
 mod revisions;
+mod rollouts;
 mod source;
 mod watch;
 
@@ -21,15 +22,19 @@ use release::live::{ClusterCache, FleetCache, NamespaceCache, aliases};
 use release::model::Moment;
 use release::settings::{ClusterSettings, ReleaseTimings};
 use verbs::Session;
+use verbs::commands::Commands;
 
 pub use connect::ConnectError;
 use demand::Demand;
 use link::ClusterLink;
+pub use rollouts::WatchedCluster;
+pub(crate) use rollouts::{Brief, ClusterRollouts, Entry, EntryKey, ScopeRollouts};
+use rollouts::{RolloutIndex, RolloutSetup};
 pub(crate) use source::collection;
 
 const POISONED: &str = "no holder of the lock panics";
 /// How long anything waits for the first answer of a cluster.
-const WARM_UP: Duration = Duration::from_secs(5);
+pub(crate) const WARM_UP: Duration = Duration::from_secs(5);
 /// How long a plan waits for the answer to a question.
 const PATIENCE: Duration = Duration::from_secs(3);
 
@@ -47,6 +52,8 @@ struct FleetState {
     caches: RwLock<FleetCache>,
     changes: Mutex<FleetChanges>,
     demand: Mutex<Demand>,
+    rollouts: RwLock<RolloutIndex>,
+    rollout_changes: tokio::sync::watch::Sender<()>,
 }
 
 /// What has changed in the caches.
@@ -66,6 +73,8 @@ impl Fleet {
             caches: RwLock::default(),
             changes: Mutex::default(),
             demand: Mutex::default(),
+            rollouts: RwLock::default(),
+            rollout_changes: tokio::sync::watch::Sender::new(()),
         };
         Self { shared: Arc::new(shared), links: Arc::default() }
     }
@@ -78,7 +87,8 @@ impl Fleet {
     /// The same for a cluster whose API server has an address.
     pub fn insert_at(&self, settings: ClusterSettings, client: Client, address: Option<String>) {
         let context = settings.user_context.or(settings.context);
-        let ClusterSettings { name, namespace, dc, operator_namespace, .. } = settings;
+        let ClusterSettings { name, namespace, dc, operator_namespace, watch_namespaces, .. } =
+            settings;
         let namespace = namespace.unwrap_or_else(|| client.default_namespace().to_owned());
         let mut links = self.links.lock().expect(POISONED);
         links.remove(&name);
@@ -87,12 +97,23 @@ impl Fleet {
         let known = caches
             .remove(&name)
             .filter(|it| it.own.namespace == namespace && it.address == address);
+        let context = context.unwrap_or_else(|| name.clone());
+        let setup = RolloutSetup {
+            own: Some(namespace.clone()),
+            further: watch_namespaces,
+            operator_namespace: operator_namespace.clone(),
+            commands: Commands {
+                context: Some(context.clone()).filter(|it| !it.is_empty()),
+                ..Commands::default()
+            },
+            is_known: known.is_some(),
+        };
+        self.shared.set_up_rollouts(&name, setup);
         let mut cache = known.unwrap_or_else(|| ClusterCache {
             own: NamespaceCache::new(&namespace, self.shared.clock.now().into()),
             ..ClusterCache::default()
         });
         cache.leases.namespace = operator_namespace;
-        let context = context.unwrap_or_else(|| name.clone());
         caches.insert(name.clone(), ClusterCache { context, address, dc, ..cache });
         for alias in aliases(&caches, &name) {
             tracing::warn!(
@@ -114,6 +135,7 @@ impl Fleet {
     fn remove(&self, cluster: &str) {
         self.links.lock().expect(POISONED).remove(cluster);
         self.shared.caches.write().expect(POISONED).remove(cluster);
+        self.shared.remove_rollouts(cluster);
         self.shared.changes.lock().expect(POISONED).objects = true;
     }
 
@@ -136,7 +158,8 @@ impl Fleet {
 
     /// How many namespaces are watched, in all clusters.
     pub fn namespace_count(&self) -> usize {
-        self.caches().values().flat_map(ClusterCache::namespaces).count()
+        let for_releases = self.caches().values().flat_map(ClusterCache::namespaces).count();
+        for_releases + self.further_count()
     }
 
     pub(crate) fn take_changes(&self) -> FleetChanges {
@@ -183,4 +206,9 @@ impl Fleet {
         };
         let _ = tokio::time::timeout(WARM_UP, ready).await;
     }
+}
+
+/// Seeds the backoff of a cluster's watches, so that clusters don't retry in step.
+fn jitter(cluster: &str) -> u64 {
+    cluster.bytes().fold(0, |seed, byte| seed.rotate_left(7) ^ u64::from(byte))
 }

@@ -9,8 +9,9 @@ use kube::Client;
 use release::live::{LiveObject, NamespaceCache, ObjectIndex, ObjectKind};
 use tokio::sync::watch::Receiver;
 
-use super::source::{WatchedObject, source};
-use super::{FleetChanges, FleetState, POISONED};
+use super::rollouts::Feed;
+use super::source::{WatchedObject, seen, source};
+use super::{FleetChanges, FleetState, POISONED, jitter};
 
 pub(super) struct NamespaceWatcher {
     pub fleet: Arc<FleetState>,
@@ -46,8 +47,12 @@ impl NamespaceWatcher {
         kind: ObjectKind,
         index: fn(&mut NamespaceCache) -> &mut ObjectIndex<T>,
     ) {
-        let source = source(kind);
+        let (source, scope) = (source(kind), Some(self.namespace.clone()));
         self.watch(source, |update: WatchUpdate<WatchedObject<T>>, cache, changes| {
+            if let Some(feed) = Feed::of(kind) {
+                let seen = seen(&update);
+                self.fleet.feed_rollouts(&self.cluster, &scope, feed, seen);
+            }
             let entry = |WatchedObject::<T> { object, .. }| {
                 (object.metadata().name.to_string(), Arc::new(object))
             };
@@ -95,8 +100,7 @@ impl NamespaceWatcher {
         source: Source,
         apply: impl Fn(WatchUpdate<K>, &mut NamespaceCache, &mut FleetChanges),
     ) {
-        let jitter =
-            self.cluster.bytes().fold(0, |seed: u64, byte| seed.rotate_left(7) ^ u64::from(byte));
+        let jitter = jitter(&self.cluster);
         let on_update = move |update| self.update(|cache, changes| apply(update, cache, changes));
         let watch =
             watch(self.client.clone(), source, Some(self.namespace.clone()), jitter, on_update);

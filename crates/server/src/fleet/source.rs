@@ -2,10 +2,12 @@
 
 use api::bedrock::StatefulsetRollout;
 use cluster::cached::{CachedBudget, Served};
-use cluster::watch::{Source, Watched};
+use cluster::watch::{Source, WatchUpdate, Watched};
 use release::live::{LiveObject, ObjectKind};
 use serde::Deserialize;
 use serde_json::Value;
+
+use super::rollouts::Seen;
 
 pub(super) fn source(kind: ObjectKind) -> Source {
     match kind {
@@ -30,18 +32,34 @@ pub(crate) fn collection(kind: ObjectKind, namespace: &str) -> String {
 #[serde(from = "Value", bound = "T: LiveObject")]
 pub(super) struct WatchedObject<T> {
     pub object: T,
-    resource_version: String,
+    /// The same object for the index of rollouts.
+    pub seen: Seen,
 }
 
 impl<T: LiveObject> From<Value> for WatchedObject<T> {
     fn from(object: Value) -> Self {
-        let version = object["metadata"]["resourceVersion"].as_str().unwrap_or_default();
-        Self { resource_version: version.to_owned(), object: T::read(&object) }
+        Self { seen: Seen::read(&object), object: T::read(&object) }
     }
 }
 
 impl<T: LiveObject + Clone + Send + 'static> Watched for WatchedObject<T> {
     fn resource_version(&self) -> &str {
-        &self.resource_version
+        self.seen.resource_version()
+    }
+}
+
+/// An update as the index of rollouts takes it.
+pub(super) fn seen<T>(update: &WatchUpdate<WatchedObject<T>>) -> WatchUpdate<Seen> {
+    match update {
+        WatchUpdate::All(all, version) => {
+            WatchUpdate::All(all.iter().map(|it| it.seen.clone()).collect(), version.clone())
+        }
+        WatchUpdate::Applied(it) => WatchUpdate::Applied(it.seen.clone()),
+        WatchUpdate::Deleted(it) => WatchUpdate::Deleted(it.seen.clone()),
+        WatchUpdate::Broken { why, forbidden } => {
+            WatchUpdate::Broken { why: why.clone(), forbidden: *forbidden }
+        }
+        WatchUpdate::Served(prefix) => WatchUpdate::Served(prefix),
+        WatchUpdate::Open => WatchUpdate::Open,
     }
 }

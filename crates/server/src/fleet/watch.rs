@@ -34,6 +34,7 @@ impl ClusterWatcher {
         loop {
             let answer = self.probe().await;
             let now = Moment::from(self.fleet.clock.now());
+            self.fleet.note_probe(&self.name, &answer, now);
             self.update(|cluster, changes| {
                 if let Ok(installed) = answer {
                     cluster.lacks_crds = !installed;

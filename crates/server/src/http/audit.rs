@@ -2,12 +2,14 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{MatchedPath, State};
+use axum::extract::{FromRequestParts, MatchedPath, Path, State};
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use http::request::Parts;
 use http::{HeaderMap, header};
-use release::model::{AuditEntry, AuditPage, AuditQuery, Listing, ReleaseVerb, Through};
+use release::model::{
+    AuditEntry, AuditPage, AuditQuery, Listing, ReleaseVerb, RolloutAction, RolloutKey, Through,
+};
 use release::{Caller, ErrorCode};
 
 use super::extract::{prefers, through};
@@ -25,6 +27,7 @@ fn intent(path: &str) -> Option<(&str, Option<&str>)> {
     let segments: Vec<&str> = path.strip_prefix("/v1").unwrap_or(path).split('/').skip(1).collect();
     let verb = match segments[..] {
         ["releases", id, verb] => return Some((ReleaseVerb::from_name(verb)?.name(), Some(id))),
+        ["rollouts", _, _, _, _, action] => RolloutAction::from_name(action)?.name(),
         ["releases" | "launch"] => "launch",
         ["versions"] => "register",
         ["services", _, "retire"] => "retire",
@@ -72,6 +75,11 @@ impl Server {
             entry.service = Some(release.service);
             entry.stage = Some(release.stage);
             entry.release = Some(release.id);
+        }
+        if let Ok(Path(key)) =
+            Path::<RolloutKey>::from_request_parts(&mut request.clone(), &()).await
+        {
+            entry = entry.about(&key);
         }
         // The detail may quote the request, at any length.
         let message = outbound::excerpt(problem.detail.as_bytes());

@@ -73,12 +73,13 @@ fn advice(code: ErrorCode) -> &'static str {
         SignInRequired => "The token or session is missing, expired or revoked.",
         RoleMissing => "GET /v1/me lists your roles, and the remedy says whom to ask.",
         CrossSite => "A browser may only send changes from this server's own page.",
+        ClusterRefused => "Grant what the message names to the account that Sluice uses there.",
         NotFound => "It does not exist, or your roles do not let you see it.",
         MethodNotAllowed => "Use a method from the Allow header.",
         PlanChanged => "Review the new plan in the response, and launch with its hash.",
         ReleaseInTheWay => "Finish the other release, or launch with supersede.",
         VersionTaken => "A version never changes, so give this build another name.",
-        PhaseChanged | VersionChanged | WorkloadChanged | PreconditionFailed => {
+        PhaseChanged | VersionChanged | WorkloadChanged | RolloutChanged | PreconditionFailed => {
             "Read it again before you decide."
         }
         NothingReached => "Promote once a cluster is waiting.",
@@ -92,6 +93,8 @@ fn advice(code: ErrorCode) -> &'static str {
         NotFailed => "The release's reason says what it waits for.",
         Frozen => "Wait for its end, or send passFreeze with a note.",
         FreezeOver => "The releases that it held go on with resume.",
+        NotApplicable => "The rollout's offers say what applies.",
+        BelongsToRelease => "Use the verbs of that release.",
         Finished => "Launch a new one.",
         TooLarge => "A body may have 1 MiB.",
         UnknownHost => "Use the server's public address, or add the name to --allowed-hosts.",
@@ -101,6 +104,7 @@ fn advice(code: ErrorCode) -> &'static str {
         PodSecurityExceeded => "Change the listed fields, or the stage's podSecurity setting.",
         KeyReused => "Use a new key for each new request.",
         TooManyRequests => "Wait for as long as Retry-After says.",
+        ClusterUnavailable => "Read the rollout again when the cluster answers.",
         StoreUnavailable => "Send the request again, with the same idempotency key.",
         Internal => "Search the server's log for the request id.",
     }

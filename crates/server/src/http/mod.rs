@@ -15,6 +15,7 @@ mod openapi;
 mod query;
 mod quota;
 mod reads;
+mod rollouts;
 mod routes;
 mod sign_in;
 mod stream;

@@ -6,7 +6,7 @@ use axum::handler::Handler;
 use axum::routing::{self, MethodRouter};
 use axum::{Extension, Router};
 use http::StatusCode;
-use release::model::ReleaseVerb;
+use release::model::{ReleaseVerb, RolloutAction, RolloutKind};
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -109,6 +109,8 @@ impl Operation {
         let path = variables.map(|name| {
             let schema = match name {
                 "verb" => schemas.subschema_for::<ReleaseVerb>(),
+                "action" => schemas.subschema_for::<RolloutAction>(),
+                "kind" => schemas.subschema_for::<RolloutKind>(),
                 _ => schemas.subschema_for::<String>(),
             };
             json!({"name": name, "in": "path", "required": true, "schema": schema})

@@ -2,7 +2,7 @@
 
 use axum::extract::FromRequestParts;
 use http::request::Parts;
-use release::model::{AuditOutcome, Moment, ReleaseState, Show};
+use release::model::{Activity, AuditOutcome, Moment, ReleaseState, Show};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -36,19 +36,22 @@ const PARAMETERS: &[(&str, Syntax, &str)] = &[
     ("service", Syntax::Names, "Only these services."),
     ("stage", Syntax::Names, "Only these stages."),
     ("cluster", Syntax::Names, "Only these clusters."),
+    ("namespace", Syntax::Names, "Only these namespaces."),
     ("release", Syntax::Names, "Only these releases."),
     ("by", Syntax::Names, "Only these callers."),
     ("commit", Syntax::Names, "Only commits that start like this."),
     ("state", Syntax::Choices(|| json!(ReleaseState::ALL)), "Only these states."),
     ("show", Syntax::Choices(|| json!(Show::ALL)), "Only services in these conditions."),
+    ("activity", Syntax::Choices(|| json!(Activity::ALL)), "Only rollouts that do this."),
     ("outcome", Syntax::Choices(|| json!(AuditOutcome::ALL)), "Only these outcomes."),
     ("since", Syntax::Time, "Only from this time on."),
-    ("needsYou", Syntax::Flag, "Only releases that need a person."),
+    ("needsYou", Syntax::Flag, "Only those that need a person."),
     ("after", Syntax::AtLeast(0), "The events after this number, oldest first."),
     ("limit", Syntax::AtLeast(1), "The page size: 50 by default, and never more than 200."),
     ("pageToken", Syntax::Text, "The nextPageToken of the previous page."),
     ("wait", Syntax::Seconds, "With If-None-Match: how long to wait for a change, up to 60s."),
     ("nodes", Syntax::Flag, "Also lists the Pods on each node."),
+    ("container", Syntax::Text, "Whose log to read; by default the container in trouble."),
     ("export", Syntax::Flag, "The same as Accept: application/x-ndjson, for links."),
 ];
 

@@ -3,23 +3,24 @@
 use axum::{Json, Router};
 use release::model::{
     AuditPage, CallbackRequest, CallerView, ClusterView, FreezeView, LaunchPlan, LaunchRequest,
-    LiftRequest, Listing, NewFreeze, NewToken, Overview, PodGrid, ReleaseEvent, ReleaseView,
-    RetireRequest, Retirement, ServiceView, TokenView, VerbRequest, VerbResponse, VersionRequest,
-    VersionView, WorkloadView,
+    LiftRequest, Listing, NewFreeze, NewToken, Overview, PodGrid, PodReport, ReleaseEvent,
+    ReleaseView, RetireRequest, Retirement, RolloutDetail, RolloutList, RolloutOutcome,
+    RolloutRequest, ServiceView, TokenView, VerbRequest, VerbResponse, VersionRequest, VersionView,
+    WorkloadView,
 };
 use serde_json::Value;
 
 use super::audit::{self, NDJSON};
 use super::openapi::{self, Operation};
 use super::stream::EVENT_STREAM;
-use super::{Server, changes, errors, freezes, reads};
+use super::{Server, changes, errors, freezes, reads, rollouts};
 
 pub(super) fn router() -> Router<Server> {
     operations().into_iter().fold(Router::new(), |router, operation| operation.add_to(router))
 }
 
 pub(super) fn operations() -> Vec<Operation> {
-    [of_releases(), of_freezes(), of_the_server()].into_iter().flatten().collect()
+    [of_releases(), of_rollouts(), of_freezes(), of_the_server()].into_iter().flatten().collect()
 }
 
 fn of_releases() -> Vec<Operation> {
@@ -52,6 +53,10 @@ fn of_releases() -> Vec<Operation> {
             .named("getPods", "Read the Pods of a release in one cluster")
             .query("nodes")
             .returns::<PodGrid>(200),
+        Operation::get("/v1/releases/{id}/targets/{cluster}/pods/{pod}", rollouts::release_pod)
+            .named("getReleasePod", "Read the Events and the last log lines of a release's Pod")
+            .query("container")
+            .returns::<PodReport>(200),
         Operation::get("/v1/overview", reads::overview)
             .named("getOverview", "Read what runs where, and what needs a person")
             .query("q service stage show limit pageToken")
@@ -96,6 +101,30 @@ fn of_releases() -> Vec<Operation> {
             .named("reportAttempt", "Report the end of an attempt, as an operator")
             .secured_by(&["token", "signature"])
             .takes::<CallbackRequest>(),
+    ]
+}
+
+fn of_rollouts() -> Vec<Operation> {
+    vec![
+        Operation::get("/v1/rollouts", rollouts::list)
+            .named("listRollouts", "List rollouts, whoever made them; the urgent ones first")
+            .query("q cluster namespace activity needsYou limit pageToken")
+            .returns::<RolloutList>(200),
+        Operation::get("/v1/rollouts/{cluster}/{namespace}/{kind}/{name}", rollouts::read)
+            .named("getRollout", "Read a rollout, and what the caller may do with it")
+            .returns::<RolloutDetail>(200),
+        Operation::post("/v1/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}", rollouts::act)
+            .named("changeRollout", "Approve, pause, resume, retry or roll back a rollout")
+            .headers(&["Idempotency-Key"])
+            .takes::<RolloutRequest>()
+            .returns::<RolloutOutcome>(200),
+        Operation::get(
+            "/v1/rollouts/{cluster}/{namespace}/{kind}/{name}/pods/{pod}",
+            rollouts::pod,
+        )
+        .named("getRolloutPod", "Read the Events and the last log lines of a rollout's Pod")
+        .query("container")
+        .returns::<PodReport>(200),
     ]
 }
 

@@ -85,7 +85,7 @@ struct Subscriber {
     in_doubt: bool,
     /// Whether the store may have events after `position`.
     behind: bool,
-    /// The releases for the next `progress`. Empty if only workloads or clusters changed.
+    /// The releases for the next `progress`. Empty if only workloads, rollouts or clusters changed.
     changed: Option<BTreeSet<String>>,
     next_progress: Instant,
     next_ping: Instant,
@@ -141,6 +141,13 @@ impl Subscriber {
                     && wants(&self.query.stage, &stage)
                 {
                     self.changed.get_or_insert_default().insert(id);
+                }
+            }
+            LiveUpdate::Rollouts { namespace } => {
+                if self.query.release.is_empty()
+                    && self.caller.permissions.may_view_rollouts(namespace.as_deref())
+                {
+                    self.changed.get_or_insert_default();
                 }
             }
             LiveUpdate::Fleet => {

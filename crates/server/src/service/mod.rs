@@ -10,6 +10,7 @@ mod read;
 mod refusals;
 mod turns;
 mod retire;
+mod rollouts;
 mod verb;
 mod versions;
 
@@ -27,7 +28,7 @@ use tokio::sync::{Mutex, Notify, broadcast, watch};
 use tokio::time::Instant;
 
 use crate::store::{Lineage, Revision, StoreError, UnreadableRelease};
-use crate::{Database, Fleet};
+use crate::{Database, Fleet, Rollouts};
 
 pub(crate) use change::save;
 pub use error::ServiceError;
@@ -39,9 +40,10 @@ pub(crate) use turns::Turn;
 pub struct Releases(Arc<ServiceState>);
 
 struct ServiceState {
-    settings: ReleaseSettings,
+    settings: Arc<ReleaseSettings>,
     database: Database,
     fleet: Fleet,
+    rollouts: Rollouts,
     clock: Clock,
     catalog: watch::Sender<Arc<Catalog>>,
     loaded: Mutex<CatalogLoad>,
@@ -87,6 +89,8 @@ pub enum LiveUpdate {
     Release { id: String, service: String, stage: String },
     /// Workloads or clusters have changed.
     Fleet,
+    /// Rollouts have changed in a namespace, or with `None` in any.
+    Rollouts { namespace: Option<String> },
 }
 
 /// Numbers for metrics.
@@ -110,8 +114,10 @@ impl Releases {
         fleet: Fleet,
         clock: Clock,
     ) -> Result<Self, StoreError> {
+        fleet.watch_further(&settings.watch_namespaces);
         let service = Self(Arc::new(ServiceState {
-            settings,
+            settings: Arc::new(settings),
+            rollouts: Rollouts::of(fleet.clone(), clock.clone()),
             database,
             fleet,
             clock,

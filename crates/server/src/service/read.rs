@@ -26,7 +26,7 @@ impl Releases {
         Ok(self.viewer(caller).release(&release, claims, &self.fleet().caches()))
     }
 
-    async fn record(
+    pub(super) async fn record(
         &self,
         caller: &Caller,
         catalog: &Catalog,

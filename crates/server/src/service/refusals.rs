@@ -82,8 +82,20 @@ impl Releases {
 
 /// The texts of a refused request have passed no check.
 fn shorten(entry: &mut AuditEntry) {
-    let AuditEntry { service, stage, cluster, release, after, note, message, .. } = entry;
-    for text in [service, stage, cluster, release, after, note, message].into_iter().flatten() {
+    let AuditEntry {
+        service,
+        stage,
+        cluster,
+        release,
+        namespace,
+        rollout,
+        after,
+        note,
+        message,
+        ..
+    } = entry;
+    let texts = [service, stage, cluster, release, namespace, rollout, after, note, message];
+    for text in texts.into_iter().flatten() {
         if let Some((end, _)) = text.char_indices().nth(REFUSAL_CHARACTERS) {
             text.replace_range(end.., "…");
         }

@@ -14,6 +14,8 @@ const SEARCHED: &[&str] = &[
     "service",
     "stage",
     "cluster",
+    "namespace",
+    "rollout",
     "before",
     "after",
     "note",
@@ -68,7 +70,7 @@ fn filter(sql: Sql, grants: &[RoleGrant], query: &AuditQuery) -> Sql {
         .contains(SEARCHED, query.q.as_deref())
 }
 
-/// Entries without a service and a stage, such as sign-ins and tokens, are for administrators
+/// Entries without a service, a stage or a namespace, such as sign-ins and tokens, are for administrators
 /// without limits.
 fn visible(sql: Sql, grants: &[RoleGrant]) -> Sql {
     if grants.iter().any(|grant| grant.role == AccessRole::Admin && grant.is_unlimited()) {
@@ -82,7 +84,13 @@ fn visible(sql: Sql, grants: &[RoleGrant]) -> Sql {
         );
         matching(sql, "stage", grant.stages.as_deref())
     };
-    sql.push(" AND ").either(&grants.iter().map(allowed).collect::<Vec<_>>())
+    let of_rollouts = |grant: &RoleGrant| {
+        matching(Sql::new("namespace IS NOT NULL"), "namespace", grant.namespaces.as_deref())
+    };
+    let with_services = grants.iter().filter(|it| it.has_services()).map(allowed);
+    let with_rollouts = grants.iter().filter(|it| it.namespaces.is_some() || it.is_unlimited());
+    sql.push(" AND ")
+        .either(&with_services.chain(with_rollouts.map(of_rollouts)).collect::<Vec<_>>())
 }
 
 fn matching(sql: Sql, column: &'static str, patterns: Option<&[String]>) -> Sql {
@@ -108,6 +116,8 @@ fn read(row: &SqlRow) -> Result<AuditEntry, StoreError> {
         stage: row.get("stage")?,
         cluster: row.get("cluster")?,
         release: row.get("release_id")?,
+        namespace: row.get("namespace")?,
+        rollout: row.get("rollout")?,
         before: row.get("before")?,
         after: row.get("after")?,
         note: row.get("note")?,

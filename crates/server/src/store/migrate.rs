@@ -24,6 +24,7 @@ const MIGRATIONS: &[Migration] = &[
     },
     Migration { common: include_str!("../../migrations/4-claims.sql"), sqlite: "", postgres: "" },
     Migration { common: include_str!("../../migrations/5-freezes.sql"), sqlite: "", postgres: "" },
+    Migration { common: include_str!("../../migrations/6-rollouts.sql"), sqlite: "", postgres: "" },
 ];
 
 /// The version of the newest schema.

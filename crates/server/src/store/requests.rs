@@ -19,14 +19,26 @@ impl Tx {
         };
         let sql = Sql::new(
             "INSERT INTO audit (number, time, keep_until, actor, through, verb, outcome, request_id,
-               service, stage, cluster, release_id, before, after, note, message, address)
-             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
+               service, stage, cluster, release_id, before, after, note, message, address,
+               namespace, rollout)
+             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
             .bind(self.next_number("audit").await?).bind(entry.time).bind(entry.time + RETENTION).bind(&entry.by).bind(entry.through.name())
             .bind(&entry.verb).bind(entry.outcome.name()).bind(&entry.request_id);
         let AuditEntry { service, stage, cluster, release, before, after, note, message, .. } =
             entry;
-        let texts =
-            [service, stage, cluster, release, before, after, note, message, &entry.address];
+        let texts = [
+            service,
+            stage,
+            cluster,
+            release,
+            before,
+            after,
+            note,
+            message,
+            &entry.address,
+            &entry.namespace,
+            &entry.rollout,
+        ];
         self.execute(texts.map(clip).into_iter().fold(sql, Sql::bind)).await.map(drop)
     }
 

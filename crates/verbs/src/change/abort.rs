@@ -31,14 +31,19 @@ pub(super) async fn decide(
         Front::Rollout => {
             let facts = StepsFacts::fetch(session, raw).await?;
             let edit = by_steps(found, &facts, operator_down)?;
-            if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
-                // An abort must not fail because its user may not patch ReplicaSets.
-                let lowering = lower_superseded(session, workload);
-                let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;
-            }
+            prepare(session, &facts, operator_down).await;
             Ok(edit)
         }
         Front::BatchRelease => unsupported(found),
+    }
+}
+
+/// What comes before the write of an abort.
+pub(super) async fn prepare(session: &Session, facts: &StepsFacts, operator_down: bool) {
+    if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
+        // An abort must not fail because its user may not patch ReplicaSets.
+        let lowering = lower_superseded(session, workload);
+        let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;
     }
 }
 
@@ -56,7 +61,7 @@ async fn lower_superseded(session: &Session, workload: &WorkloadFacts) -> Result
     Ok(())
 }
 
-fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbError> {
+pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
     let Some(to) = facts.stable() else { return no_stable(found, workload) };
     if facts.current() == Some(to) {
@@ -82,7 +87,7 @@ fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbEr
     Ok(Edit::by(patch::restore(found, workload, to, paused), message))
 }
 
-fn by_steps(
+pub(super) fn by_steps(
     found: &FoundRollout,
     facts: &StepsFacts,
     operator_down: bool,

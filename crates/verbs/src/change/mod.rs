@@ -6,6 +6,7 @@
 pub mod adopt;
 pub(crate) mod abort;
 mod approve;
+pub mod offer;
 mod pause;
 mod percent;
 mod restart;

@@ -9,7 +9,7 @@ use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::{RefusalReason, VerbError};
 
-pub(super) fn unsupported<T>(found: &FoundRollout) -> Result<T, VerbError> {
+pub(crate) fn unsupported<T>(found: &FoundRollout) -> Result<T, VerbError> {
     found.refuse(
         RefusalReason::Unsupported,
         "follows its workload's template: put the earlier template into the workload",

@@ -55,13 +55,13 @@ pub struct UndoResult {
 }
 
 /// The target of a rollback, and its patches.
-struct UndoPlan<'a> {
-    workload: &'a WorkloadFacts,
-    to: &'a Revision,
+pub(super) struct UndoPlan<'a> {
+    pub workload: &'a WorkloadFacts,
+    pub to: &'a Revision,
     from_version: String,
-    how: &'static str,
-    writes: Vec<PatchRequest>,
-    warning: Option<String>,
+    pub how: &'static str,
+    pub writes: Vec<PatchRequest>,
+    pub warning: Option<String>,
 }
 
 /// Rolls a rollout back.
@@ -125,7 +125,7 @@ fn target<'a>(
     }
 }
 
-fn by_percent<'a>(
+pub(super) fn by_percent<'a>(
     found: &FoundRollout,
     facts: &'a PercentFacts,
     wanted: Option<i64>,
@@ -165,7 +165,7 @@ fn by_percent<'a>(
     })
 }
 
-fn by_steps<'a>(
+pub(super) fn by_steps<'a>(
     found: &FoundRollout,
     facts: &'a StepsFacts,
     wanted: Option<i64>,

@@ -6,6 +6,7 @@
 pub mod kind;
 pub mod steps;
 pub mod revision;
+pub mod rollout;
 pub mod stored;
 pub mod workload;
 

@@ -47,6 +47,24 @@ impl RolloutSummary {
         }
     }
 
+    /// The version of its Pod template. A BatchRelease does not say.
+    pub fn version(&self) -> &str {
+        match self {
+            Self::Percent(it) => &it.version,
+            Self::Steps(it) => &it.version,
+            Self::Batch(_) => "",
+        }
+    }
+
+    /// `25%`, `step 2/3` or the like.
+    pub fn progress(&self) -> String {
+        match self {
+            Self::Percent(it) => format!("{}%", it.percent),
+            Self::Steps(it) => it.progress(),
+            Self::Batch(it) => format!("batch {}/{}", it.batch, it.plan.len()),
+        }
+    }
+
     pub(crate) fn with_warnings(mut self, more: impl IntoIterator<Item = Warning>) -> Self {
         match &mut self {
             Self::Percent(it) => it.warnings.extend(more),

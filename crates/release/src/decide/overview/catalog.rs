@@ -38,6 +38,12 @@ impl Catalog {
         self.claims.get(&workload_name(service, stage)).map_or(&[], |claims| claims.as_slice())
     }
 
+    /// The claim on a workload's name in a cluster.
+    pub fn claim_at(&self, workload: &str, cluster: &str) -> Option<&Claim> {
+        let claims = self.claims.get(workload)?;
+        claims.get(claims.binary_search_by(|it| it.cluster.as_str().cmp(cluster)).ok()?)
+    }
+
     /// The stages that a service's newest version names, and those where it has a workload.
     pub(crate) fn stages_of<'a>(&'a self, service: &'a str) -> impl Iterator<Item = &'a String> {
         let named = self.services.get(service).into_iter().flat_map(|stages| stages.keys());

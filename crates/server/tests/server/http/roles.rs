@@ -153,7 +153,7 @@ fn limited_roles() -> impl Strategy<Value = Vec<RoleGrant>> {
         limit(["web", "web-api", "ledger", "web*", "web-*"]),
         limit(["dev", "prod", "gateway", "api-*", "p*"]),
     )
-        .prop_map(|(role, services, stages)| RoleGrant { role, services, stages })
+        .prop_map(|(role, services, stages)| RoleGrant { services, stages, ..RoleGrant::new(role) })
         .prop_filter("limited", |it| it.services.is_some() || it.stages.is_some());
     prop::collection::vec(grant, 1..=2)
 }
@@ -319,7 +319,7 @@ async fn a_limited_role_reads_and_changes_nothing_outside_itself() {
     }
 
     let mut runner = TestRunner::deterministic();
-    let web = |role| vec![RoleGrant { role, services: Some(vec!["web".into()]), stages: None }];
+    let web = |role| vec![RoleGrant { services: Some(vec!["web".into()]), ..RoleGrant::new(role) }];
     let generated = (0..GENERATED_ROLES).map(|_| sample(&mut runner, limited_roles()));
     let all_roles = [AccessRole::View, AccessRole::Release].map(web).into_iter().chain(generated);
     let mut accepted = BTreeSet::new();

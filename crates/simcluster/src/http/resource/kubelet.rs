@@ -1,5 +1,5 @@
 //! What a server has to ask a kubelet for: logs, commands, ports, whatever a Pod or a Node serves. Here
-//! no container runs and no kubelet listens, so that all of it ends at the Node's name.
+//! no container runs and no kubelet listens, so that nearly all of it ends at the Node's name.
 
 use axum::response::Response;
 use http::{Method, header};
@@ -25,7 +25,8 @@ const OF_LOGS: &[&str] = &[
 ];
 
 impl Call<'_> {
-    /// `/log`: of a Pod that is nowhere yet, nothing.
+    /// `/log`: of a Pod that is nowhere yet, nothing. A workload's Pod has a few lines. A bare Pod
+    /// answers as on a control plane without kubelets, with which it is compared.
     pub(super) fn log(&self, name: &str) -> Result<Response, ApiError> {
         if !matches!(self.asked.method, Method::GET | Method::HEAD) {
             return Err(ApiError::method_not_allowed());
@@ -33,6 +34,10 @@ impl Call<'_> {
         let pod = self.state.server.lock().get(&self.kind, &self.key(name))?;
         let container = self.container(&pod, name)?;
         let Some(node) = pod["spec"]["nodeName"].as_str() else { return Ok(text(200, "")) };
+        if pod["metadata"]["ownerReferences"].as_array().is_some() {
+            let previous = self.asked.query.iter().any(|it| it.0 == "previous" && it.1 == "true");
+            return lines(&pod, &container, previous).map(|lines| text(200, lines));
+        }
         let mut asked: Vec<(&str, &str)> = self
             .asked
             .query
@@ -112,6 +117,25 @@ impl Call<'_> {
                 Err(ApiError::new(503, "ServiceUnavailable", why).with_details(json!({})))
             }
         }
+    }
+}
+
+/// What a container has printed in its latest run, or in the one before.
+fn lines(pod: &Value, container: &str, previous: bool) -> Result<String, ApiError> {
+    let mut statuses = pod["status"]["containerStatuses"].as_array().into_iter().flatten();
+    let not_started = || ApiError::bad_request(format!("container {container:?} has no such run"));
+    let status = statuses.find(|it| it["name"] == container).ok_or_else(not_started)?;
+    let waits = !status["state"]["waiting"].is_null();
+    let run = &status[if previous || waits { "lastState" } else { "state" }];
+    let image = status["image"].as_str().unwrap_or_default();
+    let start = format!("starting {image}\nreading /etc/{container}/config.yaml\n");
+    match run["terminated"]["exitCode"].as_i64() {
+        Some(0) => Ok(format!("{start}listening on :8080\nshutting down\n")),
+        Some(code) => {
+            Ok(format!("{start}fatal: the key \"database.url\" is missing\nexit status {code}\n"))
+        }
+        None if run["running"].is_null() => Err(not_started()),
+        None => Ok(format!("{start}listening on :8080\n")),
     }
 }
 

@@ -1,0 +1,166 @@
+//! Puts what `sluice get` and `sluice history` say into the API's types. It is the same for every caller.
+
+use release::ErrorCode;
+use release::model::{
+    Activity, Moment, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutOffer,
+    RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
+};
+use verbs::activity::RolloutActivity;
+use verbs::change::offer::{Action, Offer, offers};
+use verbs::diagnosis::Diagnosis;
+use verbs::history::{self, RevisionEntry};
+use verbs::name::RolloutName;
+use verbs::sighting::Sighting;
+use verbs::view::RolloutView;
+use verbs::view::percent::PercentSummary;
+use verbs::view::plan::StepView;
+use verbs::{Session, VerbError};
+
+use super::grid::grid;
+use super::{refusal, sentence};
+use crate::fleet::Brief;
+
+/// What a button offers for a StatefulsetRollout, whose spec has no steps.
+const PERCENTS: [u8; 5] = [10, 25, 50, 75, 100];
+
+pub(super) struct Description {
+    pub brief: Brief,
+    from: Option<String>,
+    diagnosis: Diagnosis,
+    warnings: Vec<String>,
+    steps: Vec<RolloutStep>,
+    pods: PodGrid,
+    history: Vec<RolloutRevision>,
+    offers: Vec<RolloutOffer>,
+    pod_command: String,
+    lacks: Vec<String>,
+}
+
+pub(super) async fn describe(
+    session: &Session,
+    name: &RolloutName,
+) -> Result<Description, VerbError> {
+    let mut seen = Sighting::read(session, name).await?;
+    let (view, listed) = (seen.view(session).await, seen.listed());
+    let (brief, workload) = (Brief::of(&listed), seen.facts.workload());
+    let (steps, revisions, percent) = match &view {
+        RolloutView::Percent(it) => {
+            let steps = vec![only_step(&it.summary, listed.activity)];
+            (steps, it.revisions.as_slice(), Some(it.summary.percent))
+        }
+        RolloutView::Steps(it) => {
+            (it.steps.iter().map(step).collect(), it.revisions.as_slice(), None)
+        }
+        RolloutView::Batch(_) => Default::default(),
+    };
+    let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);
+    let stable = seen.facts.stable();
+    let history = workload.map(|it| history::revisions(it, stable)).unwrap_or_default();
+    let mut offers: Vec<_> = offers(&seen).into_iter().map(|it| offer(it, percent)).collect();
+    let lack = seen.denial.as_ref().map(|denial| {
+        let permission = "get the workload, and to list pods, replicasets, controllerrevisions \
+                          and poddisruptionbudgets";
+        refusal::lack("Its Pods, its history and a rollback need", permission, denial)
+    });
+    offers.extend(lack.clone().filter(|_| brief.activity != Activity::Idle).map(unknown_rollback));
+    let warnings = listed.summary.warnings().iter().map(|it| sentence(&it.sentence(session.now())));
+    Ok(Description {
+        from: history.iter().find(|it| it.stable && !it.update).map(|it| it.version.clone()),
+        diagnosis: view.diagnosis().clone(),
+        warnings: warnings.collect(),
+        pods: workload.map(|it| grid(&it.name, revisions, is_troubled)).unwrap_or_default(),
+        history: history.into_iter().map(revision).collect(),
+        pod_command: session.commands.kubectl(&session.namespace, &["describe", "pod"]),
+        lacks: Vec::from_iter(lack),
+        brief,
+        steps,
+        offers,
+    })
+}
+
+impl Description {
+    /// The detail for a caller who may do everything but read logs.
+    pub(super) fn beside(&self, row: RolloutRow) -> RolloutDetail {
+        let Diagnosis { cause, notes, next } = self.diagnosis.clone();
+        let remedies =
+            next.into_iter().map(|it| RolloutRemedy { why: it.why, command: it.command });
+        RolloutDetail {
+            row,
+            from: self.from.clone(),
+            cause,
+            warnings: self.warnings.clone(),
+            notes,
+            remedies: remedies.collect(),
+            steps: self.steps.clone(),
+            pods: self.pods.clone(),
+            history: self.history.clone(),
+            offers: self.offers.clone(),
+            may_read_logs: false,
+            pod_command: self.pod_command.clone(),
+            links: Vec::new(),
+            lacks: self.lacks.clone(),
+        }
+    }
+}
+
+fn step(step: &StepView) -> RolloutStep {
+    let StepView { step, replicas, pods, pause, state, .. } = step.clone();
+    RolloutStep { step, replicas, pods, pause, state }
+}
+
+fn only_step(summary: &PercentSummary, activity: RolloutActivity) -> RolloutStep {
+    let state = match activity {
+        RolloutActivity::Approval => "waits for approval",
+        RolloutActivity::Paused => "paused",
+        RolloutActivity::Moving | RolloutActivity::Stuck => "updating",
+        RolloutActivity::Unready | RolloutActivity::Idle => "done",
+    };
+    RolloutStep {
+        step: 1,
+        replicas: format!("{}%", summary.percent),
+        pods: u32::try_from(summary.target_replicas).ok(),
+        pause: if summary.percent < 100 { "approval" } else { "none" }.to_owned(),
+        state: state.to_owned(),
+    }
+}
+
+fn revision(entry: RevisionEntry) -> RolloutRevision {
+    let RevisionEntry { revision, version, image, pods, update, stable, created, .. } = entry;
+    let (pods, created) = (u32::try_from(pods).unwrap_or(u32::MAX), created.map(Moment::from));
+    RolloutRevision { revision, version, image, pods, update, stable, created }
+}
+
+/// `percent` is that of a StatefulsetRollout.
+fn offer(Offer { action, seen, effect }: Offer, percent: Option<i64>) -> RolloutOffer {
+    let percent = percent.filter(|_| action == Action::Approve);
+    let is_higher = |it: &u8| percent.is_some_and(|now| i64::from(*it) > now);
+    RolloutOffer {
+        action: match action {
+            Action::Approve => RolloutAction::Approve,
+            Action::Pause => RolloutAction::Pause,
+            Action::Resume => RolloutAction::Resume,
+            Action::Retry => RolloutAction::Retry,
+            Action::RollBack => RolloutAction::Rollback,
+        },
+        effect: match percent {
+            Some(now) => format!("It goes on from {now}% to the percentage that you choose."),
+            None => sentence(&format!("it {}", effect.message)),
+        },
+        seen,
+        to_version: (action == Action::RollBack).then_some(effect.after),
+        percents: PERCENTS.into_iter().filter(is_higher).collect(),
+        refused: None,
+    }
+}
+
+/// Without the revisions, nobody can tell where a rollback would go.
+fn unknown_rollback(message: String) -> RolloutOffer {
+    RolloutOffer {
+        action: RolloutAction::Rollback,
+        effect: "It goes back to the version that finished last.".to_owned(),
+        seen: String::new(),
+        to_version: None,
+        percents: Vec::new(),
+        refused: Some(OfferRefusal { code: ErrorCode::ClusterRefused, message }),
+    }
+}

@@ -1,0 +1,155 @@
+//! Every rollout in the watched namespaces, whoever made it.
+//!
+//! Lists come from the fleet's index. One rollout, its buttons and its Pods go through `verbs`, as the
+//! commands do. Nothing here needs the store or the settings, so `sluice dashboard` uses it too.
+
+mod action;
+mod describe;
+mod detail;
+mod gaps;
+mod grid;
+mod list;
+mod log;
+mod pod;
+mod refusal;
+mod row;
+
+use std::sync::Arc;
+
+use cluster::Clock;
+use release::decide::overview::Catalog;
+use release::links::LinkSubject;
+use release::model::{GapKind, Link, Moment, RolloutKey, RolloutKind, RolloutRow};
+use release::settings::ReleaseTimings;
+use release::{Caller, ErrorCode, Refusal, ReleaseSettings};
+use tokio::sync::watch::Receiver;
+use verbs::Session;
+use verbs::name::{NamedKind, RolloutName};
+
+use crate::Fleet;
+use crate::fleet::{Entry, WatchedCluster};
+
+pub(crate) use pod::PodAddress;
+
+/// The rollouts of a fleet. Clones share them.
+#[derive(Clone)]
+pub struct Rollouts {
+    fleet: Fleet,
+    clock: Clock,
+    readings: Arc<detail::Readings>,
+    server: Option<ServerContext>,
+}
+
+/// What a release server knows besides.
+#[derive(Clone)]
+struct ServerContext {
+    catalog: Arc<Catalog>,
+    settings: Arc<ReleaseSettings>,
+}
+
+/// A rollout that the caller may see, as the index has it.
+struct Located {
+    entry: Entry,
+    row: RolloutRow,
+    /// Whether a release of this server has claimed it.
+    is_claimed: bool,
+}
+
+impl Rollouts {
+    /// Starts watching these clusters. It must be called inside a runtime.
+    pub fn watch(clusters: Vec<WatchedCluster>, clock: Clock, timings: ReleaseTimings) -> Self {
+        let fleet = Fleet::new(clock.clone(), timings);
+        clusters.into_iter().for_each(|cluster| fleet.insert_watched(cluster));
+        Self::of(fleet, clock)
+    }
+
+    pub(crate) fn of(fleet: Fleet, clock: Clock) -> Self {
+        Self { fleet, clock, readings: Arc::default(), server: None }
+    }
+
+    /// The same rollouts beside a server's releases.
+    pub(crate) fn beside(&self, catalog: Arc<Catalog>, settings: Arc<ReleaseSettings>) -> Self {
+        Self { server: Some(ServerContext { catalog, settings }), ..self.clone() }
+    }
+
+    /// Gives the clusters a moment to answer or fail.
+    pub async fn warm_up(&self) {
+        let mut changes = self.changes();
+        let is_starting = || {
+            let index = self.fleet.rollouts();
+            let mut all = index.clusters.iter().flat_map(|(name, it)| gaps::of(name, it, |_| true));
+            all.any(|gap| gap.kind == GapKind::Starting)
+        };
+        let started = async { while is_starting() && changes.changed().await.is_ok() {} };
+        let _ = tokio::time::timeout(crate::fleet::WARM_UP, started).await;
+    }
+
+    pub fn now(&self) -> Moment {
+        self.clock.now().into()
+    }
+
+    /// Reports every change, also of the Pods of a rollout that was read lately.
+    pub fn changes(&self) -> Receiver<()> {
+        self.fleet.rollout_changes()
+    }
+
+    /// Only names from the index get further, so a key can't lead a request to another path.
+    fn locate(&self, caller: &Caller, key: &RolloutKey) -> Result<Located, Refusal> {
+        let missing = || Refusal::new(ErrorCode::NotFound, format!("There is no {key}."));
+        if !caller.permissions.may_view_rollouts(Some(&key.namespace)) {
+            return Err(missing());
+        }
+        let index = self.fleet.rollouts();
+        let cluster = index.clusters.get(&key.cluster).ok_or_else(missing)?;
+        let (_, scope) = cluster.scope_of(&key.namespace).ok_or_else(|| {
+            missing().with_remedy(format!("The namespace {} is not watched.", key.namespace))
+        })?;
+        let wanted = (key.namespace.clone(), key.name.clone(), key.kind);
+        let Some((found, entry)) = scope.entries.get_key_value(&wanted) else {
+            let gaps =
+                gaps::of(&key.cluster, cluster, |it| it.is_none_or(|it| it == key.namespace));
+            let remedy = gaps.into_iter().next().map(|gap| gap.message);
+            return Err(Refusal { remedy, ..missing() });
+        };
+        let at = row::Place { name: &key.cluster, cluster, scope, key: found, entry };
+        let is_claimed = self.is_claimed(at);
+        Ok(Located { entry: entry.clone(), row: self.row(caller, at), is_claimed })
+    }
+
+    /// A session for a cluster that is not known to be silent.
+    fn session(&self, row: &RolloutRow) -> Result<Session, Refusal> {
+        let RolloutKey { cluster, namespace, .. } = &row.key;
+        let session = self.fleet.command_session(cluster, namespace);
+        session.filter(|_| row.last_seen.is_none()).ok_or_else(|| refusal::silent(cluster))
+    }
+
+    fn links(&self, subject: LinkSubject<'_>) -> Vec<Link> {
+        self.server.as_ref().map(|it| it.settings.links_for(subject)).unwrap_or_default()
+    }
+}
+
+/// The address of a rollout's page. Under `/v1` it is that of its JSON.
+pub(crate) fn path(key: &RolloutKey) -> String {
+    let RolloutKey { cluster, namespace, kind, name } = key;
+    // The name of a context may have a slash.
+    let cluster = verbs::session::escaped(cluster).replace('/', "%2F");
+    format!("/rollouts/{cluster}/{namespace}/{kind}/{name}")
+}
+
+fn name(key: &RolloutKey) -> RolloutName {
+    let kind = match key.kind {
+        RolloutKind::Rollout => NamedKind::Rollout,
+        RolloutKind::StatefulsetRollout => NamedKind::StatefulsetRollout,
+    };
+    RolloutName { kind: Some(kind), name: key.name.clone() }
+}
+
+/// A message of `verbs` as a sentence on one line.
+fn sentence(text: &str) -> String {
+    let mut line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if let Some(first) = line.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    // A full stop would be pasted with the command that ends it.
+    if line.ends_with('.') || text.contains('\n') { line } else { line + "." }
+}

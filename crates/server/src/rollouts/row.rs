@@ -1,0 +1,125 @@
+//! An entry of the index as a caller sees it: whether it needs somebody, and whose it is.
+
+use release::model::{AccessRole, Activity, Moment, OwningRelease, RolloutKey, RolloutRow};
+use release::{Caller, Claim};
+use verbs::facts::kind;
+
+use super::Rollouts;
+use crate::fleet::{Brief, ClusterRollouts, Entry, EntryKey, ScopeRollouts};
+
+/// An entry and what is around it.
+#[derive(Clone, Copy)]
+pub(super) struct Place<'a> {
+    /// The cluster's.
+    pub name: &'a str,
+    pub cluster: &'a ClusterRollouts,
+    pub scope: &'a ScopeRollouts,
+    pub key: &'a EntryKey,
+    pub entry: &'a Entry,
+}
+
+impl Place<'_> {
+    /// Its activity, and since when.
+    pub(super) fn activity(self) -> (Activity, Option<Moment>) {
+        let brief = &self.entry.rollout.brief;
+        match brief.needs_operator.then(|| self.cluster.unattended.get(&self.key.0)).flatten() {
+            Some(since) => (Activity::Stuck, Some(*since)),
+            None => (brief.activity, brief.since),
+        }
+    }
+}
+
+/// A Pod that restarts, or is added, makes a rollout unready for a moment.
+pub(super) fn needs_somebody(activity: Activity, entry: &Entry) -> bool {
+    match activity {
+        Activity::Stuck | Activity::Approval => true,
+        Activity::Unready => entry.grace.is_none() && entry.rollout.brief.activity == activity,
+        Activity::Paused | Activity::Moving | Activity::Idle => false,
+    }
+}
+
+/// The same rollout with this brief.
+pub(super) fn briefed(row: RolloutRow, brief: &Brief) -> RolloutRow {
+    RolloutRow {
+        activity: brief.activity,
+        since: brief.since,
+        version: brief.version.to_string(),
+        progress: brief.progress.to_string(),
+        replicas: brief.replicas,
+        updated: brief.updated,
+        ready: brief.ready,
+        message: brief.message.to_string(),
+        reason: brief.reason.as_deref().map(str::to_owned),
+        ..row
+    }
+}
+
+impl Rollouts {
+    pub(super) fn needs_you(&self, at: Place<'_>) -> bool {
+        needs_somebody(at.activity().0, at.entry) && !self.is_claimed(at)
+    }
+
+    pub(super) fn is_claimed(&self, at: Place<'_>) -> bool {
+        self.claim(at).is_some_and(|it| !it.retired)
+    }
+
+    pub(super) fn row(&self, caller: &Caller, at: Place<'_>) -> RolloutRow {
+        let ((namespace, name, kind), rollout) = (at.key.clone(), &at.entry.rollout);
+        let word = rollout.kind.map_or("workload", kind::word);
+        let row = RolloutRow {
+            key: RolloutKey { cluster: at.name.to_owned(), namespace, kind, name },
+            workload: format!("{word}/{}", rollout.workload),
+            needs_you: self.needs_you(at),
+            release: self.owner(caller, at),
+            last_seen: at.scope.silent.then_some(at.scope.last_answer),
+            activity: Activity::Idle,
+            since: None,
+            version: String::new(),
+            progress: String::new(),
+            replicas: 0,
+            updated: 0,
+            ready: 0,
+            message: String::new(),
+            reason: None,
+        };
+        let (row, (activity, since)) = (briefed(row, &rollout.brief), at.activity());
+        if activity == row.activity {
+            return row;
+        }
+        let message = "the operator is silent, and no rollout advances until it is back".to_owned();
+        RolloutRow { activity, since, message, ..row }
+    }
+
+    fn claim(&self, at: Place<'_>) -> Option<&Claim> {
+        let claim = self.server.as_ref()?.catalog.claim_at(&at.entry.rollout.workload, at.name)?;
+        let namespace = claim.namespace.as_ref().or(at.cluster.own.as_ref())?;
+        (*namespace == at.key.0).then_some(claim)
+    }
+
+    /// A claim decides. Without one, the marks of a launch mean another server's release, or one
+    /// under another name of this cluster.
+    fn owner(&self, caller: &Caller, at: Place<'_>) -> Option<OwningRelease> {
+        let launch = at.entry.rollout.launch.as_deref();
+        let url = launch.map(|it| it.url.as_str());
+        match (self.claim(at), &self.server) {
+            (Some(claim), _) if claim.retired => None,
+            (Some(claim), Some(server)) => {
+                let is_id = |it: &&str| it.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+                let id = url.and_then(|it| it.rsplit('/').next()).filter(is_id);
+                let id =
+                    id.filter(|_| caller.permissions.may_view(&claim.service, Some(&claim.stage)));
+                let url = id.map(|id| server.settings.release_url(id));
+                Some(OwningRelease { id: id.map(str::to_owned), url })
+            }
+            _ => {
+                let may_view = match &launch?.service {
+                    Some((service, stage)) => caller.permissions.may_view(service, Some(stage)),
+                    None => caller.permissions.require_unlimited(AccessRole::View).is_ok(),
+                };
+                let is_web = |it: &&str| it.starts_with("https://") || it.starts_with("http://");
+                let url = url.filter(is_web).filter(|_| may_view).map(str::to_owned);
+                Some(OwningRelease { id: None, url })
+            }
+        }
+    }
+}

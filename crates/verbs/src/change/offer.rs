@@ -1,0 +1,224 @@
+//! Verbs as buttons: which apply to a rollout now, and taking one only if it is still what was shown.
+//!
+//! The token is compared with the very objects that the verb decides on, and its write carries their
+//! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
+
+use api::progress::StatefulsetRolloutProgress;
+use engine::explain::Remedy;
+use engine::front::statefulset_rollout::Phase;
+use engine::quantity::Percent;
+use engine::reason::Reason;
+
+use super::rollback::{describe, moves};
+use super::{Edit, abort, approve, pause, percent, resume, retry, retry_conflicts, undo};
+use crate::activity::RolloutActivity;
+use crate::facts::rollout::RolloutFacts;
+use crate::name::RolloutName;
+use crate::patch::PatchRequest;
+use crate::sighting::Sighting;
+use crate::view::RolloutSummary;
+use crate::warning::Warning;
+use crate::{RefusalReason, Session, VerbError};
+
+/// What a button does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    Approve,
+    Pause,
+    Resume,
+    Retry,
+    /// `abort` during a release, and `undo` after one.
+    RollBack,
+}
+
+/// An action that applies now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Offer {
+    pub action: Action,
+    /// For [`Press::seen`].
+    pub seen: String,
+    pub effect: Effect,
+}
+
+/// What an action does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Effect {
+    /// A sentence without its subject, which is the rollout.
+    pub message: String,
+    /// The versions for a rollback, otherwise where it stands.
+    pub before: String,
+    pub after: String,
+}
+
+/// An offer that somebody takes.
+#[derive(Clone, Copy, Debug)]
+pub struct Press<'a> {
+    pub action: Action,
+    pub seen: &'a str,
+    /// For the approval of a StatefulsetRollout.
+    pub percent: Percent,
+    /// Random, for the identity of a retry.
+    pub seed: u64,
+}
+
+struct Proposal {
+    writes: Vec<PatchRequest>,
+    effect: Effect,
+}
+
+/// The actions that apply to a rollout now.
+pub fn offers(seen: &Sighting) -> Vec<Offer> {
+    use Action::{Approve, Pause, Resume, Retry, RollBack};
+    let offer = |action| {
+        let press = Press { action, seen: "", percent: Percent::ALL, seed: 0 };
+        let Proposal { effect, .. } = propose(seen, press, seen.silence.is_some()).ok()?;
+        Some(Offer { action, seen: seen.token(action), effect })
+    };
+    [Approve, Resume, Pause, Retry, RollBack].into_iter().filter_map(offer).collect()
+}
+
+/// Takes an offer. The warning says why it may not take effect.
+pub async fn take(
+    session: &Session,
+    name: &RolloutName,
+    press: Press<'_>,
+) -> Result<(Effect, Option<Warning>), VerbError> {
+    let run = |is_down| retry_conflicts(move || attempt(session, name, press, is_down));
+    match run(false).await {
+        Err(VerbError::WebhookDown { .. }) if press.action == Action::RollBack => run(true).await,
+        result => result,
+    }
+}
+
+async fn attempt(
+    session: &Session,
+    name: &RolloutName,
+    press: Press<'_>,
+    webhook_down: bool,
+) -> Result<(Effect, Option<Warning>), VerbError> {
+    let mut seen = match press.action {
+        Action::RollBack => Sighting::read(session, name).await?,
+        _ => Sighting::glance(session, name).await?,
+    };
+    if let Some(denial) = seen.denial.take() {
+        return Err(denial);
+    }
+    if seen.token(press.action) != press.seen {
+        return seen.found.refuse(RefusalReason::Changed, "has changed since you saw it");
+    }
+    let operator_down = webhook_down || seen.silence.is_some();
+    let Proposal { writes, effect } = propose(&seen, press, operator_down)?;
+    if let (Action::RollBack, RolloutFacts::Steps(facts)) = (press.action, &seen.facts) {
+        abort::prepare(session, facts, operator_down).await;
+    }
+    for write in writes {
+        write.send(session).await?;
+    }
+    Ok((effect, seen.silence))
+}
+
+fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Proposal, VerbError> {
+    let (found, listed) = (&seen.found, seen.listed());
+    let refuse = |message| found.refuse(RefusalReason::WrongState, message);
+    let before = listed.summary.progress();
+    let mut after = before.clone();
+    let edit = match (press.action, &listed.summary) {
+        (Action::RollBack, summary) => return roll_back(seen, summary.version(), operator_down),
+        (Action::Approve, RolloutSummary::Percent(it)) => {
+            // Old Pods that are down may be why the new version is wanted.
+            let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
+            let waits = has_arrived && it.blocked.is_none() && it.updated_replicas < it.replicas;
+            if !waits || i64::from(press.percent.get()) <= it.percent {
+                return refuse("does not wait for that percentage");
+            }
+            after = format!("{}%", press.percent.get());
+            percent::decide(found, press.percent)?
+        }
+        (Action::Approve, _) if listed.activity == RolloutActivity::Stuck => {
+            return refuse("is stuck, and an approval does not get past that");
+        }
+        (Action::Approve, _) => {
+            after = "approved".to_owned();
+            let edit = approve::decide(found, None)?;
+            Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit }
+        }
+        (Action::Pause, summary) if !is_under_way(summary) => {
+            return refuse("has nothing in progress to pause");
+        }
+        (Action::Pause, _) => {
+            after = "paused".to_owned();
+            reworded(pause::decide(found)?, "updates no further Pod until it is resumed")
+        }
+        (Action::Resume, _) => reworded(resume::decide(found)?, "goes on from where it is paused"),
+        (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
+        (Action::Retry, _) => {
+            reworded(retry::decide(found, press.seed)?, "starts again with the same template")
+        }
+    };
+    let Some(write) = edit.write else { return refuse(&edit.message) };
+    // A pause does no harm later, and a busy status must not keep it out.
+    let guard = if press.action == Action::Pause { "uid" } else { "resourceVersion" };
+    let effect = Effect { message: edit.message, before, after };
+    Ok(Proposal { writes: vec![write.guarded_by(guard)], effect })
+}
+
+fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposal, VerbError> {
+    let found = &seen.found;
+    let proposal = |writes, message, to: &str| {
+        let effect = Effect { message, before: from.to_owned(), after: to.to_owned() };
+        Ok(Proposal { writes, effect })
+    };
+    let (aborted, stable) = match &seen.facts {
+        RolloutFacts::Percent(it) => (abort::by_percent(found, it), it.stable()),
+        RolloutFacts::Steps(it) => {
+            (abort::by_steps(found, it, operator_down), it.stable().or(it.before_release()))
+        }
+    };
+    match aborted {
+        Ok(Edit { write: Some(write), message }) => {
+            return proposal(vec![write], message, stable.map_or("", |it| &it.version));
+        }
+        Ok(Edit { message, .. }) => return found.refuse(RefusalReason::WrongState, &message),
+        // There is no release to abort.
+        Err(VerbError::Refused { reason: RefusalReason::WrongState, .. }) => {}
+        Err(error) => return Err(error),
+    }
+    let plan = match &seen.facts {
+        RolloutFacts::Percent(it) => undo::by_percent(found, it, None)?,
+        RolloutFacts::Steps(it) => undo::by_steps(found, it, None)?,
+    };
+    let ((moving, all), to, how) = (moves(plan.workload, plan.to), describe(plan.to), plan.how);
+    let but = plan.warning.map(|it| format!(", but {it}")).unwrap_or_default();
+    let message = format!("goes back to {to} {how}; {moving} of {all} Pods are replaced{but}");
+    proposal(plan.writes, message, &plan.to.version)
+}
+
+fn is_under_way(summary: &RolloutSummary) -> bool {
+    match summary {
+        RolloutSummary::Percent(it) => {
+            !it.current || it.phase == Phase::Pending || it.phase == Phase::InProgress
+        }
+        RolloutSummary::Steps(it) => it.state.is_in_progress(),
+        RolloutSummary::Batch(it) => !it.is_completed(),
+    }
+}
+
+/// The command restarts a StatefulsetRollout in any state. A button is only shown where that helps.
+fn may_retry(facts: &RolloutFacts) -> bool {
+    let RolloutFacts::Percent(facts) = facts else { return true };
+    let status = StatefulsetRolloutProgress::of(&facts.rollout);
+    let remedy = status.reason().and_then(Reason::remedy);
+    let has_stopped = status.known_phase() == Some(Phase::Failed)
+        || matches!(remedy, Some(Remedy::AcceptLeak | Remedy::Recreate | Remedy::RollBackOrRetry));
+    has_stopped && status.observed_generation >= facts.rollout.metadata.generation
+}
+
+/// The commands' messages name the next command, where a page has a button.
+fn reworded(edit: Edit, message: &str) -> Edit {
+    if edit.write.is_some() { Edit { message: message.to_owned(), ..edit } } else { edit }
+}
+
+fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
+}

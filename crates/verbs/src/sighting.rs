@@ -1,0 +1,115 @@
+//! A rollout as one person saw it, for callers that show it first and act later.
+
+use api::progress::RolloutProgress;
+use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
+use serde_json::{Value, json};
+
+use crate::change::offer::Action;
+use crate::facts::rollout::RolloutFacts;
+use crate::find::{FoundRollout, find, workload};
+use crate::list::ListedRollout;
+use crate::name::RolloutName;
+use crate::view::{RolloutView, name_of};
+use crate::warning::{Warning, operator_silence};
+use crate::{Session, VerbError, diagnosis};
+
+/// A Rollout or StatefulsetRollout, with as much around it as the session may read.
+pub struct Sighting {
+    pub found: FoundRollout,
+    pub facts: RolloutFacts,
+    /// Why `facts` lacks the workload's Pods and revisions.
+    pub denial: Option<VerbError>,
+    /// The warning about a silent operator.
+    pub silence: Option<Warning>,
+    /// A Rollout's workload, if `facts` lacks it.
+    lone_workload: Option<Value>,
+}
+
+impl Sighting {
+    /// Reads a rollout with its Pods and revisions.
+    pub async fn read(session: &Session, name: &RolloutName) -> Result<Self, VerbError> {
+        let silence = operator_silence(session, &session.namespace).await;
+        let found = find(session, name).await?;
+        match RolloutFacts::fetch(session, &found).await {
+            Ok(facts) => Ok(Self { found, facts, denial: None, silence, lone_workload: None }),
+            Err(denial @ VerbError::Forbidden(_)) => {
+                Ok(Self { denial: Some(denial), ..Self::bare(session, found, silence).await? })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Reads only the rollout and its workload, which leaves less time for a conflict.
+    pub(crate) async fn glance(session: &Session, name: &RolloutName) -> Result<Self, VerbError> {
+        let silence = operator_silence(session, &session.namespace).await;
+        Self::bare(session, find(session, name).await?, silence).await
+    }
+
+    async fn bare(
+        session: &Session,
+        found: FoundRollout,
+        silence: Option<Warning>,
+    ) -> Result<Self, VerbError> {
+        let facts = RolloutFacts::bare(&found)?;
+        let lone_workload = match &facts {
+            RolloutFacts::Steps(it) => {
+                match workload(session, &found.namespace, &it.rollout.spec.workload_ref).await {
+                    Err(VerbError::Forbidden(_)) => None,
+                    other => other?,
+                }
+            }
+            RolloutFacts::Percent(_) => None,
+        };
+        Ok(Self { found, facts, denial: None, silence, lone_workload })
+    }
+
+    fn workload(&self) -> Option<&Value> {
+        self.facts.workload().map(|it| &it.raw).or(self.lone_workload.as_ref())
+    }
+
+    /// What `sluice list` says about it.
+    pub fn listed(&self) -> ListedRollout {
+        let silence = self.silence.clone();
+        match &self.facts {
+            RolloutFacts::Percent(it) => ListedRollout::of_percent(&it.rollout, silence),
+            RolloutFacts::Steps(it) => {
+                ListedRollout::of_steps(&it.rollout, self.workload(), it.release.as_ref(), silence)
+            }
+        }
+    }
+
+    /// What `sluice get` says about it. This may read Events.
+    pub async fn view(&mut self, session: &Session) -> RolloutView {
+        match &mut self.facts {
+            RolloutFacts::Percent(it) => {
+                RolloutView::Percent(diagnosis::percent(session, &self.found, it).await.into())
+            }
+            RolloutFacts::Steps(it) => {
+                RolloutView::Steps(diagnosis::steps(session, &self.found, it).await.into())
+            }
+        }
+    }
+
+    /// A hash of all that the decision to take this action rests on. Counts, messages and times are
+    /// no part of it, and a step that passes stops nobody from pausing or rolling back.
+    pub(crate) fn token(&self, action: Action) -> String {
+        let rollout = &self.found.raw;
+        let (generation, spec) = (&rollout["metadata"]["generation"], &rollout["spec"]);
+        let template = match &self.facts {
+            RolloutFacts::Percent(_) => rollout.pointer(ROLLOUT_TEMPLATE),
+            RolloutFacts::Steps(_) => self.workload().and_then(|it| it.pointer(WORKLOAD_TEMPLATE)),
+        };
+        let grounds = match (action, &self.facts) {
+            (Action::Approve, RolloutFacts::Steps(it)) => {
+                let canary = RolloutProgress::of(&it.rollout).canary.unwrap_or_default();
+                let state = name_of(canary.state.as_ref());
+                json!([generation, canary.canary_revision, canary.step, state])
+            }
+            (Action::Approve | Action::Resume | Action::Retry, _) => json!(generation),
+            (Action::Pause, _) => json!([spec["pauseRequested"], spec["strategy"]["paused"]]),
+            (Action::RollBack, facts) => json!(facts.stable().map(|it| &it.hash)),
+        };
+        let uid = &rollout["metadata"]["uid"];
+        api::canonical::fingerprint(&json!([action as u8, uid, template, grounds]))
+    }
+}
