@@ -30,6 +30,8 @@ pub const OBJECT_BYTES: usize = 2 << 20;
 pub const LAUNCH_BYTES: usize = 128 << 20;
 /// Changed fields that a plan lists for one object in one cluster.
 pub const LISTED_CHANGES: usize = 500;
+/// Bytes of JSON in the changes that a release keeps.
+pub const KEPT_CHANGES_BYTES: usize = 128 << 10;
 
 /// Lines of a container's log that are shown.
 pub const LOG_LINES: usize = 100;

@@ -145,7 +145,7 @@ mod tests {
             let template = template(&format!("https://a.example/{rest}"));
             let filled = template.fill(|name| (name == "pod").then_some("db-0"));
             prop_assert_eq!(template.check().is_ok(), filled.is_ok());
-            prop_assert!(!filled.unwrap_or_default().contains("${"));
+            prop_assert_eq!(filled.unwrap_or_default().find("${"), None);
         }
     }
 }

@@ -238,6 +238,12 @@ pub struct ReleaseTimings {
 }
 
 impl ReleaseTimings {
+    /// How long Pods are missing outside a release before it shows. If they are many, the server
+    /// then watches them, so that it knows the cause by the time that it needs a person.
+    pub fn notice_after(&self) -> Duration {
+        self.needs_you_after / 2
+    }
+
     /// How often an operator's Lease is read while a release is unfinished.
     pub fn lease_read_interval(&self) -> Duration {
         self.silent_after / 6

@@ -10,8 +10,9 @@ const one = (selector, root = document) => /** @type {HTMLElement} */ (root.quer
 /** @type {(event: Event, selector: string) => HTMLElement | null} */
 const within = ({ target }, selector) => (target instanceof Element ? target.closest(selector) : null);
 
-/** @type {(form: HTMLFormElement) => URLSearchParams} */
-const fields = (form) => new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, `${value}`]));
+/** @type {(form: HTMLFormElement, submitter?: HTMLElement | null) => URLSearchParams} */
+const fields = (form, submitter) =>
+  new URLSearchParams([...new FormData(form, submitter)].map(([name, value]) => [name, `${value}`]));
 
 /** @type {(milliseconds: number) => Promise<void>} */
 const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
@@ -105,8 +106,11 @@ let held = null;
 
 /** @param {Document} page */
 function show(page) {
+  const inBox = document.activeElement?.closest(".now");
   document.title = page.title;
   morph(main, one("main", page).cloneNode(true));
+  // The button that had the focus may be gone.
+  if (inBox && document.activeElement === document.body) one("#now")?.focus({ preventScroll: true });
   morph(one(".live time"), one(".live time", page).cloneNode(true));
   const waiting = all("[data-rows] > *", page).filter((row) => !document.getElementById(row.id)).length;
   one(".pending").textContent = `${waiting} new`;
@@ -232,13 +236,34 @@ async function confirmAt(url) {
   dialog.showModal();
 }
 
-addEventListener("submit", (event) => {
+// A press first asks whether the server is there, or the browser's error page would replace this one.
+
+/** @type {(tag: string, properties: object) => HTMLElement} */
+const create = (tag, properties) => Object.assign(document.createElement(tag), properties);
+
+addEventListener("submit", async (event) => {
   const form = /** @type {HTMLFormElement} */ (event.target);
-  if (event.submitter?.ariaDisabled === "true") event.preventDefault();
-  else if (form.hasAttribute("data-confirm")) {
-    event.preventDefault();
-    confirmAt(`${form.action}?${fields(form)}`);
+  const confirms = form.hasAttribute("data-confirm");
+  if (event.submitter?.ariaDisabled === "true") return event.preventDefault();
+  if (!confirms && form.method !== "post") return;
+  event.preventDefault();
+  // An update may change the form meanwhile. What counts is what the person saw.
+  const { action } = form;
+  const pressed = fields(form, event.submitter);
+  const dialog = form.closest("dialog");
+  one("#unsent")?.remove();
+  const answer = await fetch("/assets/icon.svg", { method: "HEAD", signal: AbortSignal.timeout(5_000) }).catch(() => null);
+  if (dialog && !dialog.open) return;
+  if (!answer?.ok) {
+    const textContent = "Not sent: the server does not answer. Nothing has changed. Press again later.";
+    one("#unsent")?.remove();
+    return (dialog ? form : one("#offline")).append(create("p", { id: "unsent", className: "band", role: "alert", textContent }));
   }
+  if (confirms) return confirmAt(`${action}?${pressed}`);
+  const copy = create("form", { action, method: "post", hidden: true });
+  pressed.forEach((value, name) => copy.append(create("input", { type: "hidden", name, value })));
+  document.body.append(copy);
+  /** @type {HTMLFormElement} */ (copy).submit();
 });
 
 // The launch form
@@ -391,7 +416,7 @@ class PodGrid extends HTMLElement {
   describe(index) {
     const node = this.dataset.nodes?.split(" ")[index];
     const text =
-      this.querySelector(`li[value="${index}"]`)?.textContent ??
+      this.querySelector(`li[value="${index}"] > span`)?.textContent ??
       `${this.podName(index)}: ${POD_STATES[this.pods[index]]}${node ? `, node ${node}` : ""}`;
     one(".pod p", this).textContent = text;
     return text;

@@ -1,10 +1,12 @@
 //! The release API's answers as text. Other people wrote much of it, so all of it is made printable.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use release::ErrorCode;
 use release::model::{
-    ClusterResult, LaunchPlan, Listing, PlannedChange, PlannedTarget, ReasonCode, ReleaseEvent,
-    ReleaseState, ReleaseVerb, ReleaseView, Retirement, TargetView, VersionView,
+    ClusterResult, LaunchPlan, Listing, PlannedChange, PlannedTarget, ReasonCode, ReleaseChanges,
+    ReleaseEvent, ReleaseState, ReleaseVerb, ReleaseView, Retirement, TargetView, VersionView,
 };
 use serde_json::Value;
 use server::http::{printable, summary};
@@ -29,7 +31,9 @@ pub(crate) fn list(paint: Paint, releases: &Listing<ReleaseView>, now: Timestamp
         return "No releases found. `sluice launch` starts one.\n".to_owned();
     }
     let row = |release: &ReleaseView| {
-        let tone = match release.state {
+        let present = release.present.as_ref();
+        let end = release.outcome.map_or(release.reason.label.as_str(), |outcome| outcome.name());
+        let tone = match present.filter(|it| it.needs_you).map_or(release.state, |it| it.state) {
             ReleaseState::Failed | ReleaseState::Blocked | ReleaseState::Silent => Tone::Bad,
             ReleaseState::Done => Tone::Plain,
             _ => Tone::Busy,
@@ -38,7 +42,7 @@ pub(crate) fn list(paint: Paint, releases: &Listing<ReleaseView>, now: Timestamp
             cell(format!("{}/{}", release.service, release.stage)),
             cell(&release.version),
             toned(tone, release.state.name()),
-            cell(release.outcome.map_or(release.reason.label.as_str(), |outcome| outcome.name())),
+            cell(present.map_or(end.to_owned(), |it| format!("{end}; now {}", it.reason.label))),
             cell(age(release.since.timestamp(), now)),
             cell(&release.launched.by),
             cell(&release.id),
@@ -190,6 +194,19 @@ pub(crate) fn retirement(retirement: &Retirement, dry_run: bool) -> String {
     let head = format!("{verb} {service} in {}.", stages.join(", "));
     let kept = kept.iter().map(|it| format!("{}: {it} until you delete it.", it.name));
     std::iter::once(head).chain(kept).map(|line| printable(&line) + "\n").collect()
+}
+
+pub(crate) fn kept_changes(kept: &ReleaseChanges) -> String {
+    let Some(changes) = &kept.changes else {
+        return "This release is from before Sluice 0.5.0, which is the first to keep the diff.\n"
+            .to_owned();
+    };
+    let clusters: BTreeSet<_> = changes.iter().flat_map(|it| &it.clusters).collect();
+    let last = match kept.omitted {
+        0 => changes.is_empty().then(|| "No field changed.".to_owned()),
+        more => Some(format!("{more} more were too large to keep.")),
+    };
+    super::lines(changes.iter().flat_map(|it| change(it, clusters.len())).chain(last))
 }
 
 fn change(change: &PlannedChange, clusters: usize) -> Vec<String> {

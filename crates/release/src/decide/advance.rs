@@ -1,7 +1,7 @@
 //! Draws the conclusions from a release's record. Running it twice changes nothing more.
 
 use super::reasons::or_roll_back;
-use super::{clusters_of, freeze, operator, pods_at};
+use super::{clusters_of, freeze, operator, progress};
 use crate::ids::{derived_uuid, sha256_hex};
 use crate::model::{
     Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
@@ -242,17 +242,8 @@ fn status(
     } else {
         format!("moving to {percent}%")
     };
-    let (goal, version) =
-        (pods_at(percent, observed.replicas), destination(&release.version, target));
-    (
-        Running,
-        StateReason::new(
-            ReasonCode::Moving,
-            label,
-            now,
-            format!("{} of {goal} Pods run {version}.", observed.updated),
-        ),
-    )
+    let message = progress(&[target], TargetRecord::percent);
+    (Running, StateReason::new(ReasonCode::Moving, label, now, message))
 }
 
 /// After a freeze, a target is as good as paused: it needs a person, and `resume` lets it go on.
@@ -293,22 +284,43 @@ fn news(
     new: &TargetRecord,
 ) -> Vec<(&'static str, u8, String, Option<StateReason>)> {
     let mut events = Vec::new();
+    let is_silent = |target: &TargetRecord| target.observed.silent_since.is_some();
+    if is_silent(old) != is_silent(new) {
+        let (kind, message) = match is_silent(new) {
+            true => ("target.silent", "stopped answering"),
+            false => ("target.back", "answers again"),
+        };
+        events.push((kind, new.percent(), message.to_owned(), None));
+    }
     let reached = |attempt: &Attempt| attempt.result == Some(AttemptResult::Reached);
     for (index, attempt) in new.attempts.iter().enumerate() {
-        let percent = attempt.percent;
-        let (kind, message) = match old.attempts.get(index) {
-            None if attempt.rolling_back => ("target.started", "started to roll back".to_owned()),
-            None => ("target.started", format!("started moving to {percent}%")),
-            Some(old) if reached(attempt) && !reached(old) && !attempt.rolling_back => {
-                ("target.phaseReached", format!("{percent}% reached"))
-            }
-            Some(_) => continue,
+        let (percent, before) = (attempt.percent, old.attempts.get(index));
+        let mut add = |kind, message| events.push((kind, percent, message, None));
+        let goal = match attempt.rolling_back {
+            true => "to roll back".to_owned(),
+            false => format!("moving to {percent}%"),
         };
-        events.push((kind, percent, message, None));
+        if before.is_none() && is_silent(new) {
+            add("target.delayed", format!("has not started {goal}: it does not answer"));
+        }
+        if attempt.seen.is_some() && before.is_none_or(|it| it.seen.is_none()) {
+            // A Deployment's promotion needs no operator to show in the cluster.
+            match new.observed.no_operator {
+                Some(_) => add("target.delayed", format!("has not started {goal}: no operator")),
+                None => add("target.started", format!("started {goal}")),
+            }
+        }
+        if reached(attempt) && !before.is_some_and(reached) && !attempt.rolling_back {
+            add("target.phaseReached", format!("{percent}% reached"));
+        }
     }
     let Some((state, reason)) = &new.observed.status else { return events };
     let (was, same_code) =
         (old.known_state(), old.known_reason().is_some_and(|old| old.code == reason.code));
+    // Between two crashes the operator stops blocking, but nothing has got better.
+    if *state == ReleaseState::Running && same_code && reason.code.is_pod_trouble() {
+        return events;
+    }
     if was == ReleaseState::Blocked
         && matches!(state, ReleaseState::Running | ReleaseState::Waiting)
     {

@@ -7,6 +7,7 @@
 
 mod adopt;
 pub mod advance;
+pub mod changes;
 mod diff;
 mod foreign;
 pub mod freeze;
@@ -20,6 +21,7 @@ pub mod overview;
 pub mod ownership;
 pub mod plan;
 pub mod pods;
+pub mod present;
 mod reasons;
 mod overwrites;
 mod side_effects;
@@ -77,6 +79,18 @@ fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
         [one] => (*one).to_owned(),
         [first @ .., last] if first.len() < 3 => format!("{} and {last}", first.join(", ")),
         many => format!("{} and {} more", many[..3].join(", "), many.len() - 3),
+    }
+}
+
+/// How far some targets are on their way to a phase.
+fn progress(targets: &[&TargetRecord], percent: impl Fn(&TargetRecord) -> u8) -> String {
+    let sum = |count: &dyn Fn(&TargetRecord) -> u32| total(targets.iter().copied().map(count));
+    let ready = sum(&|it| it.observed.updated_ready.min(it.observed.updated));
+    let goal = sum(&|it| pods_at(percent(it), it.observed.replicas));
+    let all = sum(&|it| it.observed.replicas);
+    match earlier_version(targets.iter().copied().filter(|it| it.rolling_back)) {
+        Some(version) => format!("{ready} of {goal} Pods ready on {version}."),
+        None => format!("{ready} of {goal} new Pods ready, {all} in all."),
     }
 }
 

@@ -161,6 +161,11 @@ pub fn caches(
     let lost: Vec<_> = lost.map(|it| it.cluster.as_str()).collect();
     ended(release, fleet, |site| !lost.contains(&site.cluster));
     for index in 0..release.targets.len() {
+        // The settings may have changed since the plan.
+        let target = &mut release.targets[index];
+        if let Some(cluster) = fleet.get(&target.cluster).filter(|_| target.outcome.is_none()) {
+            target.setup.context.clone_from(&cluster.context);
+        }
         let scope = ReasonScope::of(release, &release.targets[index]);
         let target = &mut release.targets[index];
         if target.outcome.is_some() {
@@ -205,7 +210,9 @@ pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(S
         };
         let cache = cache_of(fleet, target).filter(|it| it.answers() && reaches(target.into()));
         let Some(cache) = cache else { continue };
-        let (scope, id) = (ReasonScope::of(release, target), &release.id);
+        let context = fleet[&target.cluster].context.clone();
+        let (scope, id) =
+            (ReasonScope { context, ..ReasonScope::of(release, target) }, &release.id);
         let (live, target) = (cache.workload(&scope.name, scope.kind), &mut release.targets[index]);
         if scope.is_rival(foreign::owner(live)) {
             continue;
@@ -339,6 +346,7 @@ fn observe(
                 (observed.seen, observed.was_cached, observed.unseen_since) = (true, true, None);
                 (observed.updated, observed.leaked) =
                     (source.set.updated, super::narrow(live.leaked().len()));
+                observed.updated_ready = pods::updated_ready(live, now);
                 observed.slack_url = rollout.slack_url.as_deref().map(str::to_owned);
                 observed.domain = live.rollout.and_then(AnyRollout::domain).map(str::to_owned);
                 let new_pods = live.pods().filter(|pod| live.is_updated(pod));

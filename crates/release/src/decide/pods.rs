@@ -35,8 +35,54 @@ pub(super) fn startup_seconds(live: WorkloadObjects<'_>) -> Option<u32> {
     times.get(times.len() / 2).copied().map(narrow)
 }
 
-fn start_limit(live: WorkloadObjects<'_>) -> Duration {
-    PATIENCE + 2 * Duration::from_secs(startup_seconds(live).unwrap_or(0).into())
+/// How long a workload's Pods may take to start, and must stay ready after a restart.
+#[derive(Clone, Copy)]
+struct Patience {
+    start: Duration,
+    probation: Duration,
+}
+
+impl Patience {
+    fn of(live: WorkloadObjects<'_>) -> Self {
+        let restarted = live.workload.filter(|_| live.pods().any(|pod| pod.restart.is_some()));
+        let min_ready =
+            restarted.and_then(|it| it.metadata.manifest()["spec"]["minReadySeconds"].as_u64());
+        let least = Probation::DEFAULT.period.unsigned_abs();
+        Self {
+            start: PATIENCE + 2 * Duration::from_secs(startup_seconds(live).unwrap_or(0).into()),
+            probation: least.max(Duration::from_secs(min_ready.unwrap_or(0))),
+        }
+    }
+
+    /// When the operator will trust a Pod that is ready after a restart, if it doesn't yet.
+    fn trusted_at(self, pod: &Pod, now: Moment) -> Option<Moment> {
+        let since = pod.ready_since?.max(pod.restart.as_ref()?.at);
+        Some(Moment::from(since) + self.probation).filter(|end| *end > now)
+    }
+}
+
+/// How many Pods have the desired template and are ready for good.
+pub(super) fn updated_ready(live: WorkloadObjects<'_>, now: Moment) -> u32 {
+    if live.pods.is_none() {
+        // At least these, however the old Pods are doing.
+        let old = live.workload.map_or(0, |it| it.total.saturating_sub(it.set.updated));
+        return live.ready().saturating_sub(old);
+    }
+    let patience = Patience::of(live);
+    let ready = live.pods().filter(|pod| pod.ready_since.is_some() && pod.deletion.is_none());
+    narrow(ready.filter(|it| live.is_updated(it) && patience.trusted_at(it, now).is_none()).count())
+}
+
+/// How many Pods of any version are broken, and a sentence and a command about the clearest case.
+pub(super) fn broken(
+    scope: &ReasonScope,
+    live: WorkloadObjects<'_>,
+    now: Moment,
+) -> (u32, Option<StateReason>) {
+    let patience = Patience::of(live);
+    let faults: Vec<_> =
+        live.pods().filter_map(|pod| Some((pod, fault(pod, patience, now)?))).collect();
+    (narrow(faults.len()), describe(scope, live, &faults, None, now))
 }
 
 struct PodFault {
@@ -45,7 +91,7 @@ struct PodFault {
     words: String,
 }
 
-fn fault(pod: &Pod, start_limit: Duration, now: Moment) -> Option<PodFault> {
+fn fault(pod: &Pod, patience: Patience, now: Moment) -> Option<PodFault> {
     if let Some(since) = pod.deletion.map(Moment::from) {
         let words = match (pod.phase, pod.finalizers.as_slice()) {
             (PodPhase::Finished, []) => {
@@ -65,18 +111,18 @@ fn fault(pod: &Pod, start_limit: Duration, now: Moment) -> Option<PodFault> {
     let since = Moment::from(pod.created);
     let Some(trouble) = &pod.trouble else {
         // Between two crashes a Pod starts, and may be ready.
-        let unproven = pod.ready_since.is_none() || Probation::is_recovering(pod, now.into());
+        let unproven = pod.ready_since.is_none() || patience.trusted_at(pod, now).is_some();
         if let Some(restart) = pod.restart.as_ref().filter(|_| unproven) {
             let code = restart.exit_code.map(|code| format!(" with exit code {code}"));
             let words = format!(
-                "container {} ended{} at {:.0}, and has not been ready for a minute since",
+                "container {} ended{} at {:.0}",
                 restart.container,
                 code.unwrap_or_default(),
                 restart.at
             );
             return Some(PodFault { code: ReasonCode::PodsCrash, since, words });
         }
-        let late = pod.ready_since.is_none() && now.since(since) >= start_limit;
+        let late = pod.ready_since.is_none() && now.since(since) >= patience.start;
         return late.then(|| PodFault {
             code: ReasonCode::PodsNotReady,
             since,
@@ -107,12 +153,23 @@ pub(super) fn trouble(
     reported: Option<&str>,
     now: Moment,
 ) -> Option<StateReason> {
-    let limit = start_limit(live);
+    let patience = Patience::of(live);
     let relevant = live.pods().filter(|pod| live.is_updated(pod) || pod.deletion.is_some());
-    let faults: Vec<_> = relevant.filter_map(|pod| Some((pod, fault(pod, limit, now)?))).collect();
+    let faults: Vec<_> =
+        relevant.filter_map(|pod| Some((pod, fault(pod, patience, now)?))).collect();
+    describe(scope, live, &faults, reported, now)
+}
+
+fn describe(
+    scope: &ReasonScope,
+    live: WorkloadObjects<'_>,
+    faults: &[(&Pod, PodFault)],
+    reported: Option<&str>,
+    now: Moment,
+) -> Option<StateReason> {
     let clearest =
         faults.iter().min_by_key(|(_, it)| (it.code == ReasonCode::PodsNotReady, it.since));
-    let Some((_, PodFault { code, since, words })) = clearest else {
+    let Some((pod, PodFault { code, since, words })) = clearest else {
         let failure = live.workload?.replica_failure.as_ref()?;
         return Some(scope.trouble(
             ReasonCode::PodsNotCreated,
@@ -128,8 +185,10 @@ pub(super) fn trouble(
     let restart = first.and_then(|pod| pod.restart.as_ref());
     // Only Events say why the kubelet killed a container, and only the operator watches them.
     let words = reported.filter(|_| restart.is_some_and(Restart::looks_killed)).unwrap_or(words);
-    let (pods, version) = (listed(names.clone()), live.version().unwrap_or("The new version"));
-    let message = match code {
+    let version = live.running_version().unwrap_or("The new version");
+    let (pods, version) =
+        (listed(names.clone()), if live.is_updated(pod) { version } else { &pod.version });
+    let mut message = match code {
         ReasonCode::ImageUnavailable => {
             format!("{version} can't start: its image can't be pulled ({words})")
         }
@@ -138,6 +197,12 @@ pub(super) fn trouble(
         ReasonCode::PodStuck => format!("The cluster can't remove {pods}: {words}"),
         _ => format!("{version} doesn't come up in {pods}: {words}"),
     };
+    let patience = Patience::of(live);
+    let ends: Option<Vec<_>> = alike.map(|pod| patience.trusted_at(pod, now)).collect();
+    if let Some(end) = ends.into_iter().flatten().max() {
+        message =
+            format!("{}. It is ready, but on probation until {end}", message.trim_end_matches('.'));
+    }
     let mut reason =
         scope.trouble(*code, *since, &message, &names.map(String::as_str).collect::<Vec<_>>());
     if let (Some(command), Some(restart)) = (&mut reason.command, restart) {
@@ -155,10 +220,14 @@ pub fn grid(
     now: Moment,
 ) -> PodGrid {
     let mut grid = PodGrid { name, ..PodGrid::default() };
-    let source = live.source().filter(|_| target.latest);
+    let source = live.source().filter(|_| target.is_current());
     grid.first = source.map_or(0, |source| source.set.first_ordinal);
     // The letters of Pods with and without the template that the cluster has now.
     let written = source.and_then(|source| {
+        // Until an operator has seen the write, the status names the revision before it.
+        if matches!(live.rollout, Some(AnyRollout::ByPercent(_))) && !source.metadata.is_current {
+            return target.attempts.iter().rfind(|it| it.seen.is_some());
+        }
         target.attempts.iter().find(|it| source.metadata.has_identity(&it.identity))
     });
     let (updated, other) = match written {
@@ -167,7 +236,8 @@ pub fn grid(
         Some(_) => ('n', 'o'),
     };
     if source.is_some() {
-        if live.pods.is_some() && target.outcome.is_none() {
+        let is_short = live.workload.and_then(|it| it.readiness.short_for(Duration::ZERO, now));
+        if live.pods.is_some() && (target.outcome.is_none() || is_short.is_some()) {
             fill(&mut grid, live, (updated, other), now);
         } else if let Some(AnyRollout::ByPercent(rollout)) = live.rollout {
             grid.pods = rollout
@@ -221,10 +291,10 @@ fn fill(
                 .collect()
         }
     };
-    let limit = start_limit(live);
+    let patience = Patience::of(live);
     for (index, pod) in (0..).zip(slots) {
         let special = match pod {
-            Some(pod) => special_letter(pod, live, limit, now),
+            Some(pod) => special_letter(pod, live, patience, now),
             None => Some(('m', None, "not created yet".to_owned())),
         };
         let node = pod.and_then(|pod| pod.node.clone());
@@ -245,11 +315,11 @@ fn fill(
 fn special_letter(
     pod: &Pod,
     live: WorkloadObjects<'_>,
-    limit: Duration,
+    patience: Patience,
     now: Moment,
 ) -> Option<(char, Option<Moment>, String)> {
     let created = Some(pod.created.into());
-    if let Some(fault) = fault(pod, limit, now) {
+    if let Some(fault) = fault(pod, patience, now) {
         // An old Pod may have been fine for weeks after its creation.
         Some(('b', live.is_updated(pod).then_some(fault.since), fault.words))
     } else if pod.deletion.is_some() {

@@ -200,6 +200,10 @@ impl ReasonScope {
             NoProgress => pair("no progress", &format!("{leave}, or fix the cause{retry}.")),
             WorkloadDeleted => pair("deleted", "Retry to create it again."),
             InvalidManifest => pair("refused as invalid", "Correct bedrock.yaml and launch again."),
+            ServiceDown => pair("down", &or_roll_back("Launch a fixed version", back)),
+            Degraded => pair("not all Pods are ready", "See which, and why."),
+            Edited => pair("edited by hand", "Launch a version to replace that."),
+            TwoVersions => pair("cancelled", &or_roll_back("Launch it again to finish", back)),
             Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters | StoppedByFailure
             | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded | Cancelled | Other => {
                 pair("see details", &or_roll_back("Fix the cause", back))
@@ -216,6 +220,7 @@ impl ReasonScope {
             (AmbiguousBudget, _) => vec!["get", "pdb"],
             (WorkloadDeleted, _) => vec!["get", "events"],
             (WorkloadPaused, _) => vec!["rollout", "resume", &object],
+            (ServiceDown | Degraded, []) => vec!["get", "pods"],
             (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
             (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _) | (_, []) => {
                 vec!["describe", &object]

@@ -3,7 +3,10 @@
 use super::advance::{destination, runs_on};
 use super::ownership::Ownership;
 use super::reasons::silence;
-use super::{clusters_of, earlier_version, estimate, freeze, narrow, pods_at, total, verb};
+use super::{
+    clusters_of, earlier_version, estimate, freeze, narrow, pods_at, progress, total, verb,
+};
+use crate::links::LinkSubject;
 use crate::live::{FleetCache, ObjectKind};
 use crate::model::{
     AccessRole, GitLinks, LastRequest, LaunchInfo, Moment, PhaseView, ReasonCode, ReleaseState,
@@ -35,7 +38,14 @@ impl Viewer<'_> {
                     || has_pod_trouble(target)
                     || freeze::is_held(target))
         });
+        let alike = release.unfinished().filter(|it| {
+            reason.cluster().is_some_and(|cluster| cluster != it.cluster)
+                && it.known_reason().is_some_and(|it| it.code == reason.code)
+        });
         ReleaseView {
+            alike: Some(narrow(alike.count())).filter(|it| *it > 0),
+            present: None,
+            images: Vec::new(),
             id: release.id.clone(),
             url: self.settings.release_url(&release.id),
             service: release.service.clone(),
@@ -90,9 +100,10 @@ impl Viewer<'_> {
     ) -> ReleaseView {
         let ownership = Ownership::of(release, claims, fleet, self, AccessRole::Release);
         let offer = |verb| self.offer(release, ownership, verb);
-        ReleaseView {
+        let view = ReleaseView {
+            images: release.details.images.clone(),
             phases: release.phases.iter().map(|percent| phase(release, *percent)).collect(),
-            targets: release.targets.iter().map(|it| target(release, it)).collect(),
+            targets: release.targets.iter().map(|it| target(release, it, self.settings)).collect(),
             verbs: Some(VerbOffers {
                 promote: offer(ReleaseVerb::Promote),
                 pause: offer(ReleaseVerb::Pause),
@@ -102,7 +113,8 @@ impl Viewer<'_> {
                 cancel: offer(ReleaseVerb::Cancel),
             }),
             ..self.summary(release)
-        }
+        };
+        self.with_present(view, release, claims, fleet)
     }
 
     fn offer(
@@ -246,15 +258,8 @@ pub(super) fn release_reason(release: &ReleaseRecord) -> StateReason {
         ReasonCode::Moving => {
             let moving =
                 release.targets.iter().filter(|it| it.rolling_back == telling.rolling_back);
-            let goal = total(
-                moving
-                    .clone()
-                    .map(|it| pods_at(it.percent().max(release.phase()), it.observed.replicas)),
-            );
-            reason.message = format!(
-                "{} of {goal} Pods run {version}.",
-                total(moving.map(|it| it.observed.updated))
-            );
+            reason.message =
+                progress(&Vec::from_iter(moving), |it| it.percent().max(release.phase()));
         }
         ReasonCode::Succeeded | ReasonCode::RolledBack if telling.is_touched() => {
             let same = alike.filter(|it| {
@@ -291,13 +296,28 @@ fn phase(release: &ReleaseRecord, percent: u8) -> PhaseView {
     }
 }
 
-fn target(release: &ReleaseRecord, target: &TargetRecord) -> TargetView {
+fn target(
+    release: &ReleaseRecord,
+    target: &TargetRecord,
+    settings: &ReleaseSettings,
+) -> TargetView {
     let (reason, observed) = (target_reason(release, target), &target.observed);
     let missing = [
         observed.lacks_workload.then_some(ObjectKind::workload(release.details.kind)),
         observed.lacks_budget.then_some(ObjectKind::PodDisruptionBudget),
     ];
     TargetView {
+        present: None,
+        outdated: !target.is_current(),
+        links: settings.links_for(LinkSubject {
+            cluster: &target.cluster,
+            namespace: &target.setup.namespace,
+            workload: &release.workload(),
+            pod: None,
+            service: Some(&release.service),
+            stage: Some(&release.stage),
+            version: Some(&release.version),
+        }),
         cluster: target.cluster.clone(),
         namespace: target.setup.namespace.clone(),
         name: release.workload(),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use api::bedrock::image_version;
 use bedrock::ServiceKind;
 use engine::world::Pod;
 
@@ -94,6 +95,10 @@ impl NamespaceCache {
         all(&self.budgets)
     }
 
+    pub(crate) fn all_workloads(&self) -> impl Iterator<Item = &LiveWorkload> {
+        all(&self.statefulsets).chain(all(&self.deployments))
+    }
+
     pub fn all_rollouts(&self) -> impl Iterator<Item = AnyRollout<'_>> {
         let by_percent = all(&self.statefulset_rollouts).map(AnyRollout::ByPercent);
         by_percent.chain(all(&self.rollouts).map(AnyRollout::BySteps))
@@ -157,6 +162,13 @@ impl<'a> WorkloadObjects<'a> {
 
     pub fn version(self) -> Option<&'a str> {
         self.source()?.set.version.as_deref()
+    }
+
+    /// Like [`Self::version`], but after an edit by hand the image says more than the label.
+    pub fn running_version(self) -> Option<&'a str> {
+        let source = self.source()?;
+        let tag = source.is_edited().then(|| image_version(&source.set.image));
+        tag.filter(|it| !it.is_empty()).or(source.set.version.as_deref())
     }
 
     /// The stable revision, if a rollout may have left it without finishing.

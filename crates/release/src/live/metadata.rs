@@ -73,7 +73,7 @@ impl LiveMetadata {
     }
 
     /// The service and stage that launched it, by its label. A copy under another name has none.
-    pub(crate) fn owner(&self) -> Option<(&str, &str)> {
+    pub fn owner(&self) -> Option<(&str, &str)> {
         let service = self.service.as_deref()?;
         Some((service, self.name.strip_prefix(service)?.strip_prefix('-')?))
     }

@@ -8,6 +8,7 @@ mod cluster;
 mod kind;
 mod lease;
 mod metadata;
+mod readiness;
 mod rollout;
 mod site;
 mod surge;
@@ -21,6 +22,7 @@ pub use kind::ObjectKind;
 pub use lease::{LeaseAnswer, OperatorLeases};
 pub(crate) use lease::{LeaseReading, LiveLease};
 pub use metadata::{CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveCondition, LiveMetadata};
+pub use readiness::Readiness;
 pub use rollout::{AnyRollout, LiveRollout, LiveStatefulsetRollout, RolloutCommon};
 pub use site::{Site, cache_of};
 pub use surge::LiveSurge;
@@ -30,10 +32,15 @@ pub use workload::{LiveBudget, LiveWorkload, PodSet};
 
 use serde_json::Value;
 
+use crate::model::Moment;
+
 /// An object of one kind, as the caches keep it.
 pub trait LiveObject {
     fn read(object: &Value) -> Self;
     fn metadata(&self) -> &LiveMetadata;
+
+    /// Notes what only shows over time. `earlier` is the cached object that this one replaces.
+    fn follow(&mut self, _earlier: Option<&Self>, _now: Moment) {}
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -11,8 +11,10 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::metadata::time;
-use super::{LiveCondition, LiveMetadata, LiveObject, items, number, template_hash, text};
-use crate::model::ReasonCode;
+use super::{
+    LiveCondition, LiveMetadata, LiveObject, Readiness, items, number, template_hash, text,
+};
+use crate::model::{Moment, ReasonCode};
 
 /// The Pods that a workload or a StatefulsetRollout asks for, and how far they are.
 #[derive(Clone, Debug)]
@@ -33,6 +35,16 @@ pub struct PodSet {
 }
 
 impl PodSet {
+    /// Whether so many Pods are more than the quarter that a rolling update takes by default.
+    pub(crate) fn is_many(&self, pods: u32) -> bool {
+        self.replicas.is_some_and(|all| pods > all / 4)
+    }
+
+    /// Whether many Pods are not ready.
+    pub(crate) fn is_short(&self) -> bool {
+        self.is_many(self.replicas.unwrap_or(0).saturating_sub(self.ready))
+    }
+
     /// What `spec`, a workload's spec somewhere in `object`, asks for. No Pod is counted yet.
     pub(super) fn asked_by(object: &Value, spec: &Value) -> Self {
         let template = &spec["template"];
@@ -67,6 +79,7 @@ pub struct LiveWorkload {
     pub stalled: Option<LiveCondition>,
     /// Its Pods can't be created.
     pub replica_failure: Option<LiveCondition>,
+    pub readiness: Readiness,
 }
 
 impl LiveWorkload {
@@ -104,7 +117,12 @@ impl LiveObject for LiveWorkload {
             is_held: object["metadata"]["annotations"][IN_PROGRESSING].is_string(),
             stalled: condition("Progressing", "False"),
             replica_failure: condition("ReplicaFailure", "True"),
+            readiness: Readiness::default(),
         }
+    }
+
+    fn follow(&mut self, earlier: Option<&Self>, now: Moment) {
+        self.readiness = earlier.map(|it| it.readiness).unwrap_or_default().next(&self.set, now);
     }
 
     fn metadata(&self) -> &LiveMetadata {

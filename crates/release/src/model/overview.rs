@@ -11,6 +11,9 @@ use super::{Moment, ReleaseState, ReleaseView, StateReason};
 pub struct Overview {
     /// The 20 most urgent; `counts` has the total.
     pub needs_you: Vec<ReleaseView>,
+    /// The same for services that need a person outside any unfinished release.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub troubled: Vec<TroubledService>,
     pub counts: OverviewCounts,
     pub stages: Vec<StageView>,
     pub services: Vec<OverviewRow>,
@@ -18,7 +21,23 @@ pub struct Overview {
     pub next_page_token: Option<String>,
 }
 
-/// How many releases need a person, and how many services each other filter shows.
+/// A service that is down in a stage, is stuck there, or was left with two versions.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TroubledService {
+    pub service: String,
+    pub stage: String,
+    pub production: bool,
+    /// The release that last wrote it, which has its Pods and the way back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub release: Option<String>,
+    /// The worst first. `state` and `reason` are about that one.
+    pub clusters: Vec<String>,
+    pub state: ReleaseState,
+    pub reason: StateReason,
+}
+
+/// How many releases and services need a person, and how many services each other filter shows.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct OverviewCounts {
@@ -27,6 +46,8 @@ pub struct OverviewCounts {
     /// How many more need a person, outside `q`, `service`, `stage` and `cluster`.
     #[serde(default)]
     pub hidden: u32,
+    #[serde(default)]
+    pub failing: u32,
     pub moving: u32,
     pub held: u32,
     pub silent: u32,
@@ -59,6 +80,14 @@ pub struct OverviewCell {
     pub version: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// The version that a cancellation has left running beside `version`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub beside: Option<String>,
+    /// The Pods in the clusters that the filter names, if it names any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub release: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -76,9 +105,16 @@ pub struct OverviewCell {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub behind: bool,
     /// A letter for each cluster of the stage: `.` as it should be, `-` not there, otherwise the
-    /// first letter of its state.
+    /// first letter of its state. New Pods that don't come up count as blocked.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub clusters: String,
+}
+
+impl OverviewCell {
+    /// Whether it has failed or is blocked in some cluster.
+    pub fn is_failing(&self) -> bool {
+        self.clusters.contains(['f', 'b'])
+    }
 }
 
 /// A cluster that stands out in a cell.

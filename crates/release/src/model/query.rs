@@ -19,6 +19,7 @@ named_enum! {
     /// A filter of the overview.
     Show {
         NeedsYou = "needsYou",
+        Failing = "failing",
         Moving = "moving",
         Held = "held",
         Silent = "silent",

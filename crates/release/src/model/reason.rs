@@ -77,6 +77,10 @@ pub enum ReasonCode {
     RolledBack,
     Superseded,
     Cancelled,
+    ServiceDown,
+    Degraded,
+    Edited,
+    TwoVersions,
     #[serde(other)]
     Other,
 }
@@ -98,6 +102,29 @@ pub struct StateReason {
     /// A complete shell command that shows more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
+}
+
+/// How a workload is doing outside any unfinished release, if not all is well.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct PresentState {
+    pub state: ReleaseState,
+    pub reason: StateReason,
+    pub needs_you: bool,
+}
+
+impl ReleaseState {
+    /// New Pods that don't come up are shown as trouble at once, not only after the deadline.
+    pub fn given(self, reason: &StateReason) -> Self {
+        if self == Self::Running && reason.code.is_pod_trouble() { Self::Blocked } else { self }
+    }
+}
+
+impl StateReason {
+    /// The cluster that it is about, if it is about trouble in one.
+    pub fn cluster(&self) -> Option<&str> {
+        self.object.as_ref()?.cluster.as_deref()
+    }
 }
 
 /// A Kubernetes object.
@@ -139,7 +166,7 @@ impl ReasonCode {
             | BudgetNotReady => Culprit::Budget,
             ImageUnavailable | PodsCrash | PodsNotReady | PodsUnschedulable | PodsNotCreated
             | PodStuck => Culprit::NewPods,
-            WorkloadPaused => Culprit::Workload,
+            WorkloadPaused | ServiceDown | Degraded | Edited | TwoVersions => Culprit::Workload,
             Moving | NotSeenYet | PhaseReached | Paused | LeakFound | HoldLost | WaitsForClusters
             | StoppedByFailure | ApiServerBusy | LowerPodNotReady | WriteRefused | OwnedByAnother
             | CannotHold | DiscoveryUnreachable | ServiceVanished | ServiceUnmatched | NoOperator

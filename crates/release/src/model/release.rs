@@ -3,7 +3,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Moment, ReleaseOutcome, ReleaseState, Repeat, StateReason, VerbOffers, named_enum};
+use super::{
+    Moment, PlannedChange, PresentState, ReleaseOutcome, ReleaseState, Repeat, StateReason,
+    VerbOffers, named_enum,
+};
 
 named_enum! {
     /// The way a request came in.
@@ -43,6 +46,12 @@ pub struct ReleaseView {
     pub rolling_back: bool,
     pub needs_you: bool,
     pub reason: StateReason,
+    /// How many more clusters have the kind of trouble that `reason` is about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alike: Option<u32>,
+    /// The worst `present` of its targets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub present: Option<PresentState>,
     /// The reason of the worst target, if it is in trouble and `reason` is about something else.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub also: Option<StateReason>,
@@ -53,6 +62,9 @@ pub struct ReleaseView {
     pub targets: Vec<TargetView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verbs: Option<VerbOffers>,
+    /// The images of its containers. Left out of lists.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<String>,
     pub launched: LaunchInfo,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
@@ -146,6 +158,27 @@ pub struct TargetView {
     /// The kinds of its objects that somebody has deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,
+    /// What is amiss now, if the release has ended here and nothing newer was launched.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub present: Option<PresentState>,
+    /// Something newer was launched here, so the numbers are those of the release's end.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub outdated: bool,
+    /// To the workload's dashboards and logs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub links: Vec<Link>,
+}
+
+/// What a release's plan said that it would change.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReleaseChanges {
+    /// Left out for a release from before version 0.5.0. Earlier values that may be secret read
+    /// `(hidden)`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes: Option<Vec<PlannedChange>>,
+    /// How many more were too large to keep.
+    pub omitted: u32,
 }
 
 /// A link from the templates in the server's settings.

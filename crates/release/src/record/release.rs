@@ -50,6 +50,9 @@ pub struct ReleaseDetails {
     pub run: Option<String>,
     pub channel: Option<String>,
     pub git: GitLinks,
+    pub images: Vec<String>,
+    /// The hash of the document with its changes. Releases from before version 0.5.0 have none.
+    pub changes: Option<String>,
 }
 
 /// The database has a flag for the kind.
@@ -121,6 +124,11 @@ impl ReleaseRecord {
     /// Whether the driver still has work to do.
     pub fn is_active(&self) -> bool {
         self.targets.iter().any(|target| target.outcome.is_none() || target.needs_write())
+    }
+
+    /// The clusters that a cancellation has stopped on their way, with nothing launched since.
+    pub fn abandoned(&self) -> impl Iterator<Item = &TargetRecord> {
+        self.targets.iter().filter(|it| it.is_abandoned())
     }
 
     /// Whether a rollback has to name this cluster. It ran the version before, and the launch was for

@@ -113,6 +113,8 @@ pub struct TargetProgress {
     pub replicas: u32,
     pub updated: u32,
     pub ready: u32,
+    /// How many of the updated Pods are ready, and have not just restarted.
+    pub updated_ready: u32,
     pub leaked: u32,
     pub restarts: u32,
     pub startup_seconds: Option<u32>,
@@ -279,6 +281,10 @@ impl TargetRecord {
     /// Whether the cluster may have anything but the earlier version.
     pub(crate) fn is_touched(&self) -> bool {
         !self.attempts.is_empty() || self.setup.inherits_rollout
+    }
+
+    pub(crate) fn is_abandoned(&self) -> bool {
+        self.latest && self.outcome == Some(ReleaseOutcome::Cancelled) && self.is_touched()
     }
 
     /// Whether no newer release has a say in what runs here.

@@ -16,6 +16,7 @@ use release::Claim;
 use release::decide::advance::advance;
 use release::decide::observe::{self, WriteResult};
 use release::decide::overview::Catalog;
+use release::decide::present::{self, UnreadyWorkload};
 use release::decide::view::needs_person;
 use release::model::{Moment, ReleaseEvent};
 use release::record::ReleaseRecord;
@@ -101,6 +102,8 @@ struct ReleaseDriver {
     silent: BTreeMap<String, bool>,
     /// The releases that needed a person at the last tick.
     urgent: BTreeSet<String>,
+    /// The workloads that lacked Pods at the last tick.
+    unready: BTreeSet<UnreadyWorkload>,
     /// The freezes that were in force at the last tick.
     freezes: BTreeSet<String>,
     next_prune: Moment,
@@ -114,6 +117,7 @@ impl ReleaseDriver {
             failures: Failures::default(),
             silent: BTreeMap::new(),
             urgent: BTreeSet::new(),
+            unready: BTreeSet::new(),
             freezes: BTreeSet::new(),
             next_prune: service.now(),
             rewinds: service.rewinds(),
@@ -205,14 +209,31 @@ impl ReleaseDriver {
     /// Publishes the changes that don't pass through the store.
     fn announce(&mut self, catalog: &Catalog) {
         let (service, releases) = (&self.service, catalog.active.values());
+        let timings = &service.settings().timings;
+        let unready = present::unready(catalog, &service.fleet().caches(), timings, service.now());
+        let were_unready = std::mem::replace(&mut self.unready, unready);
+        let short = self.unready.iter().filter(|it| it.needs_pods);
         service.fleet().watch_pods(
             &releases
                 .clone()
                 .flat_map(|it| it.unfinished())
                 .map(|it| (it.cluster.as_str(), it.setup.namespace.as_str()))
+                .chain(short.clone().map(|it| (it.cluster.as_str(), it.namespace.as_str())))
                 .collect(),
         );
-        let changes = service.fleet().take_changes();
+        let mut changes = service.fleet().take_changes();
+        let moved = short.filter(|it| changes.pods_of.contains(&it.name));
+        for it in self.unready.symmetric_difference(&were_unready).chain(moved) {
+            let owner = (it.service.clone(), it.stage.clone());
+            changes.releases.extend(it.release.clone().map(|id| (id, owner)));
+            changes.objects = true;
+        }
+        // The page of a release that is over shows the present too.
+        for (id, (name, stage)) in changes.releases {
+            if !catalog.active.contains_key(&id) {
+                service.publish(LiveUpdate::Release { id, service: name, stage });
+            }
+        }
         let in_force = catalog.freezes.iter().filter(|it| it.is_active(service.now()));
         let were_in_force =
             std::mem::replace(&mut self.freezes, in_force.map(|it| it.id.clone()).collect());

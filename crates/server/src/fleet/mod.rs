@@ -62,6 +62,8 @@ pub(crate) struct FleetChanges {
     pub objects: bool,
     /// The workloads whose Pods have changed.
     pub pods_of: BTreeSet<String>,
+    /// The releases whose objects have changed, by id, with their service and stage.
+    pub releases: BTreeMap<String, (String, String)>,
 }
 
 impl Fleet {

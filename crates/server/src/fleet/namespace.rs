@@ -53,17 +53,28 @@ impl NamespaceWatcher {
                 let seen = seen(&update);
                 self.fleet.feed_rollouts(&self.cluster, &scope, feed, seen);
             }
-            let entry = |WatchedObject::<T> { object, .. }| {
-                (object.metadata().name.to_string(), Arc::new(object))
+            let now = self.fleet.clock.now().into();
+            let entry = |WatchedObject::<T> { mut object, .. }, known: &ObjectIndex<T>| {
+                let name = object.metadata().name.to_string();
+                object.follow(known.as_ref().and_then(|it| it.get(&name)).map(Arc::as_ref), now);
+                (name, Arc::new(object))
             };
+            if let WatchUpdate::Applied(it) | WatchUpdate::Deleted(it) = &update
+                && let Some(id) = &it.object.metadata().release
+                && let Some((service, stage)) = it.object.metadata().owner()
+            {
+                changes.releases.insert(id.to_string(), (service.to_owned(), stage.to_owned()));
+            }
             changes.objects |= !matches!(update, WatchUpdate::Broken { .. });
             match update {
                 WatchUpdate::All(objects, _) => {
-                    *index(cache) = Some(objects.into_iter().map(entry).collect());
+                    let known = index(cache).take();
+                    *index(cache) = Some(objects.into_iter().map(|it| entry(it, &known)).collect());
                     cache.errors.remove(source.title);
                 }
                 WatchUpdate::Applied(object) => {
-                    index(cache).get_or_insert_default().extend([entry(object)]);
+                    let (name, object) = entry(object, index(cache));
+                    index(cache).get_or_insert_default().insert(name, object);
                 }
                 WatchUpdate::Deleted(WatchedObject { object, .. }) => {
                     index(cache).get_or_insert_default().remove(&*object.metadata().name);

@@ -99,6 +99,14 @@ pub(super) async fn pods(
     reply(server.releases.pods(&caller, &id, &cluster, options.nodes).await)
 }
 
+pub(super) async fn changes(
+    State(server): State<Server>,
+    caller: Caller,
+    Segments(id): Segments<String>,
+) -> Reply {
+    reply(server.releases.changes(&caller, &id).await)
+}
+
 pub(super) async fn overview(
     State(server): State<Server>,
     caller: Caller,

@@ -3,10 +3,10 @@
 use axum::{Json, Router};
 use release::model::{
     AuditPage, CallbackRequest, CallerView, ClusterView, FreezeView, LaunchPlan, LaunchRequest,
-    LiftRequest, Listing, NewFreeze, NewToken, Overview, PodGrid, PodReport, ReleaseEvent,
-    ReleaseView, RetireRequest, Retirement, RolloutDetail, RolloutList, RolloutOutcome,
-    RolloutRequest, ServiceView, TokenView, VerbRequest, VerbResponse, VersionRequest, VersionView,
-    WorkloadView,
+    LiftRequest, Listing, NewFreeze, NewToken, Overview, PodGrid, PodReport, ReleaseChanges,
+    ReleaseEvent, ReleaseView, RetireRequest, Retirement, RolloutDetail, RolloutList,
+    RolloutOutcome, RolloutRequest, ServiceView, TokenView, VerbRequest, VerbResponse,
+    VersionRequest, VersionView, WorkloadView,
 };
 use serde_json::Value;
 
@@ -49,6 +49,9 @@ fn of_releases() -> Vec<Operation> {
             .query("wait")
             .returns::<ReleaseView>(200)
             .returns_text("text/plain"),
+        Operation::get("/v1/releases/{id}/changes", reads::changes)
+            .named("getChanges", "Read what a release's plan said that it would change")
+            .returns::<ReleaseChanges>(200),
         Operation::get("/v1/releases/{id}/targets/{cluster}/pods", reads::pods)
             .named("getPods", "Read the Pods of a release in one cluster")
             .query("nodes")
@@ -59,7 +62,7 @@ fn of_releases() -> Vec<Operation> {
             .returns::<PodReport>(200),
         Operation::get("/v1/overview", reads::overview)
             .named("getOverview", "Read what runs where, and what needs a person")
-            .query("q service stage show limit pageToken")
+            .query("q service stage cluster show limit pageToken")
             .returns::<Overview>(200),
         Operation::get("/v1/workloads", reads::workloads)
             .named("listWorkloads", "List the workloads of services in each cluster")

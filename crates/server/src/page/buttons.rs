@@ -77,10 +77,18 @@ impl ReleaseButtons for ReleaseView {
 
     fn buttons(&self) -> Vec<VerbButton> {
         let main = match self.state {
+            ReleaseState::Done
+                if self.aftermath().is_some_and(|it| it.state != ReleaseState::Paused) =>
+            {
+                Some(Rollback)
+            }
+            ReleaseState::Waiting if self.crashing().is_some() => Some(Rollback),
             ReleaseState::Waiting => Some(Promote),
             ReleaseState::Paused => Some(Resume),
             ReleaseState::Failed => Some(Rollback),
-            ReleaseState::Running if self.reason.code.is_pod_trouble() => Some(Rollback),
+            ReleaseState::Running | ReleaseState::Blocked if self.reason.code.is_pod_trouble() => {
+                Some(Rollback)
+            }
             _ => None,
         };
         // After a freeze, a resume starts a phase, as a promotion does.
@@ -105,6 +113,8 @@ impl ReleaseButtons for ReleaseView {
                 primary: main == Some(verb) && !offer.frozen,
                 confirms: offer.frozen
                     || !offer.side_effects.is_empty()
+                    || (verb == Promote
+                        && self.targets.iter().any(|it| it.reason.code.is_pod_trouble()))
                     || (self.production && is_weighty(verb)),
                 refusal,
             })

@@ -1,13 +1,15 @@
 //! Turns the launch form into a request, and finds what else could be chosen.
 //!
-//! Each choice narrows the next: service, version, stage, clusters. One that is missing or no longer
-//! fits gets a default. That launches nothing unseen, because a launch carries its plan's hash.
+//! Each choice narrows the next: service, version, stage, clusters. In the form, one that is missing
+//! or no longer fits gets a default. That launches nothing unseen, because a launch carries its
+//! plan's hash. A link means what it says, so a name that fits nothing is refused.
 
 use bedrock::Bedrock;
-use release::model::{LaunchRequest, ListQuery, VersionView};
+use release::model::{LaunchRequest, ListQuery, VersionView, passes};
 
 use super::fields::FormFields;
 use super::frame::Frame;
+use super::text::FEW_CLUSTERS;
 use crate::Problem;
 
 #[derive(Default)]
@@ -62,7 +64,7 @@ impl LaunchChoice {
         self.request.images = typed.collect();
         let bedrock = frame.releases().parse(&frame.caller, text.clone()).await?;
         self.services = bedrock.services.keys().cloned().collect();
-        self.request.service = pick(form.get("service"), &self.services);
+        self.request.service = pick(form, "service", &self.services)?;
         self.request.version = form.filled("version");
         let built = bedrock.built_images(bedrock.service(&self.request.service)?);
         let image =
@@ -76,7 +78,7 @@ impl LaunchChoice {
         frame: &Frame,
         form: &FormFields,
     ) -> Result<Bedrock, Problem> {
-        let service = pick(form.get("service"), &self.services);
+        let service = pick(form, "service", &self.services)?;
         self.request.service.clone_from(&service);
         let older = form.get("older") == "true";
         let limit = Some(if older { 200 } else { 5 });
@@ -85,6 +87,10 @@ impl LaunchChoice {
         (self.versions, self.has_older) =
             (listing.items, !older && listing.next_page_token.is_some());
 
+        if is_link(form) && form.all("version").iter().any(|name| name.trim().is_empty()) {
+            return Err(Problem::invalid("/version", "The link's version is empty.")
+                .with_remedy("Choose one."));
+        }
         let same_service = ["", &service].contains(&form.get("shownService"));
         let newest = self.versions.first().map(|version| version.name.clone());
         let name = form.filled("version").filter(|_| same_service).or(newest).unwrap_or_default();
@@ -110,13 +116,21 @@ impl LaunchChoice {
             .retain(|stage| frame.caller.permissions.may_view(&request.service, Some(stage)));
         self.stages
             .sort_by_key(|name| order.iter().take_while(|stage| stage.name != *name).count());
-        request.stage = pick(form.get("stage"), &self.stages);
+        request.stage = pick(form, "stage", &self.stages)?;
         self.clusters.clone_from(&bedrock.stage(&request.service, &request.stage)?.1.clusters);
         request.clusters.clone_from(&self.clusters);
         if form.get("shownService") == request.service && form.get("shownStage") == request.stage {
             let ticked = form.all("clusters");
             request.clusters.retain(|cluster| ticked.contains(cluster));
             request.supersede = form.get("supersede") == "true";
+        } else if is_link(form) {
+            // The command's flag is `--cluster`.
+            let named = [form.all("clusters"), form.all("cluster")].concat();
+            if let Some(unknown) = named.iter().find(|name| !self.clusters.contains(name)) {
+                request.clusters.clear();
+                return Err(unknown_name("cluster", unknown, &self.clusters));
+            }
+            request.clusters.retain(|cluster| passes(&named, cluster));
         }
         // In a request, no clusters would mean all of them.
         if request.clusters.is_empty() {
@@ -126,8 +140,28 @@ impl LaunchChoice {
     }
 }
 
-fn pick(wanted: &str, options: &[String]) -> String {
-    options.iter().find(|option| *option == wanted).or(options.first()).cloned().unwrap_or_default()
+/// The form says what it showed, and a link doesn't.
+fn is_link(form: &FormFields) -> bool {
+    form.all("shownService").is_empty()
+}
+
+fn pick(form: &FormFields, field: &str, options: &[String]) -> Result<String, Problem> {
+    let wanted = form.get(field);
+    match options.iter().find(|option| *option == wanted) {
+        None if is_link(form) && !form.all(field).is_empty() => {
+            Err(unknown_name(field, wanted, options))
+        }
+        found => Ok(found.or(options.first()).cloned().unwrap_or_default()),
+    }
+}
+
+fn unknown_name(field: &str, name: &str, options: &[String]) -> Problem {
+    let remedy = match options.len() {
+        1..=FEW_CLUSTERS => format!("Choose from {}.", options.join(", ")),
+        _ => "Choose one in the form.".to_owned(),
+    };
+    Problem::invalid(&format!("/{field}"), format!("There is no {field} {name:?} to launch."))
+        .with_remedy(remedy)
 }
 
 async fn known_services(frame: &Frame) -> Result<Vec<String>, Problem> {

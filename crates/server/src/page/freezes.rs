@@ -1,5 +1,6 @@
 //! The list of freezes, the forms that create and lift one, and the band on other screens.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use askama::Template;
@@ -7,7 +8,6 @@ use axum::extract::Path;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::StatusCode;
 use release::Call;
-use release::decide::freeze::may_change;
 use release::model::{
     AccessRole, FreezeState, FreezeView, LiftRequest, ListQuery, Listing, Moment, NewFreeze,
 };
@@ -51,6 +51,8 @@ impl FreezeBands {
 struct FreezesScreen<'a> {
     frame: &'a Frame,
     freezes: Listing<FreezeView>,
+    /// The ids of those that the caller may lift.
+    liftable: BTreeSet<String>,
     is_admin: bool,
     form: &'a FormFields,
     /// Why the last press froze nothing.
@@ -83,7 +85,13 @@ async fn list(
     let mut freezes = frame.releases().freezes(&frame.caller, &query).await?;
     freezes.items.sort_by_key(|it| it.state.min(FreezeState::Ended));
     let is_admin = principal.roles.grants.iter().any(|it| it.role == AccessRole::Admin);
-    render(&FreezesScreen { frame, freezes, is_admin, form, refusal })
+    let mut liftable = BTreeSet::new();
+    for freeze in freezes.items.iter().filter(|it| is_admin && it.state < FreezeState::Ended) {
+        if frame.releases().may_lift(&frame.caller, &freeze.id).await.is_ok() {
+            liftable.insert(freeze.id.clone());
+        }
+    }
+    render(&FreezesScreen { frame, freezes, liftable, is_admin, form, refusal })
 }
 
 pub(super) async fn create(
@@ -115,7 +123,7 @@ pub(super) async fn create(
 
 pub(super) async fn confirm(frame: Frame, Path(id): Path<String>) -> Result<Response, Problem> {
     let freeze = frame.releases().freeze(&frame.caller, &id).await?;
-    may_change(&frame.caller, &freeze.stage, &freeze.services)?;
+    frame.releases().may_lift(&frame.caller, &id).await?;
     render(&LiftScreen { frame, freeze })
 }
 
@@ -133,8 +141,7 @@ pub(super) async fn lift(
 
 impl FreezesScreen<'_> {
     fn may_lift(&self, freeze: &FreezeView) -> bool {
-        matches!(freeze.state, FreezeState::Active | FreezeState::Scheduled)
-            && may_change(&self.frame.caller, &freeze.stage, &freeze.services).is_ok()
+        self.liftable.contains(&freeze.id)
     }
 
     fn is_wrong(&self, field: &str) -> bool {

@@ -6,6 +6,7 @@
 mod assets;
 mod audit;
 mod buttons;
+mod changes;
 mod choice;
 mod fields;
 mod frame;
@@ -33,6 +34,7 @@ pub(crate) fn router() -> Router<Server> {
     Router::new()
         .route("/", get(overview::show))
         .route("/releases/{id}", get(release::show))
+        .route("/releases/{id}/changes", get(changes::show))
         .route("/releases/{id}/{verb}", get(verb::confirm).post(verb::submit))
         .route("/launch", get(launch::show).post(launch::submit))
         .route("/freezes", get(freezes::show).post(freezes::create))

@@ -2,12 +2,13 @@
 
 use askama::Template;
 use axum::response::Response;
+use release::live::kubectl;
 use release::model::{
-    ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState, ReleaseView, Show,
-    StageView, WorkloadView,
+    ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
+    ReleaseView, Show, StageView, TroubledService, WorkloadView,
 };
 
-use super::fields::{FormFields, Tab};
+use super::fields::{FormFields, PageUrl, Tab};
 use super::frame::{Frame, render};
 use super::freezes::FreezeBands;
 use super::prelude::*;
@@ -25,6 +26,8 @@ struct OverviewScreen {
     opened: Listing<WorkloadView>,
     /// The latest releases, when one service is shown.
     history: Vec<ReleaseView>,
+    /// When one cluster is shown.
+    cluster: Option<ClusterView>,
 }
 
 pub(super) async fn show(
@@ -37,16 +40,23 @@ pub(super) async fn show(
     let mut opened = Listing { items: Vec::new(), next_page_token: None };
     if let Some((service, stage)) = open_cell(&frame) {
         let (service, stage) = (vec![service.to_owned()], vec![stage.to_owned()]);
-        let cell = ListQuery { service, stage, limit: Some(200), ..ListQuery::default() };
+        let cluster = query.cluster.clone();
+        let cell = ListQuery { service, stage, cluster, limit: Some(200), ..ListQuery::default() };
         opened = releases.workloads(caller, &cell).await?;
-        opened.items.sort_by_key(|workload| workload.state);
+        opened.items.sort_by_key(WorkloadView::drawn_state);
+    }
+    let mut cluster = None;
+    if query.cluster.len() == 1 {
+        let named = ListQuery { cluster: query.cluster.clone(), ..ListQuery::default() };
+        cluster = releases.clusters(caller, &named).await?.items.pop();
     }
     let mut history = Vec::new();
     if query.service.len() == 1 {
-        let latest = ListQuery { service: query.service, limit: Some(20), ..ListQuery::default() };
+        let ListQuery { service, cluster, .. } = query;
+        let latest = ListQuery { service, cluster, limit: Some(20), ..ListQuery::default() };
         history = releases.releases(caller, &latest).await?.items;
     }
-    render(&OverviewScreen { frame, bands, overview, opened, history })
+    render(&OverviewScreen { frame, bands, overview, opened, history, cluster })
 }
 
 /// Service and stage, from `?open=SERVICE.STAGE`.
@@ -79,20 +89,22 @@ impl OverviewScreen {
         let tab = |label, show: Show, count| url.tab(label, "show", show.name(), Some(count));
         let mut tabs = vec![
             url.tab("All", "show", "", None),
+            tab("Failing", Show::Failing, counts.failing),
             tab("Moving", Show::Moving, counts.moving),
             tab("Held", Show::Held, counts.held),
             tab("Silent", Show::Silent, counts.silent),
             tab("Behind", Show::Behind, counts.behind),
         ];
-        if counts.needs_you as usize > self.overview.needs_you.len() {
+        if counts.needs_you as usize > self.overview.needs_you.len() + self.overview.troubled.len()
+        {
             tabs.insert(1, tab("Needs you", Show::NeedsYou, counts.needs_you));
         }
         tabs
     }
 
     fn filter_in_words(&self) -> String {
-        let values =
-            ["q", "service", "stage", "show"].map(|name| self.frame.url.query.filled(name));
+        let values = ["q", "service", "stage", "cluster", "show"]
+            .map(|name| self.frame.url.query.filled(name));
         values.iter().flatten().map(|value| format!("“{value}”")).collect::<Vec<_>>().join(" and ")
     }
 
@@ -102,11 +114,34 @@ impl OverviewScreen {
         self.frame.command(&["launch", "-f", "bedrock.yaml"], flags)
     }
 
-    /// The same mark as in "Needs you", if the cell's release is there.
-    fn cell_class(&self, cell: &OverviewCell) -> Option<&'static str> {
-        let urgent =
-            self.overview.needs_you.iter().find(|it| cell.release.as_ref() == Some(&it.id));
-        cell.unsettled().map(|state| urgent.map_or(state, |it| state.given(&it.reason)).class())
+    /// The services that are broken, which go before all releases, or the others.
+    fn troubled(&self, broken: bool) -> Vec<&TroubledService> {
+        let all = self.overview.troubled.iter();
+        all.filter(|it| (it.state != ReleaseState::Paused) == broken).collect()
+    }
+
+    /// Where its Pods are.
+    fn trouble_url(&self, trouble: &TroubledService) -> PageUrl {
+        let TroubledService { service, stage, release, .. } = trouble;
+        let query = FormFields::default();
+        match release {
+            Some(id) => PageUrl { path: format!("/releases/{id}"), query },
+            None => {
+                let query =
+                    query.and("service", [service]).and("open", [format!("{service}.{stage}")]);
+                PageUrl { path: "/".to_owned(), query }
+            }
+        }
+    }
+
+    fn cluster_names(&self) -> Vec<String> {
+        self.frame.releases().fleet().caches().keys().cloned().collect()
+    }
+
+    fn pods_command(&self, cluster: &ClusterView) -> String {
+        let caches = self.frame.releases().fleet().caches();
+        let context = caches.get(&cluster.name).map_or(&cluster.name, |cache| &cache.context);
+        kubectl(context, &cluster.namespace, ["get", "pods"])
     }
 
     fn has_open_cell(&self, row: &OverviewRow) -> bool {
@@ -128,12 +163,12 @@ impl OverviewScreen {
 
 /// How the overview draws a workload.
 trait WorkloadStyle {
-    fn class(&self) -> &'static str;
+    fn drawn_state(&self) -> ReleaseState;
 }
 
 impl WorkloadStyle for WorkloadView {
-    fn class(&self) -> &'static str {
-        self.reason.as_ref().map_or(self.state, |reason| self.state.given(reason)).class()
+    fn drawn_state(&self) -> ReleaseState {
+        self.reason.as_ref().map_or(self.state, |reason| self.state.given(reason))
     }
 }
 
@@ -142,11 +177,21 @@ trait CellStyle {
     fn unsettled(&self) -> Option<ReleaseState>;
     /// A class for each cluster; of many, for the worst few.
     fn pips(&self) -> Vec<&'static str>;
+    /// How many of its clusters have no pip.
+    fn more(&self) -> usize;
 }
 
 impl CellStyle for OverviewCell {
     fn unsettled(&self) -> Option<ReleaseState> {
-        self.state.filter(|state| *state != ReleaseState::Done)
+        match self.state? {
+            ReleaseState::Done => None,
+            ReleaseState::Running if self.is_failing() => Some(ReleaseState::Blocked),
+            state => Some(state),
+        }
+    }
+
+    fn more(&self) -> usize {
+        self.clusters.chars().filter(|letter| *letter != '-').skip(FEW_CLUSTERS).count()
     }
 
     fn pips(&self) -> Vec<&'static str> {
@@ -178,5 +223,7 @@ mod tests {
         let pips = |clusters| OverviewCell { clusters, ..OverviewCell::default() }.pips();
         assert_eq!(pips(".-b".to_owned()), ["", "none", "s-blocked"]);
         assert_eq!(pips(".-".repeat(99) + "rf"), ["s-failed", "s-runs", "", "", "", ""]);
+        let more = |clusters| OverviewCell { clusters, ..OverviewCell::default() }.more();
+        assert_eq!([".".repeat(15), ".-".repeat(6)].map(more), [9, 0]);
     }
 }

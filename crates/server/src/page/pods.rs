@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use release::model::{PodDetail, PodGrid};
+use release::model::{Link, PodDetail, PodGrid};
 
 use super::fields::{PageUrl, Tab};
 
 /// `letters`, `suffixes` and `nodes` have an entry for each Pod, in the order of the grid.
 pub(super) struct PodSection {
     pub(super) name: String,
+    pub(super) cluster: String,
     /// Complete but for the Pod's name.
     pub(super) command: String,
     pub(super) letters: String,
@@ -16,6 +17,8 @@ pub(super) struct PodSection {
     pub(super) nodes: Vec<String>,
     /// With the position in the grid, and the Pod's name.
     pub(super) details: Vec<(usize, String, PodDetail)>,
+    /// To the logs of the Pods in `details`, by name.
+    pub(super) links: BTreeMap<String, Vec<Link>>,
     pub(super) key: [(char, &'static str, u32); 5],
     pub(super) orders: [Tab; 3],
 }
@@ -61,8 +64,15 @@ impl PodSection {
             ],
             orders: [("By number", ""), ("By state", "state"), ("By node", "node")].map(order),
             name: grid.name,
+            cluster: String::new(),
+            links: BTreeMap::new(),
             command,
         })
+    }
+
+    pub(super) fn with_links(self, of_pod: impl Fn(&str) -> Vec<Link>) -> Self {
+        let links = self.details.iter().map(|(_, name, _)| (name.clone(), of_pod(name)));
+        Self { links: links.filter(|(_, links)| !links.is_empty()).collect(), ..self }
     }
 }
 

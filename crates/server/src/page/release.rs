@@ -1,19 +1,28 @@
 //! The screen of one release.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
 use release::ErrorCode;
-use release::model::{ListQuery, Listing, ReleaseEvent, ReleaseVerb, ReleaseView, TargetView};
+use release::links::LinkSubject;
+use release::model::{
+    ListQuery, Listing, PresentState, ReasonCode, ReleaseEvent, ReleaseVerb, ReleaseView,
+    TargetView,
+};
 
 use super::buttons::VerbButton;
-use super::fields::PageUrl;
+use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
 use super::freezes::FreezeBands;
 use super::pods::PodSection;
 use super::prelude::*;
 use super::text::{self, FEW_CLUSTERS, Figure};
 use crate::Problem;
+
+/// How many troubled clusters are listed before the rest is summed up.
+const MOST_TROUBLED: usize = 12;
 
 #[derive(Template)]
 #[template(path = "release.html")]
@@ -32,6 +41,12 @@ struct ReleaseScreen<'a> {
 pub(super) async fn show(frame: Frame, Path(id): Path<String>) -> Result<Response, Problem> {
     let (releases, caller, query) = (frame.releases(), &frame.caller, &frame.url.query);
     let mut release = releases.release(caller, &id).await?;
+    // Where the release has ended, a cluster's row is about the present.
+    for target in &mut release.targets {
+        if let Some(PresentState { state, reason, .. }) = target.present.take() {
+            (target.state, target.since, target.reason) = (state, reason.since, reason);
+        }
+    }
     // Unless there is trouble, the grid stays with one cluster while the rows change places.
     let worst = release.targets.iter().filter(|it| it.is_troubled()).min_by_key(|it| it.state);
     let default = worst.or(release.targets.first()).map(|target| target.cluster.clone());
@@ -42,7 +57,19 @@ pub(super) async fn show(frame: Frame, Path(id): Path<String>) -> Result<Respons
         Problem::new(ErrorCode::NotFound, format!("This release has no cluster {cluster:?}."))
     })?;
     let grid = releases.pods(caller, &id, &selected.cluster, true).await?;
-    let pods = PodSection::new(grid, &frame.url, frame.describe_pod(selected));
+    let pods = PodSection::new(grid, &frame.url, frame.describe_pod(selected)).map(|pods| {
+        PodSection { cluster: cluster.clone(), ..pods }.with_links(|pod| {
+            releases.settings().links_for(LinkSubject {
+                cluster: &cluster,
+                namespace: &selected.namespace,
+                workload: &selected.name,
+                pod: Some(pod),
+                service: Some(&release.service),
+                stage: Some(&release.stage),
+                version: Some(&release.version),
+            })
+        })
+    });
     let events = ListQuery {
         release: vec![id],
         limit: Some(if query.get("all") == "events" { 200 } else { 10 }),
@@ -75,17 +102,55 @@ impl ReleaseScreen<'_> {
         self.release.targets.iter().any(|it| it.namespace != self.selected.namespace)
     }
 
-    fn listed(&self) -> &[TargetView] {
+    fn has_many(&self) -> bool {
+        self.release.targets.len() > FEW_CLUSTERS
+    }
+
+    fn troubled(&self) -> &[TargetView] {
         let targets = &self.release.targets;
-        if self.frame.url.query.get("all") == "clusters" {
-            return targets;
-        }
-        let troubled = targets.partition_point(TargetView::is_troubled);
-        &targets[..troubled.max(FEW_CLUSTERS).min(targets.len())]
+        &targets[..targets.partition_point(TargetView::is_troubled)]
+    }
+
+    /// The clusters that have a row, or those that don't.
+    fn clusters(&self, listed: bool) -> Vec<&TargetView> {
+        let rows = match self.frame.url.query.get("all") {
+            "clusters" => usize::MAX,
+            _ => self.troubled().len().clamp(FEW_CLUSTERS, MOST_TROUBLED),
+        };
+        let all = self.release.targets.iter().enumerate();
+        all.filter(|(index, it)| (*index < rows || it.cluster == self.selected.cluster) == listed)
+            .map(|(_, target)| target)
+            .collect()
+    }
+
+    fn cluster_names(&self) -> BTreeSet<&str> {
+        self.release.targets.iter().map(|it| it.cluster.as_str()).collect()
+    }
+
+    /// The launch that a release which is over may still need, as a button.
+    fn next_launch(&self) -> Option<(String, PageUrl)> {
+        let Self { release, frame, .. } = self;
+        let code = release.aftermath()?.reason.code;
+        frame.caller.permissions.may_release(&release.service, Some(&release.stage)).ok()?;
+        let place =
+            FormFields::default().and("service", [&release.service]).and("stage", [&release.stage]);
+        let (label, query) = if code == ReasonCode::TwoVersions {
+            let mixed = release.targets.iter().filter(|it| it.reason.code == code);
+            let phases =
+                release.phases.iter().map(|it| it.percent).filter(|it| *it >= release.phase);
+            let query = place
+                .and("version", [&release.version])
+                .and("phases", [Vec::from_iter(phases.map(|it| it.to_string())).join(",")])
+                .and("clusters", mixed.map(|it| &it.cluster));
+            (format!("Finish {}…", release.version), query)
+        } else {
+            ("Launch another version…".to_owned(), place)
+        };
+        Some((label, PageUrl { path: "/launch".to_owned(), query }))
     }
 
     fn unlisted(&self) -> Option<String> {
-        let rest = &self.release.targets[self.listed().len()..];
+        let rest = self.clusters(false);
         let caption = rest.first()?.reason.caption();
         Some(if rest.iter().all(|target| target.reason.caption() == caption) {
             format!("{} more: {caption}", rest.len())

@@ -1,12 +1,13 @@
 //! A release in words: its headline, its phases and its troubled clusters.
 
 use release::model::{
-    PhaseView, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView, TargetView,
+    PhaseView, PresentState, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView,
+    StateReason, TargetView,
 };
 
 use super::fields::PageUrl;
 use super::prelude::*;
-use super::text::Figure;
+use super::text::{self, Figure};
 
 pub(super) struct PhaseBar {
     pub(super) percent: u8,
@@ -30,6 +31,14 @@ fn took(phase: &PhaseView) -> Option<String> {
 /// What the screens say about a release.
 pub(super) trait ReleaseText {
     fn path(&self) -> String;
+    /// What matters more than how the release ended.
+    fn aftermath(&self) -> Option<&PresentState>;
+    /// The reason that the headline is about.
+    fn lead(&self) -> &StateReason;
+    /// The clusters that have it, if it is about trouble.
+    fn place(&self) -> Option<String>;
+    /// A cluster whose new Pods crash, while the others wait for promotion.
+    fn crashing(&self) -> Option<&TargetView>;
     fn class(&self) -> &'static str;
     fn history_label(&self) -> String;
     fn versions(&self) -> String;
@@ -48,7 +57,32 @@ impl ReleaseText for ReleaseView {
         format!("/releases/{}", self.id)
     }
 
+    fn aftermath(&self) -> Option<&PresentState> {
+        self.present.as_ref().filter(|it| it.needs_you && self.outcome.is_some())
+    }
+
+    fn lead(&self) -> &StateReason {
+        self.aftermath().map_or(&self.reason, |it| &it.reason)
+    }
+
+    fn place(&self) -> Option<String> {
+        let lead = self.lead();
+        let more = match self.aftermath() {
+            Some(_) => self.targets.iter().filter(|it| it.reason.code == lead.code).skip(1).count(),
+            None => self.alike.unwrap_or(0) as usize,
+        };
+        Some(text::and_more(lead.cluster()?, more))
+    }
+
+    fn crashing(&self) -> Option<&TargetView> {
+        let crashing = self.targets.iter().find(|it| it.reason.code == ReasonCode::PodsCrash);
+        crashing.filter(|_| self.state == ReleaseState::Waiting)
+    }
+
     fn class(&self) -> &'static str {
+        if let Some(PresentState { state, reason, .. }) = self.aftermath() {
+            return state.given(reason).class();
+        }
         match self.outcome {
             Some(ReleaseOutcome::RolledBack) => "s-back",
             Some(ReleaseOutcome::Cancelled | ReleaseOutcome::Superseded) => "s-ended",
@@ -57,9 +91,14 @@ impl ReleaseText for ReleaseView {
     }
 
     fn history_label(&self) -> String {
-        match (self.outcome, &self.from) {
+        let end = match (self.outcome, &self.from) {
             (Some(ReleaseOutcome::RolledBack), Some(from)) => format!("rolled back to {from}"),
             _ => self.reason.caption().to_owned(),
+        };
+        match &self.present {
+            Some(now) if now.reason.code == ReasonCode::TwoVersions => now.reason.label.clone(),
+            Some(now) => format!("{end}; now {}", now.reason.label),
+            None => end,
         }
     }
 
@@ -75,6 +114,15 @@ impl ReleaseText for ReleaseView {
     }
 
     fn headline(&self) -> String {
+        if let Some(PresentState { reason, .. }) = self.aftermath() {
+            return match reason.code {
+                ReasonCode::TwoVersions => format!("Two versions run: {}", reason.label),
+                _ => format!("Now {}", reason.label),
+            };
+        }
+        if let Some(TargetView { cluster, .. }) = self.crashing() {
+            return format!("Waits at {}%, but new Pods crash in {cluster}", self.phase);
+        }
         match (self.state, self.next_phase()) {
             (ReleaseState::Waiting, Some(next)) if self.allowed(ReleaseVerb::Promote).is_some() => {
                 format!("Waits for you: promote to {next}%?")
@@ -99,7 +147,14 @@ impl ReleaseText for ReleaseView {
 
     fn explanation(&self) -> String {
         let sum = |count: fn(&TargetView) -> u32| self.targets.iter().map(count).sum::<u32>();
-        let mut sentences = vec![self.reason.message.clone()];
+        let place = self
+            .place()
+            .filter(|_| self.targets.len() > 1 && self.lead().code != ReasonCode::Superseded);
+        let place = place.map(|it| format!("In {it}: ")).unwrap_or_default();
+        if let Some(PresentState { reason, .. }) = self.aftermath() {
+            return place + &reason.with_advice();
+        }
+        let mut sentences = vec![place + &self.reason.message];
         if self.state == ReleaseState::Done {
             let took = self.since.since(self.launched.at).as_secs().duration();
             sentences.push(format!("It ended {took} after the launch."));
@@ -143,7 +198,7 @@ impl ReleaseText for ReleaseView {
     fn troubles(&self) -> Vec<SharedTrouble<'_>> {
         let mut troubles: Vec<SharedTrouble<'_>> = Vec::new();
         for target in
-            self.targets.iter().filter(|it| it.is_troubled() && it.reason.code != self.reason.code)
+            self.targets.iter().filter(|it| it.is_troubled() && it.reason.code != self.lead().code)
         {
             match troubles.iter_mut().find(|known| known.target.reason.code == target.reason.code) {
                 Some(known) => known.others += 1,

@@ -65,16 +65,10 @@ impl TimeText for Moment {
 
 /// How a state is drawn.
 pub(super) trait StateStyle {
-    /// New Pods that don't come up are drawn as trouble at once, not only after the deadline.
-    fn given(self, reason: &StateReason) -> Self;
     fn class(self) -> &'static str;
 }
 
 impl StateStyle for ReleaseState {
-    fn given(self, reason: &StateReason) -> Self {
-        if self == Self::Running && reason.code.is_pod_trouble() { Self::Blocked } else { self }
-    }
-
     fn class(self) -> &'static str {
         match self {
             Self::Failed => "s-failed",
@@ -155,6 +149,11 @@ impl ThroughText for Through {
 /// The names of a few clusters, or the number of many.
 pub(super) fn clusters(names: &[String], separator: &str) -> String {
     if names.len() > FEW_CLUSTERS { names.len().counted("cluster") } else { names.join(separator) }
+}
+
+/// `eu-1`, or `eu-1 and 2 more`.
+pub(super) fn and_more(cluster: &str, more: usize) -> String {
+    if more == 0 { cluster.to_owned() } else { format!("{cluster} and {} more", more.grouped()) }
 }
 
 pub(super) fn short_commit(commit: &str) -> &str {

@@ -55,7 +55,7 @@ pub(super) async fn submit(
     let (verb, request) = read(&verb, &form)?;
     let call = form.keyed(call, &frame.url.path);
     let response = frame.releases().verb(&call, &id, verb, &request).await?;
-    Ok(Redirect::to(&response.release.path()))
+    Ok(Redirect::to(&format!("{}#now", response.release.path())))
 }
 
 fn read(verb: &str, fields: &FormFields) -> Result<(ReleaseVerb, VerbRequest), Problem> {
@@ -130,6 +130,13 @@ impl ConfirmScreen {
             ("Not in", TakesEffect::Never),
         ] {
             facts.extend(self.clusters(when).map(|clusters| (name, clusters)));
+        }
+        if self.verb == ReleaseVerb::Promote {
+            let troubled = release.targets.iter().filter(|it| it.reason.code.is_pod_trouble());
+            let words = troubled.take(1).map(|it| format!("{}: {}", it.cluster, it.reason.message));
+            facts.extend(words.map(|words| ("Trouble", words)));
+            let restarts: u32 = release.targets.iter().map(|it| it.restarts).sum();
+            facts.extend((restarts > 0).then(|| ("Restarts", format!("{restarts} of new Pods"))));
         }
         let side_effects = self.results.iter().flat_map(|result| &result.side_effects);
         facts.extend(side_effects.map(|effect| ("Also", effect.message.clone())));

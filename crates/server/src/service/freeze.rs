@@ -49,6 +49,17 @@ impl Releases {
         found.and_then(|it| freeze::view(&it, self.viewer(caller))).ok_or_else(|| missing(id))
     }
 
+    /// Refuses unless the caller administers all that a freeze covers, also what its view hides.
+    pub async fn may_lift(&self, caller: &Caller, id: &str) -> Result<(), ServiceError> {
+        let found = match self.catalog().await?.freezes.iter().find(|it| it.id == id) {
+            Some(open) => Some(open.clone()),
+            None => self.database().snapshot().await?.freeze(id).await?,
+        };
+        let found = found.filter(|it| freeze::view(it, self.viewer(caller)).is_some());
+        let Freeze { stage, services, .. } = found.ok_or_else(|| missing(id))?;
+        Ok(freeze::may_change(caller, &stage, &services)?)
+    }
+
     pub async fn create_freeze(
         &self,
         call: &Call,

@@ -3,7 +3,7 @@
 use bedrock::workload_name;
 use release::decide::ownership::Ownership;
 use release::decide::plan::{self, LaunchDraft, PlanInput};
-use release::decide::{earlier_version, freeze, launch};
+use release::decide::{changes, earlier_version, freeze, launch};
 use release::model::{
     AccessRole, AuditEntry, LaunchPlan, LaunchRequest, Moment, PlannedRepeat, ReleaseView,
 };
@@ -117,6 +117,7 @@ impl Releases {
         }
         entry.before = earlier_version(&draft.release.targets).map(str::to_owned);
         entry.after = Some(version.record.name.clone());
+        let planned = draft.plan.changes.clone();
         check_plan(draft.plan, request)?;
         freeze::check_launch(&draft.release, request, &latest)?;
 
@@ -126,12 +127,16 @@ impl Releases {
         }
         let earlier =
             tx.version(&request.service, entry.before.as_deref().unwrap_or_default()).await?;
-        let release = launch::start(
+        let mut release = launch::start(
             &draft.release,
             uuid_v7(self.now()),
             &version.record.git,
             earlier.as_ref().map(|it| &it.git),
         );
+        let kept =
+            changes::keep(&planned, &Vec::from_iter(earlier.iter().chain([&version.record])));
+        release.details.changes =
+            Some(tx.put_document(&serde_json::json!(kept).to_string()).await?);
         for old in &latest {
             save(&mut tx, old, &launch::supersede(old, &release)).await?;
         }

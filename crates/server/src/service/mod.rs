@@ -230,6 +230,9 @@ impl Releases {
             // Whoever reads this catalog finds a cache for each of its claims.
             self.fleet().watch_launched(next.named_namespaces());
         }
+        if after == 0 {
+            tx.cancelled_releases().await?.into_iter().for_each(|it| next.put_release(it));
+        }
         next.freezes = tx.open_freezes(self.now()).await?;
         next.services.extend(services.into_iter().map(|(name, stages)| (name, Arc::new(stages))));
         loaded.unreadable.clear();
@@ -243,10 +246,7 @@ impl Releases {
                 }
             };
             self.publish(LiveUpdate::of(&release));
-            match release.is_active() {
-                true => next.active.insert(release.id.clone(), Arc::new(release)),
-                false => next.active.remove(&release.id),
-            };
+            next.put_release(release);
         }
         self.0.catalog.send_replace(Arc::clone(&catalog));
         if let Some(earlier) = &earlier {

@@ -6,11 +6,11 @@ use bedrock::workload_name;
 use cluster::chain;
 use release::decide::overview::{Catalog, Survey};
 use release::decide::ownership::Ownership;
-use release::decide::{observe, operator, pods, view};
+use release::decide::{observe, operator, pods};
 use release::live::{AnyRollout, ClusterCache, aliases, cache_of};
 use release::model::{
-    AccessRole, ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseEvent, ReleaseView,
-    ServiceView, VersionView, WorkloadView, passes,
+    AccessRole, ClusterView, ListQuery, Listing, Overview, PodGrid, ReleaseChanges, ReleaseEvent,
+    ReleaseView, ServiceView, VersionView, WorkloadView, passes,
 };
 use release::record::{ReleaseRecord, VersionRecord};
 use release::{Caller, Claim};
@@ -24,6 +24,15 @@ impl Releases {
         let release = self.record(caller, &catalog, id).await?;
         let claims = catalog.claims_on(&release.service, &release.stage);
         Ok(self.viewer(caller).release(&release, claims, &self.fleet().caches()))
+    }
+
+    /// What the release's plan said that it would change.
+    pub async fn changes(&self, caller: &Caller, id: &str) -> Result<ReleaseChanges, ServiceError> {
+        let release = self.record(caller, &*self.catalog().await?, id).await?;
+        Ok(match &release.details.changes {
+            Some(hash) => self.database().document(hash).await?,
+            None => ReleaseChanges::default(),
+        })
     }
 
     pub(super) async fn record(
@@ -67,25 +76,28 @@ impl Releases {
         query: &ListQuery,
     ) -> Result<Listing<ReleaseView>, ServiceError> {
         let (catalog, viewer) = (self.catalog().await?, self.viewer(caller));
-        let urgent = |id: &str| {
-            catalog
-                .active
-                .get(id)
-                .is_some_and(|it| view::needs_person(it, viewer.settings, viewer.now))
-        };
-        let ids = self
-            .database()
-            .release_ids(query, |id, service, stage| {
-                viewer.may_view(service, stage) && (!query.needs_you || urgent(id))
-            })
-            .await?;
+        let mut query = query.clone();
+        if query.needs_you {
+            let urgent = self.survey(caller, &query, |survey| survey.urgent_releases()).await?;
+            query.release = urgent.into_iter().filter(|id| passes(&query.release, id)).collect();
+            if query.release.is_empty() {
+                return Ok(Listing { items: Vec::new(), next_page_token: None });
+            }
+        }
+        let may_view = |service: &str, stage: &str| viewer.may_view(service, stage);
+        let ids = self.database().release_ids(&query, may_view).await?;
         let mut items = Vec::new();
         for id in &ids.items {
             match self.record(caller, &catalog, id).await {
                 Err(ServiceError::Store(error @ StoreError::Unreadable(_))) => {
                     tracing::error!(release = id, error = chain(&error), "left out of a list");
                 }
-                release => items.push(viewer.summary(&*release?)),
+                release => {
+                    let (release, fleet) = (release?, self.fleet().caches());
+                    let claims = catalog.claims_on(&release.service, &release.stage);
+                    let summary = viewer.summary(&release);
+                    items.push(viewer.with_present(summary, &release, claims, &fleet));
+                }
             }
         }
         Ok(Listing { items, next_page_token: ids.next_page_token })
@@ -237,6 +249,7 @@ impl Releases {
         let VersionRecord { service, name, bedrock, images, git, title, created, created_by } =
             version;
         stages.retain(|it| self.viewer(caller).may_view(&service, &it.stage));
+        let catalog = self.0.catalog.borrow().clone();
         for stage in &mut stages {
             let workload = workload_name(&service, &stage.stage);
             stage.runs = self
@@ -245,7 +258,8 @@ impl Releases {
                 .values()
                 .flat_map(ClusterCache::namespaces)
                 .filter_map(|cache| cache.find(&workload))
-                .any(|live| live.version() == Some(&name));
+                .any(|live| live.running_version() == Some(&name))
+                || catalog.is_leaving(&service, &stage.stage, &name);
         }
         Ok(VersionView {
             service,

@@ -48,6 +48,16 @@ impl Tx {
         self.load(Sql::new("SELECT * FROM releases WHERE active = 1")).await
     }
 
+    /// Those that were cancelled in a cluster where nothing was launched since.
+    pub(crate) async fn cancelled_releases(&mut self) -> Result<Vec<ReleaseRecord>, StoreError> {
+        let sql = Sql::new(
+            "SELECT * FROM releases WHERE id IN
+               (SELECT release_id FROM targets WHERE latest = 1 AND outcome = 'cancelled')",
+        );
+        // One that is over and can't be read holds nothing up.
+        Ok(self.load(sql).await?.into_iter().flatten().collect())
+    }
+
     pub(crate) async fn active_releases_in(
         &mut self,
         stage: &str,
@@ -123,8 +133,19 @@ impl Tx {
             freezes: Vec::new(),
             new_events: Vec::new(),
         };
+        if release.details.images.is_empty() {
+            release.details.images = self.built_images(&key.service, &release.version).await?;
+        }
         self.add_freezes(&mut release, row.get("position")?).await?;
         Ok(release)
+    }
+
+    /// A release from before version 0.5.0 has no images of its own.
+    async fn built_images(&mut self, service: &str, name: &str) -> Result<Vec<String>, StoreError> {
+        let sql = Sql::new("SELECT images FROM versions WHERE service = ? AND name = ?");
+        let rows = self.fetch(sql.bind(service).bind(name)).await?;
+        let images = rows.first().and_then(|it| it.json::<BTreeMap<String, String>>("images").ok());
+        Ok(images.unwrap_or_default().into_values().collect())
     }
 
     async fn targets(&mut self, release: &str) -> Result<Vec<TargetRecord>, StoreError> {
@@ -217,17 +238,16 @@ impl Database {
         rows.first().map(|row| Ok((row.get("release_id")?, row.get("cluster")?))).transpose()
     }
 
-    /// The ids of matching releases, newest first. `keep` gets the id, service and stage.
+    /// The ids of matching releases, newest first. `keep` gets the service and stage.
     pub(crate) async fn release_ids(
         &self,
         query: &ListQuery,
-        keep: impl Fn(&str, &str, &str) -> bool,
+        keep: impl Fn(&str, &str) -> bool,
     ) -> Result<Listing<String>, StoreError> {
         let states: Vec<String> = query.state.iter().map(ToString::to_string).collect();
         let mut sql = Sql::new("SELECT id, service, stage, details, position FROM releases")
             .push(" WHERE launched >= ?")
             .bind(query.since.unwrap_or_default())
-            .push(if query.needs_you { " AND active = 1" } else { "" })
             .any_of("id", &query.release)
             .any_of("service", &query.service)
             .any_of("stage", &query.stage)
@@ -245,8 +265,7 @@ impl Database {
                 (row.get("id")?, row.get("service")?, row.get("stage")?);
             // Unreadable details must not fail the list. Reading the release reports them.
             let commit = row.json::<ReleaseDetails>("details").ok().and_then(|it| it.git.commit);
-            Ok((query.matches_commit(commit.as_deref()) && keep(&id, &service, &stage))
-                .then_some(id))
+            Ok((query.matches_commit(commit.as_deref()) && keep(&service, &stage)).then_some(id))
         })
         .await
     }

@@ -6,6 +6,7 @@ use bedrock::Objects;
 use release::ids::sha256_hex;
 use release::model::{ListQuery, Listing};
 use release::record::{StageClusters, VersionRecord};
+use serde::de::DeserializeOwned;
 
 use super::events::Order;
 use super::{Database, Sql, SqlRow, StoreError, Tx, only};
@@ -80,6 +81,10 @@ impl Tx {
 
 impl Database {
     pub(crate) async fn objects(&self, hash: &str) -> Result<Objects, StoreError> {
+        self.document(hash).await
+    }
+
+    pub(crate) async fn document<T: DeserializeOwned>(&self, hash: &str) -> Result<T, StoreError> {
         only(&self.fetch(Sql::new("SELECT body FROM documents WHERE hash = ?").bind(hash)).await?)?
             .json("body")
     }

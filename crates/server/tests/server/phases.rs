@@ -131,8 +131,7 @@ async fn a_canary_that_its_probe_kills_cannot_be_promoted_between_two_restarts(k
 
     // The operator blocks no more, because the Pod is ready after its first restart.
     let recovering = |it: &ReleaseView| {
-        it.state == ReleaseState::Waiting
-            || it.reason.message.contains("has not been ready for a minute")
+        it.state == ReleaseState::Waiting || it.reason.message.contains("on probation until")
     };
     assert_eq!(rig.until(&id, recovering).await.reason.code, PodsCrash);
     assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::NothingReached);

@@ -65,6 +65,10 @@ async fn every_row_of_c10266d_is_read(database: TestDatabase) {
         let [service, version] = ["service", "version"].map(|field| text(&release[field]));
         let build = api.send("GET", &format!("/v1/versions/{service}/{version}"), &[CI], "").await;
         assert!(text(&build["bedrock"]).contains(&format!("  {service}:")));
+        let images = build["images"].as_object().unwrap().values();
+        assert_eq!(release["images"], images.cloned().collect::<Value>());
+        let changes = api.send("GET", &format!("{path}/changes"), &[CI], "").await;
+        assert_eq!(changes, json!({"omitted": 0}));
         let target = &release["targets"][0];
         releases.push(json!([
             service,

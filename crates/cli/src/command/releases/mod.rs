@@ -5,7 +5,9 @@ mod list;
 mod retire;
 pub(super) mod wait;
 
-use release::model::{Listing, ReleaseState, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse};
+use release::model::{
+    Listing, ReleaseChanges, ReleaseState, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse,
+};
 use server::client::ReleaseClient;
 
 use crate::exit::{CommandResult, Exit, Failure};
@@ -35,7 +37,13 @@ pub(crate) struct ReleasesArgs {
 #[derive(clap::Subcommand, Debug)]
 enum ReleaseCommand {
     /// Show a release, why it is in its state, and what you can do
-    Show(ChosenRelease),
+    Show {
+        #[command(flatten)]
+        chosen: ChosenRelease,
+        /// Show what it changed instead
+        #[arg(long, conflicts_with = "wait")]
+        diff: bool,
+    },
     /// Go on to the next phase
     #[command(mut_arg("from_phase", |flag| flag.required(true)))]
     #[command(mut_arg("cluster", |flag| flag.hide(true)))]
@@ -140,7 +148,13 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
     }
     let mut request = VerbRequest::default();
     let (verb, flags) = match command {
-        ReleaseCommand::Show(chosen) => {
+        ReleaseCommand::Show { chosen, diff: true } => {
+            let path = format!("{}/changes", chosen.path(&client).await?);
+            let kept: ReleaseChanges = client.get(&path, &[]).await?;
+            out.document((*output).into(), &kept, |_| show::kept_changes(&kept))?;
+            return Ok(Exit::Done);
+        }
+        ReleaseCommand::Show { chosen, diff: false } => {
             let release = client.get(&chosen.path(&client).await?, &[]).await?;
             return chosen.wait.finish(server, release, &Goal::default(), *output, out).await;
         }

@@ -15,6 +15,8 @@ pub struct Catalog {
     pub services: BTreeMap<String, Arc<StageClusters>>,
     /// By id.
     pub active: BTreeMap<String, Arc<ReleaseRecord>>,
+    /// Those with [abandoned](ReleaseRecord::abandoned) clusters, by id.
+    pub cancelled: BTreeMap<String, Arc<ReleaseRecord>>,
     /// Those that were not over when it was loaded.
     pub freezes: Vec<Freeze>,
     /// By the workload's name, in the order of their clusters.
@@ -22,6 +24,30 @@ pub struct Catalog {
 }
 
 impl Catalog {
+    /// Keeps a release, or forgets it if the overview no longer needs it.
+    pub fn put_release(&mut self, release: ReleaseRecord) {
+        let release = Arc::new(release);
+        for (kept, belongs) in [
+            (&mut self.active, release.is_active()),
+            (&mut self.cancelled, release.abandoned().next().is_some()),
+        ] {
+            match belongs {
+                true => kept.insert(release.id.clone(), Arc::clone(&release)),
+                false => kept.remove(&release.id),
+            };
+        }
+    }
+
+    /// Whether a release that is unfinished, or was cancelled, has yet to replace this version.
+    pub fn is_leaving(&self, service: &str, stage: &str, version: &str) -> bool {
+        let releases = self.active.values().chain(self.cancelled.values());
+        let releases = releases.filter(|it| it.service == service && it.stage == stage);
+        releases.flat_map(|it| it.unfinished().chain(it.abandoned())).any(|it| {
+            let has_old_pods = it.rolling_back || it.observed.updated < it.observed.replicas;
+            has_old_pods && it.from_version.as_deref() == Some(version)
+        })
+    }
+
     /// Adds claims, each in place of the earlier one on its workload.
     pub fn add_claims(&mut self, new: Vec<Claim>) {
         for claim in new {
@@ -35,7 +61,11 @@ impl Catalog {
 
     /// The claims of all services on the name of this workload.
     pub fn claims_on(&self, service: &str, stage: &str) -> &[Claim] {
-        self.claims.get(&workload_name(service, stage)).map_or(&[], |claims| claims.as_slice())
+        self.claims_named(&workload_name(service, stage))
+    }
+
+    pub(crate) fn claims_named(&self, workload: &str) -> &[Claim] {
+        self.claims.get(workload).map_or(&[], |claims| claims.as_slice())
     }
 
     /// The claim on a workload's name in a cluster.

@@ -8,18 +8,18 @@ use std::sync::Arc;
 
 use bedrock::workload_name;
 
+use super::narrow;
 use super::ownership::{Ownership, running};
-use super::reasons::ReasonScope;
+use super::present::Workload;
 use super::view::{Viewer, needs_person};
-use super::{narrow, status};
 use crate::Claim;
-use crate::live::{AnyRollout, FleetCache, NamespaceCache, WorkloadObjects};
+use crate::live::FleetCache;
 use crate::model::{
-    AccessRole, ListQuery, Listing, Overview, OverviewCell, OverviewCounts, OverviewRow,
-    ReasonCode, ReleaseState, ServiceView, Show, StageView, StateReason, WorkloadView, passes,
+    AccessRole, ListQuery, Listing, Overview, OverviewCounts, OverviewRow, ReleaseState,
+    ServiceView, Show, StageView, TroubledService, WorkloadView, passes,
 };
-use crate::record::{ClusterReport, ReleaseRecord};
-use cell::{Placement, cell};
+use crate::record::ReleaseRecord;
+use cell::{Placement, cell, troubles};
 
 pub use catalog::Catalog;
 
@@ -136,12 +136,11 @@ impl<'a> Survey<'a> {
     /// One entry for each cluster of the stage; `None` where the service doesn't run.
     fn placements(self, service: &str, stage: &'a StageView) -> Vec<Option<Placement<'a>>> {
         let name = workload_name(service, &stage.name);
-        let releases = self
-            .catalog
-            .active
-            .values()
-            .filter(|it| it.service == service && it.stage == stage.name);
-        let targets: BTreeMap<_, _> = releases
+        let is_here = |it: &&Arc<ReleaseRecord>| it.service == service && it.stage == stage.name;
+        let abandoned: BTreeMap<_, _> = (self.catalog.cancelled.values().filter(is_here))
+            .flat_map(|release| release.abandoned().map(|it| (&it.cluster, (&**release, it))))
+            .collect();
+        let targets: BTreeMap<_, _> = (self.catalog.active.values().filter(is_here))
             .flat_map(|release| release.unfinished().map(|it| (&it.cluster, (&**release, it))))
             .collect();
         let named = self.catalog.services.get(service).and_then(|stages| stages.get(&stage.name));
@@ -164,69 +163,31 @@ impl<'a> Survey<'a> {
             let is_expected = || {
                 named.is_some_and(|it| it.contains(cluster)) || ownership.claim(cluster).is_some()
             };
-            let (state, reason) = match target {
-                Some((_, target)) => (target.state(), None),
-                None if live.is_some() || (!cache?.is_listed() && is_expected()) => {
-                    self.outside_release(&name, cluster, cache?, live.unwrap_or_default())
-                }
-                None => return None,
-            };
-            Some(Placement {
+            if target.is_none() && live.is_none() && (cache?.is_listed() || !is_expected()) {
+                return None;
+            }
+            let (live, last) = (live.unwrap_or_default(), abandoned.get(cluster).copied());
+            let (fleet, timings, now) =
+                (self.fleet, &self.viewer.settings.timings, self.viewer.now);
+            let workload = cache.map(|cache| Workload {
+                fleet,
                 cluster,
                 cache,
-                live: live.unwrap_or_default(),
-                target,
-                state,
-                reason,
-            })
+                name: &name,
+                live,
+                last,
+                timings,
+                now,
+            });
+            let present = match target.map(|(_, it)| it.state()) {
+                None => workload?.present(),
+                // Nobody looks at a release that is held.
+                Some(ReleaseState::Held) => workload.and_then(Workload::outage),
+                Some(_) => None,
+            };
+            Some(Placement::new(cluster, cache, live, target, last, present))
         };
         stage.clusters.iter().map(place).collect()
-    }
-
-    /// The state of a workload that no release is moving.
-    fn outside_release(
-        self,
-        name: &str,
-        cluster: &str,
-        cache: &NamespaceCache,
-        live: WorkloadObjects<'_>,
-    ) -> (ReleaseState, Option<StateReason>) {
-        let scope = || ReasonScope {
-            service: None,
-            cluster: cluster.to_owned(),
-            context: self.fleet[cluster].context.clone(),
-            namespace: cache.namespace.clone(),
-            name: name.to_owned(),
-            kind: live.kind,
-            back_to: None,
-        };
-        if cache.silent || !cache.is_listed() {
-            let reason = scope().silent(cache.last_answer, self.fleet[cluster].fault_of(cache));
-            return (ReleaseState::Silent, Some(reason));
-        }
-        let busy = live.rollout.filter(|it| !it.is_idle()).map(AnyRollout::common);
-        let Some(rollout) = busy else { return (ReleaseState::Done, None) };
-        let goal = rollout.percent.map_or_else(|| "its step".to_owned(), |it| format!("{it}%"));
-        let now = self.viewer.now;
-        let (state, code, label) = match status::report(&scope(), live, rollout.percent, now) {
-            ClusterReport::Failed(reason) => return (ReleaseState::Failed, Some(reason)),
-            ClusterReport::Blocked(reason) => return (ReleaseState::Blocked, Some(reason)),
-            ClusterReport::PodsInTrouble(reason) => return (ReleaseState::Running, Some(reason)),
-            ClusterReport::Paused => {
-                (ReleaseState::Paused, ReasonCode::Paused, format!("paused at {goal}"))
-            }
-            ClusterReport::Reached => {
-                (ReleaseState::Waiting, ReasonCode::PhaseReached, format!("{goal} reached"))
-            }
-            ClusterReport::Moving => {
-                (ReleaseState::Running, ReasonCode::Moving, format!("moving to {goal}"))
-            }
-        };
-        let message = format!("{name} is {state} outside any unfinished release.");
-        (
-            state,
-            Some(StateReason::new(code, label, rollout.metadata.changed.unwrap_or(now), message)),
-        )
     }
 
     pub fn workloads(self) -> Listing<WorkloadView> {
@@ -253,36 +214,69 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// A service's row if it passes the filters, and its troubles whether it does or not.
+    /// `searched` are the clusters whose names match the search.
+    fn row(
+        self,
+        name: &str,
+        stages: &'a [StageView],
+        searched: &BTreeSet<&str>,
+    ) -> (Option<OverviewRow>, Vec<TroubledService>) {
+        let (query, is_narrowed) = (self.query, !self.query.cluster.is_empty());
+        let (mut cells, mut troubled) = (Vec::new(), Vec::new());
+        let (mut is_shown, mut is_found) = (false, query.matches_text(name));
+        for stage in stages {
+            let may_view = self.viewer.may_view(name, &stage.name);
+            let mut places = if may_view { self.placements(name, stage) } else { Vec::new() };
+            troubled.extend(troubles(name, stage, &places, &query.cluster));
+            if is_narrowed {
+                let mut clusters = stage.clusters.iter();
+                places.retain(|_| clusters.next().is_some_and(|it| passes(&query.cluster, it)));
+            }
+            let cell = cell(&places, is_narrowed);
+            is_shown |= self.shows(name, &stage.name) && (!is_narrowed || cell.state.is_some());
+            is_found = is_found
+                || cell.version.iter().chain(&cell.beside).any(|it| query.matches_text(it))
+                || places.iter().flatten().any(|it| searched.contains(it.cluster));
+            cells.push(cell);
+        }
+        ((is_shown && is_found).then(|| OverviewRow { name: name.to_owned(), cells }), troubled)
+    }
+
+    /// The ids of the releases that need a person, whether they are over or not.
+    pub fn urgent_releases(self) -> BTreeSet<String> {
+        let (stages, Viewer { settings, now, .. }) = (self.columns(), self.viewer);
+        let unfinished = self.unfinished().filter(|it| needs_person(it, settings, now));
+        let services = self.service_names().filter(|it| passes(&self.query.service, *it));
+        let troubled = services.flat_map(|name| self.row(name, &stages, &BTreeSet::new()).1);
+        unfinished.map(|it| it.id.clone()).chain(troubled.filter_map(|it| it.release)).collect()
+    }
+
     pub fn overview(self) -> OverviewDraft {
-        let (stages, mut services) = (self.columns(), Vec::new());
+        let (stages, mut services, mut troubled) = (self.columns(), Vec::new(), Vec::new());
+        let clusters = stages.iter().flat_map(|it| &it.clusters).map(String::as_str);
+        let searched = clusters.filter(|it| self.query.q.is_some() && self.query.matches_text(it));
+        let searched = searched.collect();
         for name in self.service_names() {
-            if !stages.iter().any(|stage| self.shows(name, &stage.name)) {
-                continue;
-            }
-            let cells: Vec<_> = stages
-                .iter()
-                .map(|stage| match self.viewer.may_view(name, &stage.name) {
-                    true => cell(&self.placements(name, stage)),
-                    false => OverviewCell::default(),
-                })
-                .collect();
-            if cells
-                .iter()
-                .flat_map(|cell| &cell.version)
-                .chain([name])
-                .any(|text| self.query.matches_text(text))
-            {
-                services.push(OverviewRow { name: name.clone(), cells });
-            }
+            let (row, troubles) = self.row(name, &stages, &searched);
+            services.extend(row);
+            troubled.extend(troubles);
         }
         let Viewer { settings, now, .. } = self.viewer;
+        let shows = |service: &str, stage: &str| {
+            self.shows(service, stage) && services.iter().any(|row| row.name == service)
+        };
+        let is_chosen = |cluster: &String| passes(&self.query.cluster, cluster);
+        let (mut troubled, hidden_services): (Vec<_>, Vec<_>) = troubled
+            .into_iter()
+            .partition(|it| shows(&it.service, &it.stage) && it.clusters.iter().any(is_chosen));
+        troubled.sort_by_key(|it| (it.state, !it.production));
         let (mut urgent, hidden): (Vec<_>, Vec<_>) = self
             .unfinished()
             .filter(|it| self.viewer.may_view(&it.service, &it.stage))
             .filter(|it| needs_person(it, settings, now))
             .partition(|it| {
-                self.shows(&it.service, &it.stage)
-                    && services.iter().any(|row| row.name == it.service)
+                shows(&it.service, &it.stage) && it.unfinished().any(|it| is_chosen(&it.cluster))
             });
         urgent.sort_by_cached_key(|it| {
             // A running release only needs a person when it is stuck.
@@ -294,16 +288,19 @@ impl<'a> Survey<'a> {
         });
         let counts = OverviewCounts {
             all: narrow(services.len()),
-            needs_you: narrow(urgent.len()),
-            hidden: narrow(hidden.len()),
+            needs_you: narrow(urgent.len() + troubled.len()),
+            hidden: narrow(hidden.len() + hidden_services.len()),
             ..OverviewCounts::default()
         };
         let needs_you =
             urgent.iter().take(MAX_NEEDS_YOU).map(|it| self.viewer.summary(it)).collect();
-        OverviewDraft {
-            overview: Overview { needs_you, counts, stages, services, next_page_token: None },
-            needs_person: urgent.iter().map(|it| it.service.clone()).collect(),
-        }
+        let names =
+            urgent.iter().map(|it| &it.service).chain(troubled.iter().map(|it| &it.service));
+        let needs_person = names.cloned().collect();
+        troubled.truncate(MAX_NEEDS_YOU);
+        let overview =
+            Overview { needs_you, troubled, counts, stages, services, next_page_token: None };
+        OverviewDraft { overview, needs_person }
     }
 }
 
@@ -324,7 +321,13 @@ impl OverviewDraft {
 
     /// Marks what is behind, then filters, counts and pages.
     pub fn finish(self, order: &BTreeMap<(String, String), i64>, query: &ListQuery) -> Overview {
-        let Overview { needs_you, mut counts, mut stages, mut services, .. } = self.overview;
+        let Overview { needs_you, troubled, mut counts, mut stages, mut services, .. } =
+            self.overview;
+        for stage in &mut stages {
+            stage.clusters.retain(|cluster| passes(&query.cluster, cluster));
+        }
+        let is_shown =
+            |stage: &StageView| passes(&query.stage, &stage.name) && !stage.clusters.is_empty();
         for row in &mut services {
             let mut previous = None;
             for cell in &mut row.cells {
@@ -334,31 +337,34 @@ impl OverviewDraft {
                 previous = position;
             }
             let mut stages = stages.iter();
-            row.cells
-                .retain(|_| stages.next().is_some_and(|stage| passes(&query.stage, &stage.name)));
+            row.cells.retain(|_| stages.next().is_some_and(is_shown));
         }
-        stages.retain(|stage| passes(&query.stage, &stage.name));
+        stages.retain(is_shown);
         let is = |row: &OverviewRow, show| {
             row.cells.iter().any(|cell| match show {
                 Show::NeedsYou => self.needs_person.contains(&row.name),
+                Show::Failing => cell.is_failing(),
                 Show::Moving => cell.clusters.contains('r'),
                 Show::Held => cell.clusters.contains('h'),
                 Show::Silent => cell.clusters.contains('s'),
                 Show::Behind => cell.behind,
             })
         };
-        [counts.moving, counts.held, counts.silent, counts.behind] =
-            [Show::Moving, Show::Held, Show::Silent, Show::Behind]
+        [counts.failing, counts.moving, counts.held, counts.silent, counts.behind] =
+            [Show::Failing, Show::Moving, Show::Held, Show::Silent, Show::Behind]
                 .map(|show| narrow(services.iter().filter(|row| is(row, show)).count()));
         services
             .retain(|row| query.show.is_empty() || query.show.iter().any(|show| is(row, *show)));
         let page = query.page_of(services, |row| {
             let worst =
                 row.cells.iter().filter_map(|cell| cell.state).min().unwrap_or(ReleaseState::Done);
-            format!("{}{}{}", u8::from(!is(row, Show::NeedsYou)), worst as u8, row.name)
+            let [failing, urgent] =
+                [Show::Failing, Show::NeedsYou].map(|it| u8::from(!is(row, it)));
+            format!("{failing}{urgent}{}{}", worst as u8, row.name)
         });
         Overview {
             needs_you,
+            troubled,
             counts,
             stages,
             services: page.items,

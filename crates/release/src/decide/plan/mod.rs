@@ -184,6 +184,7 @@ impl Planner<'_> {
         let origin = self.origin(cluster, cache, live, previous);
         let mut target = self.target(cluster, cache, live, previous.map(|(_, it)| it), origin);
         target.objects = self.store(&objects);
+        self.note_images(&objects);
         let place = Place { cache, live, previous, objects: &objects };
         if !target.setup.first_install {
             self.set_way_back(place, origin, &mut target);
@@ -272,6 +273,17 @@ impl Planner<'_> {
         let mut objects = bedrock::render(self.input.file, &input)?;
         service_name::keep_adopted(live, &mut objects);
         Ok(objects)
+    }
+
+    fn note_images(&mut self, objects: &Objects) {
+        let (pod, images) =
+            (&workload_of(objects)["spec"]["template"]["spec"], &mut self.release.details.images);
+        let lists = ["containers", "initContainers"].map(|list| pod[list].as_array());
+        for image in lists.into_iter().flatten().flatten().filter_map(|it| it["image"].as_str()) {
+            if !images.iter().any(|known| known == image) {
+                images.push(image.to_owned());
+            }
+        }
     }
 
     fn store(&mut self, objects: &Objects) -> String {

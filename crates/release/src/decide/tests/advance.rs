@@ -1,6 +1,8 @@
 //! Who starts next, and the events that say so.
 
 use super::fixtures::launched;
+use crate::decide::advance::advance;
+use crate::model::Moment;
 use crate::model::ReasonCode::{NotSeenYet, PhaseReached, StoppedByFailure, WaitsForClusters};
 use crate::model::ReleaseVerb::Promote;
 
@@ -8,12 +10,12 @@ use crate::model::ReleaseVerb::Promote;
 fn other_clusters_wait_for_the_first_one() {
     for (first, report, other_cluster, events) in [
         ("a", None, WaitsForClusters, &[][..]),
-        ("a", Some(("a", "success")), NotSeenYet, &["target.phaseReached", "target.started"]),
-        ("a", Some(("a", "failure")), StoppedByFailure, &["target.failed"]),
+        ("a", Some(("a", "success")), NotSeenYet, &["target.started", "target.phaseReached"]),
+        ("a", Some(("a", "failure")), StoppedByFailure, &["target.started", "target.failed"]),
         ("", None, NotSeenYet, &[]),
-        ("", Some(("b", "success")), PhaseReached, &["target.phaseReached"]),
+        ("", Some(("b", "success")), PhaseReached, &["target.started", "target.phaseReached"]),
         // It has started already, and goes on to the end of the phase.
-        ("", Some(("a", "failure")), NotSeenYet, &["target.failed"]),
+        ("", Some(("a", "failure")), NotSeenYet, &["target.started", "target.failed"]),
     ] {
         let mut release = launched(&["a", "b"], first);
         release.new_events.clear();
@@ -31,6 +33,34 @@ fn other_clusters_wait_for_the_first_one() {
             "{first} {report:?}"
         );
     }
+}
+
+#[test]
+fn a_silent_cluster_starts_when_it_is_seen_to() {
+    let mut release = launched(&["a", "b"], "");
+    let set_silent = |release: &mut crate::record::ReleaseRecord, since| {
+        let before = release.clone();
+        release.targets[1].observed.silent_since = since;
+        advance(&before, release, Moment::default());
+    };
+    release.report("a", "success");
+    release.report("b", "success");
+    release.new_events.clear();
+    set_silent(&mut release, Some(Moment::default()));
+    release.press(Promote, None).unwrap();
+    set_silent(&mut release, None);
+    release.report("b", "success");
+    let of_b = release.new_events.iter().filter(|it| it.cluster.as_deref() == Some("b"));
+    assert_eq!(
+        Vec::from_iter(of_b.map(|it| &it.message)),
+        [
+            "stopped answering",
+            "has not started moving to 50%: it does not answer",
+            "answers again",
+            "started moving to 50%",
+            "50% reached"
+        ]
+    );
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! Records, and the objects of a cluster.
 
+use engine::world::{Pod, PodPhase, Restart};
 use serde_json::{Value, json};
 
 use crate::decide::advance::advance;
 use crate::decide::{launch, observe, verb};
-use crate::live::{ClusterCache, LiveObject, NamespaceCache, ObjectIndex};
+use crate::live::{ClusterCache, LiveObject, NamespaceCache, ObjectIndex, PodIndex};
 use crate::model::{
     GitSource, Moment, ReleaseState, ReleaseVerb, TakesEffect, Through, VerbRequest,
 };
@@ -160,4 +161,45 @@ pub(super) fn rollout() -> Value {
 pub(super) fn condition(kind: &str, status: bool, reason: &str) -> Value {
     let status = if status { "True" } else { "False" };
     json!({"type": kind, "status": status, "reason": reason, "message": "The operator's words"})
+}
+
+/// A Pod of `v2` at the revision `new`, which has just been created.
+pub(super) fn pod(ordinal: u32) -> Pod {
+    Pod {
+        name: format!("{NAME}-{ordinal}"),
+        uid: "uid".into(),
+        resource_version: "1".into(),
+        ordinal,
+        node: None,
+        ip: None,
+        revision: "new".into(),
+        version: "v2".into(),
+        phase: PodPhase::Running,
+        ready_since: None,
+        unready_since: None,
+        created: Moment::default().into(),
+        deletion: None,
+        finalizers: Vec::new(),
+        trouble: None,
+        warning: None,
+        restart: None,
+        init_container: None,
+    }
+}
+
+/// A Pod that crashed at this time, and was ready again at once.
+pub(super) fn restarted(ordinal: u32, time: Moment) -> Pod {
+    let restart = Restart {
+        container: "app".into(),
+        count: 2,
+        at: time.into(),
+        exit_code: Some(1),
+        warning: None,
+    };
+    Pod { ready_since: Some(time.into()), restart: Some(restart), ..pod(ordinal) }
+}
+
+pub(super) fn pod_index(pods: impl IntoIterator<Item = Pod>) -> PodIndex {
+    let by_name = pods.into_iter().map(|pod| (pod.name.clone(), pod));
+    [(NAME.to_owned(), std::sync::Arc::new(by_name.collect()))].into()
 }

@@ -141,12 +141,7 @@ fn a_promotion_is_held_and_after_the_freeze_waits_for_a_resume() {
         story.press(Resume).unwrap();
         assert_eq!(story.shows(), [(NotSeenYet, 50)]);
         let kinds = Vec::from_iter(story.release.new_events.iter().map(|it| &*it.kind));
-        assert!(kinds.ends_with(&[
-            "target.frozen",
-            "target.freezeEnded",
-            "release.resumed",
-            "target.started"
-        ]));
+        assert!(kinds.ends_with(&["target.frozen", "target.freezeEnded", "release.resumed"]));
     }
 }
 

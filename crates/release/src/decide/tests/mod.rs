@@ -10,6 +10,7 @@ mod observe;
 mod operator;
 mod ownership;
 mod plan;
+mod present;
 mod sequences;
 mod steps;
 mod verbs;

@@ -4,14 +4,16 @@ use std::time::Duration;
 
 use api::canonical::fingerprint;
 use bedrock::{ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ServiceKind};
-use engine::world::{Pod, PodPhase, Trouble};
+use engine::world::{Pod, Trouble};
 use serde_json::{Value, json};
 
 use super::fixtures::{
-    NAME, caller, cluster, condition, launched, patched, pod_spec, rollout, workload,
+    NAME, caller, cluster, condition, launched, patched, pod, pod_index, pod_spec, restarted,
+    rollout, workload,
 };
 use crate::decide::advance::advance;
 use crate::decide::observe::{self, WriteError, WriteResult};
+use crate::decide::pods;
 use crate::decide::view::Viewer;
 use crate::live::ClusterCache;
 use crate::model::ReleaseState::{Blocked, Failed, Paused, Running, Silent, Waiting};
@@ -193,32 +195,72 @@ fn only_fatal_pod_trouble_takes_a_reached_phase_back() {
         ("RolloutDone", "new", "CrashLoopBackOff", (Running, Code::PodsCrash)),
         ("RolloutDone", "new", "Unschedulable", (Waiting, Code::PhaseReached)),
     ] {
-        let pod = Pod {
-            name: format!("{NAME}-3"),
-            uid: "uid".into(),
-            resource_version: "1".into(),
-            ordinal: 3,
-            node: None,
-            ip: None,
-            revision: revision.into(),
-            version: "v2".into(),
-            phase: PodPhase::Running,
-            ready_since: None,
-            unready_since: None,
-            created: Moment::default().into(),
-            deletion: None,
-            finalizers: Vec::new(),
-            trouble: Some(Trouble { reason: reason.into(), message: String::new() }),
-            warning: None,
-            restart: None,
-            init_container: None,
-        };
+        let trouble = Some(Trouble { reason: reason.into(), message: String::new() });
+        let pod = Pod { revision: revision.into(), trouble, ..pod(3) };
         let release = written(ServiceKind::StatefulSet);
         let mut cache =
             cluster(&[statefulset_rollout(&release, &json!({"status": {"phase": phase}}))]);
-        let pods = std::sync::Arc::new([(pod.name.clone(), pod)].into());
-        cache.own.pods = Some([(NAME.to_owned(), pods)].into());
+        cache.own.pods = Some(pod_index([pod]));
         assert_eq!(state_after(release, cache, 0), expected, "{phase} {revision} {reason}");
+    }
+}
+
+#[test]
+fn a_restarted_canary_is_not_offered_until_its_probation_ends() {
+    for (min_ready, end, until) in [(0, 60, "00:01:00 UTC"), (90, 90, "00:01:30 UTC")] {
+        let mut release = written(ServiceKind::StatefulSet);
+        let mut cache = cluster(&[
+            statefulset_rollout(&release, &json!({"status": {"phase": "RolloutDone"}})),
+            patched(workload("StatefulSet"), &json!({"spec": {"minReadySeconds": min_ready}})),
+        ]);
+        cache.own.pods = Some(pod_index([restarted(3, Moment::default())]));
+        let fleet = [("a".to_owned(), cache)].into();
+        for (seconds, is_offered) in [(end - 1, false), (end, true)] {
+            let (before, now) = (release.clone(), Moment::default() + Duration::from_secs(seconds));
+            observe::caches(&mut release, &fleet, &[], &ReleaseTimings::default(), now);
+            advance(&before, &mut release, now);
+            let viewer = Viewer { caller: &caller(), settings: &ReleaseSettings::new(""), now };
+            let view = viewer.release(&release, &[], &fleet);
+            assert_eq!(view.verbs.unwrap().promote.allowed, is_offered, "{seconds}");
+            let message = view.reason.message;
+            let names_end = message.ends_with(&format!("on probation until 1970-01-01 {until}."));
+            assert_eq!(names_end, !is_offered, "{message}");
+        }
+    }
+}
+
+#[test]
+fn progress_counts_only_the_new_pods_that_are_ready() {
+    let mut release = written(ServiceKind::StatefulSet);
+    let sixteen = json!({"spec": {"replicas": 16}});
+    let status = json!({"status": {"replicas": 16, "updatedReplicas": 1}});
+    let mut cache = cluster(&[
+        statefulset_rollout(&release, &status),
+        patched(workload("StatefulSet"), &sixteen),
+    ]);
+    let now = Moment::default();
+    for (ready_since, ready) in [(None, 0), (Some(now.into()), 1)] {
+        cache.own.pods = Some(pod_index([Pod { ready_since, ..pod(15) }]));
+        let (before, fleet) = (release.clone(), [("a".to_owned(), cache.clone())].into());
+        observe::caches(&mut release, &fleet, &[], &ReleaseTimings::default(), now);
+        advance(&before, &mut release, now);
+        let viewer = Viewer { caller: &caller(), settings: &ReleaseSettings::new(""), now };
+        let expected = format!("{ready} of 1 new Pods ready, 16 in all.");
+        assert_eq!(viewer.summary(&release).reason.message, expected);
+    }
+}
+
+#[test]
+fn no_pod_is_new_before_an_operator_has_seen_the_write() {
+    for (generation, expected) in [(2, "oooo"), (1, "nnnn")] {
+        let release = written(ServiceKind::StatefulSet);
+        let patch = json!({"metadata": {"generation": generation}});
+        let mut cache = cluster(&[statefulset_rollout(&release, &patch)]);
+        let ready_since = Some(Moment::default().into());
+        cache.own.pods = Some(pod_index((0..4).map(|it| Pod { ready_since, ..pod(it) })));
+        let live = cache.own.workload(NAME, ServiceKind::StatefulSet);
+        let grid = pods::grid(NAME.into(), &release.targets[0], live, false, Moment::default());
+        assert_eq!(grid.pods, expected);
     }
 }
 

@@ -42,6 +42,7 @@ pub(super) fn change(
                 // From here on, "updated" counts the Pods of the earlier version.
                 target.observed.updated =
                     target.observed.replicas.saturating_sub(target.observed.updated);
+                target.observed.updated_ready = 0;
             }
             (target.outcome, target.finished, target.paused) = (None, None, false);
             (target.latest, target.held_successor, target.setup.freeze.paused) =

@@ -93,6 +93,10 @@ async fn a_confined_administrator_freezes_and_sees_only_what_is_theirs() {
     }
     assert_eq!(api.get("admin", "/v1/freezes?service=search&stage=dev").await.items().len(), 3);
     for (path, status) in paths.iter().zip([403, 404, 403, 403, 200]) {
+        let page = format!("{}/lift", path.strip_prefix("/v1").unwrap());
+        let list = api.send(&of_billing, "GET /freezes", &[], "").await.body.to_string();
+        assert_eq!(list.contains(&page), status == 200, "the list offers {page}");
+        assert_eq!(api.send(&of_billing, &format!("GET {page}"), &[], "").await.status, status);
         let reply = api.send(&of_billing, &format!("POST {path}/lift"), &[], "{}").await;
         assert!(reply.status == status && !reply.body.to_string().contains("search"), "{reply:?}");
     }

@@ -9,7 +9,7 @@ use tower::ServiceExt;
 use crate::harness::{Rig, edited, request};
 
 /// Posts the form, or gets the page without one, and checks the answer.
-async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
+pub(super) async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
     let request = if form.is_empty() { Request::get(path) } else { Request::post(path) };
     let request = request.header("host", "127.0.0.1").header("sec-fetch-site", "same-origin");
     let request = request.body(Body::from(form.to_owned())).unwrap();
@@ -148,6 +148,25 @@ async fn only_the_plan_on_screen_is_launched() {
     post(&launch("clusters=a"), 303, "").await;
     post(&launch("clusters=a"), 303, "").await;
     assert_eq!(rig.events().await.iter().filter(|it| it.kind == "release.launched").count(), 3);
+}
+
+#[tokio::test]
+async fn a_link_with_a_mistake_plans_nothing() {
+    let rig = Rig::start(&["a", "b"]).await;
+    rig.install(request("web", "v1", &["a", "b"])).await;
+    for (query, words) in [
+        ("service=wbe&stage=dev&version=v1", "There is no service &#34;wbe&#34;"),
+        ("service=&stage=dev", "There is no service &#34;&#34;"),
+        ("service=web&stage=production", "to launch. Choose from dev."),
+        ("service=web&stage=dev&version=", "version is empty"),
+        ("service=web&stage=dev&cluster=c", "to launch. Choose from a, b."),
+        ("paste=sample&service=wbe", "There is no service"),
+    ] {
+        let html = check(&rig, &format!("/launch?{query}"), "", 200, words).await;
+        assert!(html.contains("There is no plan yet.") && !html.contains(r#"name="plan""#));
+    }
+    check(&rig, "/launch?service=web&clusters=b", "", 200, "--stage dev --cluster b --server")
+        .await;
 }
 
 #[tokio::test]

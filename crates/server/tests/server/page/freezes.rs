@@ -37,9 +37,9 @@ pub(super) async fn freeze_hold_pass_and_lift(browser: &Browser) {
     browser.inspect("freezes").await;
 
     browser.open(&site, "/launch").await;
-    browser.sees("Launch and hold v2").await;
+    browser.sees("Launch and hold billing v2").await;
     browser.inspect("freeze-launch").await;
-    for button in ["Pass the freeze and launch v2", "Launch and hold v2"] {
+    for button in ["Pass the freeze and launch billing v2", "Launch and hold billing v2"] {
         browser.click("#pass input").await;
         browser.sees(button).await;
     }

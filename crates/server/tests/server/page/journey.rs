@@ -5,7 +5,7 @@ use release::model::{ReleaseState, VersionRequest};
 use serde_json::json;
 
 use super::Site;
-use super::browser::{Browser, ENTER, ESCAPE};
+use super::browser::{Browser, ENTER, ESCAPE, TAB};
 use crate::harness::call;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -33,7 +33,7 @@ pub(super) async fn first_launch(browser: &Browser, site: &Site) {
     assert!(browser.has_focus("textarea").await);
     browser.inspect("paste").await;
     browser.paste("textarea", &bedrock()).await;
-    browser.sees("Launch v1 in 1 cluster of dev").await;
+    browser.sees("Launch bedrock-tester-sts v1 in 1 cluster of dev").await;
     browser.click("#go").await;
     browser.sees("Released v1").await;
 
@@ -72,7 +72,7 @@ pub(super) async fn launch_promote_pause_roll_back(browser: &Browser, site: &Sit
 
     browser.open(site, "/").await;
     press("nav [href='/launch']").await;
-    browser.sees("Launch v2 in 1 cluster of dev").await;
+    browser.sees("Launch bedrock-tester-sts v2 in 1 cluster of dev").await;
     inspect("launch").await;
     press("#go").await;
     browser.until("$('#now')").await;
@@ -103,8 +103,17 @@ pub(super) async fn launch_promote_pause_roll_back(browser: &Browser, site: &Sit
     }
     press("#confirm .primary").await;
     reaches(ReleaseState::Waiting, 50, "Waits for you: promote to 100%?", 2).await;
+    let keeps_focus = async |next: &str| {
+        if input == Input::Keyboard {
+            browser.until("document.activeElement.id == 'now'").await;
+            browser.keys(TAB).await;
+            assert!(browser.has_focus(next).await, "one Tab from the box to {next}");
+        }
+    };
+    keeps_focus("#promote").await;
     press("#pause").await;
     reaches(ReleaseState::Paused, 50, "Paused at 50%", 2).await;
+    keeps_focus("#resume").await;
     press("#rollback").await;
     browser.sees("v2 → v1").await;
     browser.until("document.activeElement.matches('#confirm .primary')").await;

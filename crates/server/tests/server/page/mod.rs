@@ -4,6 +4,7 @@ mod browser;
 mod forms;
 mod freezes;
 mod journey;
+mod present;
 mod states;
 
 use std::panic::AssertUnwindSafe;
@@ -37,6 +38,19 @@ async fn the_page_works_in_chromium() {
         states::not_allowed_and_server_error(&browser, site).await;
         states::silent_cluster(&browser).await;
         freezes::freeze_hold_pass_and_lift(&browser).await;
+    };
+    let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
+    browser.quit().await;
+    outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs chromium, chromedriver and $SLUICE_AXE"]
+async fn the_page_shows_the_present_in_chromium() {
+    let browser = Browser::start().await;
+    let visit = async {
+        present::down_and_cancelled(&browser).await;
+        present::many_clusters(&browser).await;
     };
     let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
     browser.quit().await;

@@ -77,6 +77,8 @@ pub(super) async fn overview_and_audit(browser: &Browser, site: &Site, id: &str)
     assert!(browser.has_focus(".needs a").await);
     browser.keys(&format!("/serach{ENTER}")).await;
     browser.sees("No service matches “serach”").await;
+    browser.until("document.title.startsWith('(1)') && $('#hidden')").await;
+    browser.sees("1 hidden by the filter").await;
 
     browser.open(site, "/audit?since=2020-01-01&by=local").await;
     browser.sees("promote 1% → 50%").await;
@@ -89,11 +91,19 @@ pub(super) async fn cut_stream(browser: &Browser, site: &mut Site, id: &str) {
     browser.until("$('.live.s-runs')").await;
     site.stop();
     browser.sees("Not live. This page is from").await;
+    browser.eval("window.stayed = true").await;
+    browser.click("#resume").await;
+    browser.sees("Not sent: the server does not answer").await;
+    assert_eq!(browser.eval("window.stayed && document.activeElement.id").await, "resume");
+    browser.forgive_failed_requests().await;
+    browser.inspect("not-sent").await;
     site.rig.verb(id, ReleaseVerb::Rollback).await;
     site.rig.until_all(id, ReasonCode::RolledBack).await;
     site.serve(Server::new(site.rig.releases.clone()));
     browser.until("$('.live.s-runs') && $('#offline p').hidden").await;
     browser.sees("Back on v1").await;
+    assert!(browser.has_focus("#now").await, "the focus outlives its button");
+    assert!(site.rig.events().await.iter().all(|it| it.kind != "release.resumed"));
 
     // Ages move on, and the grid's cursor is the person's own.
     let same_as_reload = "fetch(location.href).then((it) => it.text()).then((html) => {
