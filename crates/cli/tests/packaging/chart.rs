@@ -231,6 +231,32 @@ fn the_server_has_its_role_in_each_namespace_that_it_may_launch_in() {
 
 #[test]
 #[ignore = "needs helm"]
+fn the_server_may_see_rollouts_wherever_it_watches_them() {
+    let shell = Shell::new();
+    let named = "--set api.settings.watchNamespaces[0]=shop \
+        --set-json 'api.settings.clusters=[{\"watchNamespaces\": [\"data\"]}]'";
+    for (flags, expected) in [
+        ("", &["RoleBinding default"][..]),
+        (named, &["RoleBinding data", "RoleBinding default", "RoleBinding shop"]),
+        (
+            "--set 'api.settings.watchNamespaces[0]=*'",
+            &["ClusterRoleBinding ", "RoleBinding default"],
+        ),
+        ("--set api.kubeconfigSecret=clusters", &[]),
+    ] {
+        let chart = render(&shell, &format!("{API} {flags}"));
+        let ours = chart.iter().filter(|it| it["roleRef"]["name"] == "sluice-api-rollouts");
+        let namespace =
+            |it: &Value| it["metadata"]["namespace"].as_str().unwrap_or_default().to_owned();
+        let mut found: Vec<_> =
+            ours.map(|it| format!("{} {}", text(&it["kind"]), namespace(it))).collect();
+        found.sort_unstable();
+        assert_eq!(found, expected, "{flags}");
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn bad_values_are_refused_by_name() {
     let shell = Shell::new();
     for (flags, message) in [

@@ -20,6 +20,7 @@ mod pod_spec;
 mod postgres;
 mod repeats;
 mod restore;
+mod rollouts;
 mod sqlite;
 mod upgrade;
 mod failures;

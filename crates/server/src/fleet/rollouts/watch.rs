@@ -68,7 +68,7 @@ impl RolloutWatcher {
         let span = tracing::warn_span!("watch", cluster = self.cluster, namespace = scope);
         let on_update = |update: WatchUpdate<Seen>| match &wanted {
             Wanted::Feed(scope, feed) => {
-                self.fleet.feed_rollouts(&self.cluster, scope, *feed, update)
+                self.fleet.feed_rollouts(&self.cluster, scope, *feed, update);
             }
             Wanted::Pods(namespace) => self.touch_pod(namespace, update),
         };

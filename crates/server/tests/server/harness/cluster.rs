@@ -48,7 +48,14 @@ impl TestCluster {
     }
 
     pub(crate) async fn with_gates(gates: controller::Gates) -> Self {
-        let cluster = Self::without_operator().await;
+        Self::operated(Self::without_operator().await, gates).await
+    }
+
+    pub(crate) async fn with_kruise() -> Self {
+        Self::operated(Self::bare(true).await, controller::Gates::default()).await
+    }
+
+    async fn operated(cluster: Self, gates: controller::Gates) -> Self {
         let mut settings = controller::ControllerSettings { gates, ..Default::default() };
         settings.engine.interval = SignedDuration::from_millis(100);
         settings.rollout.initial_wait = SignedDuration::ZERO;
@@ -69,7 +76,12 @@ impl TestCluster {
     }
 
     pub(crate) async fn without_operator() -> Self {
+        Self::bare(false).await
+    }
+
+    async fn bare(kruise: bool) -> Self {
         let mut harness = Harness::with(1, |options| {
+            options.kruise = kruise;
             options.clock = Arc::new(|| Clock::system().now());
             options.start_up = SignedDuration::from_millis(50);
         })
@@ -101,7 +113,7 @@ impl TestCluster {
         });
     }
 
-    pub(super) fn service_client(&self) -> Client {
+    pub(crate) fn service_client(&self) -> Client {
         let rule = Arc::clone(&self.rule);
         let layer = from_fn(move |request: Request, next: Next| {
             let interference = rule.lock().unwrap()(&request);

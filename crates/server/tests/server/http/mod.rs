@@ -10,6 +10,7 @@ mod provider;
 mod real_provider;
 mod requests;
 mod roles;
+mod rollouts;
 mod sign_in;
 mod streams;
 
@@ -76,7 +77,11 @@ impl TestApi {
     }
 
     async fn on(database: TestDatabase) -> Self {
-        let rig = Rig::on(database, CLUSTERS, |settings| settings.public_url = URL.into()).await;
+        let rig = Rig::on(database, CLUSTERS, |settings| {
+            settings.public_url = URL.into();
+            settings.watch_namespaces = vec!["shop".into(), "bank".into()];
+        })
+        .await;
         let secrets = TempDir::new().unwrap();
         let file = |name| {
             let path = secrets.path().join(name);

@@ -103,12 +103,16 @@ async fn generated_requests_get_documented_responses_and_no_server_error(databas
         "freeze": freeze.text("id"), "end": "1h", "start": "1d",
         "id": id, "release": id, "service": "search", "stage": "dev", "cluster": "playground",
         "name": "v1", "wait": "1s", "fromPhase": 1, "roles": [{"role": "view"}],
+        "namespace": "default", "kind": "statefulsetrollout", "pod": "search-dev-0", "container": "app",
         "bedrock": build["bedrock"], "images": build["images"],
     });
-    let generator = Generator { document: &api.document, known };
+    let mut of_rollouts = known.clone();
+    of_rollouts["name"] = json!("search-dev");
+    let generators = [known, of_rollouts].map(|known| Generator { document: &api.document, known });
     let mut runner = TestRunner::deterministic();
     for (method, path, operation) in operations(&api.document) {
         let schema = operation.pointer("/requestBody/content/application~1json/schema");
+        let generator = &generators[usize::from(path.starts_with("/v1/rollouts"))];
         let mut statuses = BTreeMap::<u16, usize>::new();
         for _ in 0..CASES {
             let line = format!("{method} {}", generator.url(&mut runner, path, operation));
@@ -131,7 +135,8 @@ async fn every_operation_is_in_the_manual_and_as_protected_as_it_says() {
     let api = TestApi::start().await;
     for (method, path, operation) in operations(&api.document) {
         assert!(manual.contains(&format!("`{method} {path}`")), "{method} {path}");
-        let path = path.replace("{verb}", "pause").replace(['{', '}'], "");
+        let path = path.replace("{verb}", "pause").replace("{action}", "pause");
+        let path = path.replace("{kind}", "rollout").replace(['{', '}'], "");
         let reply = api.send("", &format!("{method} {path}"), &[], "").await;
         assert_eq!(
             reply.status,

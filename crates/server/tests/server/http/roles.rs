@@ -204,6 +204,13 @@ impl Targets {
             ("verb", _) => ReleaseVerb::ALL.iter().map(ToString::to_string).collect(),
             ("service", _) => SERVICES.map(str::to_owned).into(),
             ("cluster", _) => vec!["playground".to_owned()],
+            ("namespace", _) => vec!["default".to_owned()],
+            ("kind", _) => vec!["rollout".to_owned()],
+            ("action", _) => vec!["pause".to_owned()],
+            ("pod", _) => vec!["web-dev-0".to_owned()],
+            ("name", [_, "rollouts", ..] | [_, _, "rollouts", ..]) => {
+                LAUNCHED.map(|(service, stage)| format!("{service}-{stage}")).into()
+            }
             ("name", [_, _, "versions", service, _]) => vec![version(service, 1)],
             ("name", [_, "assets", _]) => vec!["sluice.js".to_owned()],
             _ => panic!("give the variable {variable} of {path} values here"),
@@ -240,6 +247,9 @@ impl Targets {
             ("POST", "/v1/releases/{id}/{verb}") => vec![json!({"fromPhase": 50}).to_string()],
             ("POST", "/releases/{id}/{verb}") => {
                 ["fromPhase=50", "fromPhase=100"].map(str::to_owned).into()
+            }
+            ("POST", "/v1/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}") => {
+                vec![json!({"seen": "any"}).to_string()]
             }
             ("POST", "/v1/freezes") => {
                 vec![json!({"stage": "dev", "reason": "more", "end": "1h"}).to_string()]

@@ -1,0 +1,44 @@
+{{- if and .Values.api.enabled (not .Values.api.kubeconfigSecret) }}
+{{- $watched := (.Values.api.settings).watchNamespaces | default list }}
+{{- range (.Values.api.settings).clusters }}
+{{- $watched = concat $watched (.watchNamespaces | default list) }}
+{{- end }}
+{{- if has .Release.Namespace (toStrings $watched) }}
+{{- fail "api.settings.watchNamespaces lists Sluice's own namespace, where the server could change the operator: remove it" }}
+{{- end }}
+{{- $named := concat $watched (.Values.api.extraNamespaces | default list) }}
+{{- range (.Values.api.settings).stages }}
+{{- $named = concat $named (.namespaces | default list) }}
+{{- end }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: sluice-api-rollouts
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+rules:
+- {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts], verbs: [get, list, watch, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts/status], verbs: [patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [batchreleases], verbs: [get]}
+- {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch, patch]}
+- {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [get, list, watch, patch]}
+- {apiGroups: [apps], resources: [controllerrevisions, replicasets], verbs: [get, list]}
+- {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+- {apiGroups: [""], resources: [events], verbs: [list]}
+- {apiGroups: [""], resources: [pods/log], verbs: [get]}
+{{- range $namespace := prepend $named .Values.api.namespace | toStrings | uniq }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ eq $namespace "*" | ternary "ClusterRoleBinding" "RoleBinding" }}
+metadata:
+  name: sluice-api-rollouts
+  {{- if ne $namespace "*" }}
+  namespace: {{ quote $namespace }}
+  {{- end }}
+  labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sluice-api-rollouts}
+subjects:
+- {kind: ServiceAccount, name: sluice-api, namespace: {{ quote $.Release.Namespace }}}
+{{- end }}
+{{- end }}
