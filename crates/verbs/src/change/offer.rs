@@ -134,6 +134,10 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             after = format!("{}%", press.percent.get());
             percent::decide(found, press.percent)?
         }
+        // The step that waits may still be that of the template before.
+        (Action::Approve, RolloutSummary::Steps(it)) if !it.current => {
+            return refuse("has a change that the operator has not seen yet");
+        }
         (Action::Approve, _) if listed.activity == RolloutActivity::Stuck => {
             return refuse("is stuck, and an approval does not get past that");
         }

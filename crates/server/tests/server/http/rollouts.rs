@@ -171,17 +171,14 @@ async fn a_button_is_audited_once_and_so_is_its_refusal() {
     };
 
     let done = press(&secret("admin"), "1").await;
-    assert_eq!(
-        entry(&done).await,
-        ["token:admin rollback playground shop rollout/cart v2 v1 slow done"]
-    );
+    assert_eq!(entry(&done).await, ["admin rollback playground shop rollout/cart v2 v1 slow done"]);
     let repeat = press(&secret("admin"), "1").await;
     assert_eq!((&repeat.body, entry(&repeat).await), (&done.body, Vec::new()));
     let stale = press(&secret("admin"), "2").await;
     assert_eq!(stale.text("code"), "RolloutChanged");
     assert_eq!(
         entry(&stale).await,
-        ["token:admin rollback playground shop rollout/cart - - slow refused"]
+        ["admin rollback playground shop rollout/cart - - slow refused"]
     );
     let stranger = entry(&press("", "3").await).await;
     assert!(

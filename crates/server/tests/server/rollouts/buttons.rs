@@ -93,7 +93,11 @@ async fn overtaken(
         meanwhile.await;
         barrier.wait().await;
     };
-    tokio::join!(app.press(rollouts, offer), overtake).0.map(drop).map_err(|it| it.code)
+    let mut press = std::pin::pin!(app.press(rollouts, offer));
+    tokio::select! { biased;
+        () = overtake => press.await.map(drop).map_err(|it| it.code),
+        early = &mut press => panic!("it ended without a write: {early:?}"),
+    }
 }
 
 #[tokio::test]

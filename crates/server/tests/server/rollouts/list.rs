@@ -104,7 +104,8 @@ async fn a_rollout_that_waits_for_a_silent_operator_is_stuck() {
     let lease = json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "sluice"},
         "spec": {"holderIdentity": "gone", "leaseDurationSeconds": 15, "renewTime": "2020-01-01T00:00:00.000000Z"}});
     db.send("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", lease).await;
-    let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"template": db.template("v1")}});
+    let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", 
+        "spec": {"selector": {"matchLabels": {"app": "db"}}, "template": db.template("v1")}});
     let rollout = json!({"apiVersion": "bedrock.operator.slack.com/v1", "kind": "StatefulsetRollout",
         "metadata": {"name": "db"}, "spec": {"percent": 100, "rolloutIdentity": "v1", "statefulset": set}});
     db.send("POST", &db.rollouts(), rollout).await;

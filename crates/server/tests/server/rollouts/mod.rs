@@ -126,7 +126,12 @@ impl<'a> App<'a> {
         let is_there = |row: &RolloutRow| row.activity == activity && row.version == version;
         eventually(&format!("{} to be {activity} at {version}", self.name), async || {
             rows(rollouts).iter().find(|it| it.key == self.key() && is_there(it))?;
-            rollouts.detail(&caller(), &self.key()).await.ok().filter(|it| is_there(&it.row))
+            let detail = rollouts.detail(&caller(), &self.key()).await.ok()?;
+            // Until the operator sees a template, the status is that of the one before.
+            let is_seen = activity != Activity::Approval
+                || detail.row.release.is_some()
+                || actions(&detail).contains(&"approve");
+            (is_seen && is_there(&detail.row)).then_some(detail)
         })
         .await
     }

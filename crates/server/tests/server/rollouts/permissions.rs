@@ -107,9 +107,8 @@ async fn with_the_role_for_releases_alone_each_view_names_what_it_lacks() {
     assert!(detail.lacks[0].contains("replicasets"), "{detail:?}");
     assert_eq!((detail.steps.len(), detail.row.replicas), (3, 4));
     assert_eq!(offer(&detail, Rollback).refused.unwrap().code, ErrorCode::ClusterRefused);
-    let pod =
-        rig.cluster("a").get("pods?labelSelector=app%3Dweb").await["items"][0]["metadata"]["name"]
-            .take();
+    let path = "/api/v1/namespaces/default/pods?labelSelector=app%3Dweb";
+    let pod = web.send("GET", path, Value::Null).await["items"][0]["metadata"]["name"].take();
     let report = rollouts
         .pod(&caller(), &web.key(), pod.as_str().unwrap(), &PodQuery::default())
         .await
