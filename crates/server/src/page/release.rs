@@ -8,8 +8,8 @@ use axum::response::Response;
 use release::ErrorCode;
 use release::links::LinkSubject;
 use release::model::{
-    ListQuery, Listing, PresentState, ReasonCode, ReleaseEvent, ReleaseVerb, ReleaseView,
-    TargetView,
+    ListQuery, Listing, PresentState, ReasonCode, ReleaseEvent, ReleaseState, ReleaseVerb,
+    ReleaseView, TargetView,
 };
 
 use super::buttons::VerbButton;
@@ -43,7 +43,10 @@ pub(super) async fn show(frame: Frame, Path(id): Path<String>) -> Result<Respons
     let mut release = releases.release(caller, &id).await?;
     // Where the release has ended, a cluster's row is about the present.
     for target in &mut release.targets {
-        if let Some(PresentState { state, reason, .. }) = target.present.take() {
+        if let Some(PresentState { state, mut reason, .. }) = target.present.take() {
+            if state == ReleaseState::Silent {
+                reason.label = format!("{}, {}", target.reason.caption(), reason.label);
+            }
             (target.state, target.since, target.reason) = (state, reason.since, reason);
         }
     }

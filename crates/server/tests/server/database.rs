@@ -152,7 +152,8 @@ async fn lists_filter_and_page(rig: &Rig) {
     let versions = rig.releases.versions(&caller(), &all()).await.unwrap().items;
     assert_eq!(
         versions.iter().map(|it| (&*it.name, it.stages[0].runs)).collect::<Vec<_>>(),
-        [("v2", true), ("v1", false)]
+        // v2 is at its first phase, so most Pods still run v1.
+        [("v2", true), ("v1", true)]
     );
     assert_eq!(rig.releases.event_range().await.unwrap().0, 1);
 }

@@ -32,13 +32,19 @@ fn settings(settings: &mut ReleaseSettings) {
         vec![ClusterSettings { name: "eu-1".into(), user_context, ..Default::default() }];
 }
 
-/// Releases a version whose Pods crash a few seconds after each start, and waits until they do.
+/// Releases a version whose Pods begin to crash once the release is over.
 async fn crash_late(rig: &Rig, service: &str, kind: &str) -> ReleaseView {
     let version = |name| edited(request(service, name, &["eu-1"]), "StatefulSet", kind);
     rig.install(version("v1")).await;
-    let late = "pod_annotations: {simcluster.sluice.dev/crash-after: 6s}\n    containers:";
-    let late = edited(edited(version("v2"), "containers:", late), "50%", "100%");
-    let id = rig.install(late).await.id;
+    let id = rig.install(version("v2")).await.id;
+    let cluster = rig.cluster("eu-1");
+    let crash = json!({"metadata": {"annotations": {"simcluster.sluice.dev/crash-after": "1s"}}});
+    for pod in cluster.get("pods").await["items"].as_array().unwrap() {
+        let name = pod["metadata"]["name"].as_str().unwrap();
+        if name.starts_with(service) && api::bedrock::pod_version(pod).version == "v2" {
+            cluster.send("PATCH", &format!("pods/{name}"), crash.clone()).await;
+        }
+    }
     rig.until(&id, |it| it.present.as_ref().is_some_and(|it| it.reason.message.contains("crashes")))
         .await
 }
@@ -92,6 +98,7 @@ async fn two_versions_left_by_a_cancel_outlast_a_restart_and_can_be_finished() {
 
     rig.install(request("db", "v2", &["eu-1"])).await;
     check(&rig, "/", "", 200, "Nothing needs you").await;
+    check(&rig, finish, "", 200, "<small>ran in dev").await;
 }
 
 #[tokio::test]
@@ -170,8 +177,11 @@ fn forbidding_cluster() -> Router {
             }
             _ => StatusCode::FORBIDDEN,
         };
-        (code, Json(json!({"status": "Failure", "code": code.as_u16(), "message": "refused"})))
-            .into_response()
+        let status = json!({
+            "status": "Failure", "code": code.as_u16(), "message": "refused",
+            "details": {"name": "edge-dev"},
+        });
+        (code, Json(status)).into_response()
     })
 }
 
