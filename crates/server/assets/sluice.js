@@ -180,8 +180,8 @@ function reconnectSoon() {
 function connect() {
   disconnect();
   const release = main.dataset.live;
-  // Browsers allow six connections to a host. Only the overview keeps one while hidden, for its title.
-  if (document.hidden && release) return;
+  // Browsers allow six connections to a host. Only lists keep one while hidden, for their titles.
+  if (document.hidden && one("[data-back]")) return;
   // A connection can die without an error. The server pings every 10 s.
   const expectPing = () => {
     clearTimeout(streamTimer);

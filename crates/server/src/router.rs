@@ -4,7 +4,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Router};
 use http::{StatusCode, Uri};
 
-use crate::http::{RequestId, Server, not_found};
+use crate::http::{Dashboard, RequestId, Server, not_found};
 use crate::page;
 
 impl Server {
@@ -14,12 +14,22 @@ impl Server {
     }
 }
 
-/// JSON under `/v1`, and a page elsewhere.
-async fn unknown_path(Extension(id): Extension<RequestId>, uri: Uri) -> Response {
-    let problem = not_found(&uri);
-    if uri.path().split('/').find(|part| !part.is_empty()) == Some("v1") {
-        return problem.into_response();
+impl Dashboard {
+    /// The pages of rollouts, and their stream.
+    pub fn router(&self) -> Router {
+        self.guarded(page::dashboard_router().fallback(unknown_page))
     }
-    let page = page::problem_page(&problem.with_remedy("Check the address."), id);
+}
+
+/// JSON under `/v1`, and a page elsewhere.
+async fn unknown_path(id: Extension<RequestId>, uri: Uri) -> Response {
+    if uri.path().split('/').find(|part| !part.is_empty()) == Some("v1") {
+        return not_found(&uri).into_response();
+    }
+    unknown_page(id, uri).await
+}
+
+async fn unknown_page(Extension(id): Extension<RequestId>, uri: Uri) -> Response {
+    let page = page::problem_page(&not_found(&uri).with_remedy("Check the address."), id);
     (StatusCode::NOT_FOUND, page).into_response()
 }

@@ -121,13 +121,13 @@ impl FromRequestParts<Server> for Call {
 }
 
 /// The variable parts of the path.
-pub(super) struct Segments<T>(pub(super) T);
+pub(crate) struct Segments<T>(pub(crate) T);
 
-impl<T: DeserializeOwned + Send> FromRequestParts<Server> for Segments<T> {
+impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Segments<T> {
     type Rejection = Problem;
 
-    async fn from_request_parts(request: &mut Parts, server: &Server) -> Result<Self, Problem> {
-        match Path::from_request_parts(request, server).await {
+    async fn from_request_parts(request: &mut Parts, state: &S) -> Result<Self, Problem> {
+        match Path::from_request_parts(request, state).await {
             Ok(Path(segments)) => Ok(Self(segments)),
             Err(_) => Err(errors::not_found(&request.uri)),
         }

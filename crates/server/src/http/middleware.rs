@@ -7,8 +7,8 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::{FutureExt, StreamExt};
+use http::header;
 use http::request::Parts;
-use http::{HeaderValue, header};
 use release::ErrorCode;
 use release::limits::{BODY_BYTES, BODY_TIME, SMALL_BODY_BYTES};
 use tokio::time::{Instant, timeout_at};
@@ -19,19 +19,6 @@ use super::{Server, errors, etag, guard};
 use crate::Problem;
 use crate::random::uuid_v7;
 use crate::service::Turn;
-
-/// Set on every response that does not have its own.
-const HEADERS: [(&str, &str); 5] = [
-    (
-        "content-security-policy",
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
-         connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
-    ),
-    ("x-content-type-options", "nosniff"),
-    ("referrer-policy", "same-origin"),
-    ("cache-control", "private, no-cache"),
-    ("vary", "Accept"),
-];
 
 pub(super) async fn handle(
     State(server): State<Server>,
@@ -58,9 +45,7 @@ pub(super) async fn handle(
         response = etag::apply(response, known.as_ref()).await;
     }
     let headers = response.headers_mut();
-    for (name, value) in HEADERS {
-        headers.entry(name).or_insert(HeaderValue::from_static(value));
-    }
+    guard::add_headers(headers);
     headers.insert("x-request-id", id.parse().expect("a UUID is a valid header value"));
 
     let status = response.status().as_u16();

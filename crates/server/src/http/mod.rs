@@ -4,6 +4,7 @@
 mod audit;
 mod changes;
 mod cookies;
+mod dashboard;
 mod errors;
 mod etag;
 mod extract;
@@ -28,8 +29,9 @@ use axum::routing::get;
 use http::StatusCode;
 use tokio::sync::watch;
 
+pub use dashboard::Dashboard;
 pub(crate) use errors::not_found;
-pub(crate) use extract::RequestId;
+pub(crate) use extract::{RequestId, Segments};
 pub(crate) use query::Filters;
 pub use text::{printable, summary};
 

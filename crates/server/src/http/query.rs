@@ -151,10 +151,10 @@ impl FromRequestParts<Server> for ReadOptions {
 /// The parameters that say what to list.
 pub(crate) struct Filters<T>(pub(crate) T);
 
-impl<T: DeserializeOwned> FromRequestParts<Server> for Filters<T> {
+impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Filters<T> {
     type Rejection = Problem;
 
-    async fn from_request_parts(request: &mut Parts, _: &Server) -> Result<Self, Problem> {
+    async fn from_request_parts(request: &mut Parts, _: &S) -> Result<Self, Problem> {
         let mut values = parse(request)?;
         values.retain(|name, _| !matches!(name.as_str(), "wait" | "nodes" | "export"));
         typed(values.into()).map(Self)

@@ -9,7 +9,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt, stream};
 use http::HeaderMap;
-use release::model::ListQuery;
+use release::model::{ListQuery, Moment};
 use release::{Caller, ErrorCode};
 use serde_json::json;
 use tokio::sync::broadcast;
@@ -25,7 +25,7 @@ use crate::{LiveUpdate, Problem};
 
 pub(super) const EVENT_STREAM: &str = "text/event-stream";
 pub(super) const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
-const PING_INTERVAL: Duration = Duration::from_secs(10);
+pub(super) const PING_INTERVAL: Duration = Duration::from_secs(10);
 
 pub(super) async fn open(
     server: Server,
@@ -63,13 +63,25 @@ pub(super) async fn open(
     // With this id, a client that is cut off before its first event still resumes without a gap.
     let start = stream::iter([format!("retry: 1000\nid: {position}\n\n")]);
     let rest = stream::unfold(subscriber, |mut it| async { Some((it.next().await?, it)) });
+    Ok(respond(Body::from_stream(start.chain(rest).map(Ok::<_, Infallible>))))
+}
+
+pub(super) fn respond(frames: Body) -> Response {
     let headers = [
         ("content-type", EVENT_STREAM),
         // These two keep proxies from buffering and compressing.
         ("cache-control", "private, no-cache, no-transform"),
         ("x-accel-buffering", "no"),
     ];
-    Ok((headers, Body::from_stream(start.chain(rest).map(Ok::<_, Infallible>))).into_response())
+    (headers, frames).into_response()
+}
+
+pub(super) fn ping(time: Moment) -> String {
+    format!("event: ping\ndata: {}\n\n", json!({"time": time}))
+}
+
+pub(super) fn progress(releases: &BTreeSet<String>) -> String {
+    format!("event: progress\ndata: {}\n\n", json!({"releases": releases}))
 }
 
 struct Subscriber {
@@ -102,13 +114,11 @@ impl Subscriber {
                     self.next_ping = Instant::now() + PING_INTERVAL;
                     // Makes an idle stream check its credential too.
                     self.behind = true;
-                    let data = json!({"time": self.server.releases.now()});
-                    return Some(format!("event: ping\ndata: {data}\n\n"));
+                    return Some(ping(self.server.releases.now()));
                 }
                 () = sleep_until(self.next_progress), if self.changed.is_some() => {
                     self.next_progress = Instant::now() + PROGRESS_INTERVAL;
-                    let data = json!({"releases": self.changed.take()});
-                    return Some(format!("event: progress\ndata: {data}\n\n"));
+                    return self.changed.take().as_ref().map(progress);
                 }
                 update = self.updates.recv() => match update {
                     Ok(update) => self.note(update),

@@ -10,7 +10,6 @@ use release::{Call, ErrorCode, IdempotencyKey};
 use url::form_urlencoded;
 
 use crate::Problem;
-use crate::http::Server;
 
 /// Names and values in order. A name may repeat.
 #[derive(Clone, Default)]
@@ -69,12 +68,12 @@ impl FormFields {
     }
 }
 
-impl FromRequest<Server> for FormFields {
+impl<S: Send + Sync> FromRequest<S> for FormFields {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, server: &Server) -> Result<Self, Problem> {
+    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
         let unreadable = |detail| Problem::new(ErrorCode::Unreadable, detail);
-        let body = Bytes::from_request(request, server).await;
+        let body = Bytes::from_request(request, state).await;
         let fields =
             Self::parse(&body.map_err(|_| unreadable("The form did not arrive in full."))?);
         if fields.0.iter().any(|(_, value)| value.contains('\0')) {

@@ -11,12 +11,13 @@ use release::model::{Moment, TargetView};
 use release::{Caller, ErrorCode};
 
 use super::fields::{FormFields, PageUrl};
+use super::site::{NavigationLink, Site};
 use crate::http::Server;
 use crate::random::random_hex;
 use crate::{Problem, Releases};
 
-pub(super) struct Frame {
-    pub(super) server: Server,
+pub(super) struct Frame<S = Server> {
+    pub(super) server: S,
     pub(super) caller: Caller,
     pub(super) url: PageUrl,
     pub(super) now: Moment,
@@ -24,27 +25,33 @@ pub(super) struct Frame {
     pub(super) form_key: String,
 }
 
-impl FromRequestParts<Server> for Frame {
+impl<S: Site> FromRequestParts<S> for Frame<S> {
     type Rejection = Problem;
 
-    async fn from_request_parts(request: &mut Parts, server: &Server) -> Result<Self, Problem> {
+    async fn from_request_parts(request: &mut Parts, server: &S) -> Result<Self, Problem> {
         Ok(Self {
             server: server.clone(),
-            caller: Caller::from_request_parts(request, server).await?,
+            caller: server.caller(request).await?,
             url: PageUrl::of(&request.uri),
-            now: server.releases.now(),
+            now: server.now(),
             form_key: random_hex(16),
         })
+    }
+}
+
+impl<S: Site> Frame<S> {
+    pub(super) fn account(&self) -> Option<&str> {
+        self.server.has_accounts().then_some(&self.caller.name)
+    }
+
+    pub(super) fn navigation(&self) -> Vec<NavigationLink> {
+        S::navigation(&self.caller)
     }
 }
 
 impl Frame {
     pub(super) fn releases(&self) -> &Releases {
         &self.server.releases
-    }
-
-    pub(super) fn account(&self) -> Option<&str> {
-        self.server.requires_sign_in().then_some(&self.caller.name)
     }
 
     /// A `sluice` command for this server, quoted for a shell.

@@ -5,7 +5,7 @@ use axum::response::Response;
 use release::live::kubectl;
 use release::model::{
     ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
-    ReleaseView, Show, StageView, TroubledService, WorkloadView,
+    ReleaseView, RolloutList, RolloutQuery, Show, StageView, TroubledService, WorkloadView,
 };
 
 use super::fields::{FormFields, PageUrl, Tab};
@@ -22,6 +22,8 @@ struct OverviewScreen {
     frame: Frame,
     bands: FreezeBands,
     overview: Overview,
+    /// Those that need a person, and belong to no release.
+    rollouts: RolloutList,
     /// The clusters of the open cell.
     opened: Listing<WorkloadView>,
     /// The latest releases, when one service is shown.
@@ -37,6 +39,7 @@ pub(super) async fn show(
     let (releases, caller) = (frame.releases(), &frame.caller);
     let overview = releases.overview(caller, &query).await?;
     let bands = FreezeBands::matching(&frame, &query).await?;
+    let rollouts = urgent_rollouts(&frame, &query).await?;
     let mut opened = Listing { items: Vec::new(), next_page_token: None };
     if let Some((service, stage)) = open_cell(&frame) {
         let (service, stage) = (vec![service.to_owned()], vec![stage.to_owned()]);
@@ -56,7 +59,24 @@ pub(super) async fn show(
         let latest = ListQuery { service, cluster, limit: Some(20), ..ListQuery::default() };
         history = releases.releases(caller, &latest).await?.items;
     }
-    render(&OverviewScreen { frame, bands, overview, opened, history, cluster })
+    render(&OverviewScreen { frame, bands, overview, rollouts, opened, history, cluster })
+}
+
+async fn urgent_rollouts(frame: &Frame, filter: &ListQuery) -> Result<RolloutList, Problem> {
+    let query = RolloutQuery {
+        q: filter.q.clone(),
+        cluster: filter.cluster.clone(),
+        needs_you: true,
+        limit: Some(10),
+        ..RolloutQuery::default()
+    };
+    let mut list = frame.releases().rollouts().await?.list(&frame.caller, &query)?;
+    // They have no service and no stage.
+    if !filter.service.is_empty() || !filter.stage.is_empty() {
+        list.items.clear();
+        list.counts.needs_you_hidden += std::mem::take(&mut list.counts.needs_you);
+    }
+    Ok(list)
 }
 
 /// Service and stage, from `?open=SERVICE.STAGE`.
@@ -67,12 +87,12 @@ fn open_cell(frame: &Frame) -> Option<(&str, &str)> {
 impl OverviewScreen {
     /// How many things need a person, of those that pass the filter.
     fn needs_count(&self) -> u32 {
-        self.overview.counts.needs_you
+        self.overview.counts.needs_you + self.rollouts.counts.needs_you
     }
 
     /// How many more the filter hides.
     fn hidden_count(&self) -> u32 {
-        self.overview.counts.hidden
+        self.overview.counts.hidden + self.rollouts.counts.needs_you_hidden
     }
 
     fn title_count(&self) -> u32 {
@@ -81,7 +101,16 @@ impl OverviewScreen {
 
     /// Whether there is nothing at all to show.
     fn is_blank(&self) -> bool {
+        self.has_no_releases() && self.rollouts.counts.all == 0
+    }
+
+    fn has_no_releases(&self) -> bool {
         self.overview.services.is_empty() && self.filter_in_words().is_empty()
+    }
+
+    /// How many rollouts need a person besides those that are listed.
+    fn more_rollouts(&self) -> usize {
+        (self.rollouts.counts.needs_you as usize).saturating_sub(self.rollouts.items.len())
     }
 
     fn tabs(&self) -> Vec<Tab> {

@@ -10,6 +10,8 @@ use super::fields::{PageUrl, Tab};
 pub(super) struct PodSection {
     pub(super) name: String,
     pub(super) cluster: String,
+    /// The address of a Pod's Events and log but for its name, if the person may read them.
+    pub(super) reports: Option<String>,
     /// Complete but for the Pod's name.
     pub(super) command: String,
     pub(super) letters: String,
@@ -66,6 +68,7 @@ impl PodSection {
             name: grid.name,
             cluster: String::new(),
             links: BTreeMap::new(),
+            reports: None,
             command,
         })
     }
@@ -73,6 +76,12 @@ impl PodSection {
     pub(super) fn with_links(self, of_pod: impl Fn(&str) -> Vec<Link>) -> Self {
         let links = self.details.iter().map(|(_, name, _)| (name.clone(), of_pod(name)));
         Self { links: links.filter(|(_, links)| !links.is_empty()).collect(), ..self }
+    }
+
+    /// The names of the first few broken Pods.
+    pub(super) fn broken(&self) -> Vec<&str> {
+        let is_broken = |position: usize| self.letters.as_bytes()[position] == b'b';
+        self.details.iter().filter(|it| is_broken(it.0)).map(|it| it.1.as_str()).take(3).collect()
     }
 }
 

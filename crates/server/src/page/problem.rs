@@ -20,7 +20,26 @@ struct ProblemScreen<'a> {
     request_id: String,
     /// The form that was sent, to send it again.
     submitted: Option<FormFields>,
-    release_path: Option<&'a str>,
+    subject: Option<Subject<'a>>,
+}
+
+/// The release or rollout that an address is a part of.
+#[derive(Clone, Copy)]
+struct Subject<'a> {
+    noun: &'static str,
+    path: &'a str,
+}
+
+impl<'a> Subject<'a> {
+    fn of(path: &'a str) -> Option<Self> {
+        let (noun, segments) = match path.split('/').nth(1)? {
+            "releases" => ("release", 2),
+            "rollouts" => ("rollout", 5),
+            _ => return None,
+        };
+        let (end, _) = path.match_indices('/').nth(segments)?;
+        Some(Self { noun, path: &path[..end] })
+    }
 }
 
 /// The page for a request that reached no screen.
@@ -28,7 +47,7 @@ pub(crate) fn problem_page(
     problem: &Problem,
     RequestId(request_id): RequestId,
 ) -> Result<Response, Problem> {
-    render(&ProblemScreen { problem, request_id, submitted: None, release_path: None })
+    render(&ProblemScreen { problem, request_id, submitted: None, subject: None })
 }
 
 /// A middleware, so that handlers and extractors fail just as those of the API do.
@@ -44,10 +63,12 @@ pub(super) async fn as_page(
     let response = next.run(Request::from_parts(parts, body.clone().into())).await;
     let Some(problem) = response.extensions().get::<Problem>() else { return Ok(response) };
 
-    let parent = url.path.rsplit_once('/').map(|(parent, _)| parent);
-    let release_path = parent.filter(|parent| parent.starts_with("/releases/"));
+    let subject = Subject::of(&url.path);
     if problem.code == ErrorCode::SignInRequired {
-        let next = release_path.map_or_else(|| url.to_string(), str::to_owned);
+        // A verb is decided anew after a sign-in. A link to a Pod leads to the Pod.
+        let parent = url.path.rsplit_once('/').map(|(parent, _)| parent);
+        let verb_of = subject.map(|it| it.path).filter(|path| Some(*path) == parent);
+        let next = verb_of.map_or_else(|| url.to_string(), str::to_owned);
         let query =
             FormFields::default().and("next", [next]).and("error", posted.then_some(FORM_LOST));
         let sign_in = PageUrl { path: "/sign-in".to_owned(), query };
@@ -57,6 +78,6 @@ pub(super) async fn as_page(
         tracing::error!(request_id, "{}", problem.detail);
     }
     let submitted = posted.then(|| FormFields::parse(&body));
-    let page = render(&ProblemScreen { problem, request_id, submitted, release_path })?;
+    let page = render(&ProblemScreen { problem, request_id, submitted, subject })?;
     Ok((response.status(), page).into_response())
 }

@@ -60,8 +60,9 @@ pub(super) async fn show(frame: Frame, Path(id): Path<String>) -> Result<Respons
         Problem::new(ErrorCode::NotFound, format!("This release has no cluster {cluster:?}."))
     })?;
     let grid = releases.pods(caller, &id, &selected.cluster, true).await?;
+    let reports = super::pod::reports_of(caller, &release, &cluster);
     let pods = PodSection::new(grid, &frame.url, frame.describe_pod(selected)).map(|pods| {
-        PodSection { cluster: cluster.clone(), ..pods }.with_links(|pod| {
+        PodSection { cluster: cluster.clone(), reports, ..pods }.with_links(|pod| {
             releases.settings().links_for(LinkSubject {
                 cluster: &cluster,
                 namespace: &selected.namespace,

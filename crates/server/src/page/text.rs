@@ -7,6 +7,7 @@ use release::model::{
 };
 
 use super::frame::Frame;
+use super::site::Site;
 
 /// How many clusters a screen shows before it sums them up.
 pub(super) const FEW_CLUSTERS: usize = 6;
@@ -47,7 +48,7 @@ impl Figure for usize {}
 pub(super) trait TimeText {
     fn format(self, pattern: &str) -> String;
     /// Never in seconds, which would be wrong as soon as they are read.
-    fn age(self, frame: &Frame) -> String;
+    fn age(self, frame: &Frame<impl Site>) -> String;
 }
 
 impl TimeText for Moment {
@@ -55,7 +56,7 @@ impl TimeText for Moment {
         self.timestamp().strftime(pattern).to_string()
     }
 
-    fn age(self, frame: &Frame) -> String {
+    fn age(self, frame: &Frame<impl Site>) -> String {
         match frame.now.since(self).as_secs() {
             ..60 => "<1 min".to_owned(),
             seconds => seconds.duration(),

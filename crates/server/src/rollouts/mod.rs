@@ -131,9 +131,12 @@ impl Rollouts {
 /// The address of a rollout's page. Under `/v1` it is that of its JSON.
 pub(crate) fn path(key: &RolloutKey) -> String {
     let RolloutKey { cluster, namespace, kind, name } = key;
-    // The name of a context may have a slash.
-    let cluster = verbs::session::escaped(cluster).replace('/', "%2F");
-    format!("/rollouts/{cluster}/{namespace}/{kind}/{name}")
+    format!("/rollouts/{}/{namespace}/{kind}/{name}", segment(cluster))
+}
+
+/// A cluster's name as one segment of an address. That of a context may have a slash.
+pub(crate) fn segment(cluster: &str) -> String {
+    verbs::session::escaped(cluster).replace('/', "%2F")
 }
 
 fn name(key: &RolloutKey) -> RolloutName {

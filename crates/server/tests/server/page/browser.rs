@@ -213,10 +213,14 @@ impl Browser {
     /// Checks the page on a phone and a desktop, dark and light. Saves pictures to the directory
     /// `SLUICE_SCREENSHOTS`, if that is set.
     pub(super) async fn inspect(&self, name: &str) {
+        self.inspect_down_to(360, name).await;
+    }
+
+    pub(super) async fn inspect_down_to(&self, phone: u32, name: &str) {
         if self.eval("'axe' in window").await == false {
             self.client.execute(&self.axe, Vec::new()).await.unwrap();
         }
-        let screens = [(360, "light"), (1440, "dark"), (360, "dark"), (1440, "light")];
+        let screens = [(phone, "light"), (1440, "dark"), (phone, "dark"), (1440, "light")];
         let all = std::env::var_os("SLUICE_TEST_ALL").is_some();
         for (width, scheme) in screens.into_iter().skip(if all { 0 } else { 2 }) {
             let name = format!("{name}-{width}-{scheme}");

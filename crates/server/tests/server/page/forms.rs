@@ -6,7 +6,7 @@ use release::model::{LaunchRequest, ReasonCode};
 use server::http::Server;
 use tower::ServiceExt;
 
-use crate::harness::{Rig, edited, request};
+use crate::harness::{Rig, edited, eventually, request};
 
 /// Posts the form, or gets the page without one, and checks the answer.
 pub(super) async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
@@ -178,4 +178,21 @@ async fn an_unknown_path_gets_a_page_unless_it_belongs_to_the_api() {
     for path in ["/v1", "/v1/nothing", "//v1/releases"] {
         check(&rig, path, "", 404, r#""code":"NotFound""#).await;
     }
+}
+
+#[tokio::test]
+async fn a_release_leads_to_the_log_of_its_broken_pod_and_its_rollout_leads_back() {
+    let rig = Rig::start(&["lab"]).await;
+    rig.install(request("db", "v1", &["lab"])).await;
+    let release = format!("/releases/{}", rig.launch(request("db", "crash", &["lab"])).await.id);
+    let pod = format!("{release}/targets/lab/pods/db-dev-3");
+    let has = async |path: &str, text: &str| check(&rig, path, "", 200, "").await.contains(text);
+    let link = format!("Events and log of <a href=\"{pod}\"");
+    eventually("a link to the Pod", async || has(&release, &link).await.then_some(())).await;
+    eventually("its log", async || has(&pod, "database.url&#34; is missing").await.then_some(()))
+        .await;
+
+    let rollout = "/rollouts/lab/default/statefulsetrollout/db-dev";
+    let html = check(&rig, rollout, "", 200, &format!("href=\"{release}\"")).await;
+    assert!(!html.contains("rollback-form"), "{html}");
 }

@@ -16,6 +16,19 @@ pub(super) enum Input {
     NoScript,
 }
 
+impl Input {
+    /// Follows a link or presses a button, once it is there.
+    pub(super) async fn press(self, browser: &Browser, selector: &str) {
+        browser.until(&format!("$({selector:?})")).await;
+        if self == Self::Keyboard {
+            browser.tab_to(selector).await;
+            browser.keys(ENTER).await;
+        } else {
+            browser.click(selector).await;
+        }
+    }
+}
+
 /// Without the wait between evictions, and with enough Pods to tell the phases apart.
 fn bedrock() -> String {
     SAMPLE.replace("seconds: 10", "seconds: 0").replace("replicas: 2", "replicas: 4")
@@ -52,15 +65,7 @@ pub(super) async fn launch_promote_pause_roll_back(browser: &Browser, site: &Sit
     let scripts_off = async |off: bool| {
         browser.devtools("Emulation.setScriptExecutionDisabled", json!({"value": off})).await;
     };
-    let press = async |selector: &str| {
-        browser.until(&format!("$({selector:?})")).await;
-        if input == Input::Keyboard {
-            browser.tab_to(selector).await;
-            browser.keys(ENTER).await;
-        } else {
-            browser.click(selector).await;
-        }
-    };
+    let press = async |selector: &str| input.press(browser, selector).await;
     let inspect = async |name| {
         if input == Input::Mouse {
             browser.inspect(name).await;

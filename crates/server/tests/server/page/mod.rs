@@ -1,10 +1,12 @@
 //! The release page: its forms over plain HTTP, and its screens in Chromium.
 
 mod browser;
+mod dashboard;
 mod forms;
 mod freezes;
 mod journey;
 mod present;
+mod rollouts;
 mod states;
 
 use std::panic::AssertUnwindSafe;
@@ -21,25 +23,29 @@ use crate::harness::Rig;
 use browser::Browser;
 use journey::Input;
 
-/// One browser for everything, because it is expensive to start.
+/// One browser for all screens of releases, because it is expensive to start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs chromium, chromedriver and $SLUICE_AXE"]
 async fn the_page_works_in_chromium() {
-    let browser = Browser::start().await;
-    let visit = async {
+    in_chromium(async |browser| {
         let mut site = Site::start(|_| {}).await;
-        journey::first_launch(&browser, &site).await;
+        journey::first_launch(browser, &site).await;
         for input in [Input::Mouse, Input::Keyboard, Input::NoScript] {
-            journey::launch_promote_pause_roll_back(&browser, &site, input).await;
+            journey::launch_promote_pause_roll_back(browser, &site, input).await;
         }
-        let id = states::stuck(&browser, &site).await;
-        states::overview_and_audit(&browser, &site, &id).await;
-        states::cut_stream(&browser, &mut site, &id).await;
-        states::not_allowed_and_server_error(&browser, site).await;
-        states::silent_cluster(&browser).await;
-        freezes::freeze_hold_pass_and_lift(&browser).await;
-    };
-    let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
+        let id = states::stuck(browser, &site).await;
+        states::overview_and_audit(browser, &site, &id).await;
+        states::cut_stream(browser, &mut site, &id).await;
+        states::not_allowed_and_server_error(browser, site).await;
+        states::silent_cluster(browser).await;
+        freezes::freeze_hold_pass_and_lift(browser).await;
+    })
+    .await;
+}
+
+async fn in_chromium(visit: impl AsyncFnOnce(&Browser)) {
+    let browser = Browser::start().await;
+    let outcome = AssertUnwindSafe(Box::pin(visit(&browser))).catch_unwind().await;
     browser.quit().await;
     outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
 }
@@ -104,11 +110,15 @@ impl Site {
     }
 
     fn serve(&mut self, server: Server) {
+        self.serve_until(server.router(), move || server.stop());
+    }
+
+    fn serve_until(&mut self, router: axum::Router, stop: impl FnOnce() + Send + 'static) {
         let (running, stopped) = oneshot::channel();
         self.running = Some(running);
         let listener = tokio::net::TcpListener::from_std(self.port.try_clone().unwrap()).unwrap();
-        let http = HttpServer::new(listener, server.router());
-        tokio::spawn(http.serve(stopped.map(move |_| server.stop())));
+        let http = HttpServer::new(listener, router);
+        tokio::spawn(http.serve(stopped.map(move |_| stop())));
     }
 
     fn stop(&mut self) {

@@ -1,0 +1,160 @@
+//! The screens of rollouts without a browser, as `sluice dashboard` serves them.
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use cluster::Clock;
+use futures::StreamExt;
+use http::{Request, StatusCode};
+use serde_json::{Value, json};
+use server::http::Dashboard;
+use server::{Rollouts, WatchedCluster};
+use tower::ServiceExt;
+
+use crate::harness::{Interference, TestCluster, eventually, is_write, settings};
+
+/// A context as EKS names it, which must survive as one segment of an address.
+const CONTEXT: &str = "arn:aws:eks:eu-1:1:cluster/shop";
+const WEB: &str = "/rollouts/arn%3Aaws%3Aeks%3Aeu-1%3A1%3Acluster%2Fshop/default/rollout/web";
+const URL: &str = "http://127.0.0.1:8089";
+
+pub(super) async fn dashboard(cluster: &TestCluster, name: &str, url: &str) -> Router {
+    let watched = WatchedCluster {
+        name: name.to_owned(),
+        client: cluster.service_client(),
+        namespace: None,
+        commands: verbs::commands::Commands::default(),
+    };
+    let rollouts = Rollouts::watch(vec![watched], Clock::system(), settings().timings);
+    rollouts.warm_up().await;
+    Dashboard::new(rollouts, url).router()
+}
+
+/// Installs the published example under this name, as a chart would, and waits for its Pods.
+pub(super) async fn install(cluster: &TestCluster, name: &str) {
+    let example = include_str!("../../../../../examples/rollout-deployment.yaml");
+    for object in api::parse(&example.replace("web", name)).unwrap() {
+        let plural = if object["kind"] == "Rollout" { "rollouts" } else { "deployments" };
+        cluster.send("POST", plural, object).await;
+    }
+    settled(cluster, name).await;
+}
+
+pub(super) async fn settled(cluster: &TestCluster, name: &str) {
+    eventually("a settled Rollout", async || {
+        let rollout = cluster.get(&format!("rollouts/{name}")).await;
+        let status = &cluster.get(&format!("deployments/{name}")).await["status"];
+        let counts = ["replicas", "readyReplicas", "updatedReplicas"].map(|it| &status[it]);
+        (rollout["status"]["phase"] == "Healthy" && counts == [10; 3]).then_some(())
+    })
+    .await;
+}
+
+pub(super) async fn upgrade(cluster: &TestCluster, name: &str, version: &str) {
+    let container =
+        json!({"name": name, "image": format!("registry.example.com/{name}:{version}")});
+    let patch = json!({"spec": {"template": {"spec": {"containers": [container]}}}});
+    cluster.send("PATCH", &format!("deployments/{name}"), patch).await;
+}
+
+fn request(method: &str, path: &str) -> http::request::Builder {
+    Request::builder().method(method).uri(path).header("host", "127.0.0.1:8089")
+}
+
+async fn send(site: &Router, request: http::request::Builder, form: &str) -> (u16, String) {
+    let request = request.body(Body::from(form.to_owned())).unwrap();
+    let (head, body) = site.clone().oneshot(request).await.unwrap().into_parts();
+    let policy = head.headers["content-security-policy"].to_str().unwrap();
+    assert!(policy.contains("default-src 'none'") && policy.contains("frame-ancestors 'none'"));
+    let body = to_bytes(body, usize::MAX).await.unwrap();
+    (head.status.as_u16(), String::from_utf8(body.into()).unwrap())
+}
+
+async fn page_with(site: &Router, path: &str, text: &str) -> String {
+    eventually(text, async || {
+        Some(send(site, request("GET", path), "").await.1).filter(|html| html.contains(text))
+    })
+    .await
+}
+
+/// What a button of the page would send.
+fn form_of(html: &str, action: &str) -> String {
+    let form = html.split_once(&format!("id=\"{action}-form\"")).unwrap().1;
+    format!("seen={}", form.split_once("value=\"").unwrap().1.split_once('"').unwrap().0)
+}
+
+/// A cluster in which `web` waits at its first step, and the page that says so.
+async fn waiting() -> (TestCluster, Router, String) {
+    let cluster = TestCluster::start().await;
+    install(&cluster, "web").await;
+    upgrade(&cluster, "web", "v2").await;
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    let html = page_with(&site, WEB, "Waits for approval at step 1 of 3").await;
+    (cluster, site, html)
+}
+
+#[tokio::test]
+async fn another_site_can_neither_read_nor_press() {
+    let (cluster, site, html) = waiting().await;
+    let (pause, form) = (format!("{WEB}/pause"), form_of(&html, "pause"));
+    for path in [WEB, "/rollouts", "/v1/events", "/nothing"] {
+        let rebound = Request::get(path).header("host", "other.invalid:8089");
+        let (_, text) = send(&site, rebound, "").await;
+        assert!(text.contains("UnknownHost") && text.contains(URL), "{path}: {text}");
+    }
+    for (name, value) in [
+        ("sec-fetch-site", "cross-site"),
+        ("sec-fetch-site", "same-site"),
+        ("origin", "http://127.0.0.1:3000"),
+        ("origin", "null"),
+    ] {
+        let (status, text) = send(&site, request("POST", &pause).header(name, value), &form).await;
+        assert!(status == 403 && text.contains("CrossSite"), "{value}: {text}");
+    }
+    // A link only asks.
+    assert_eq!(send(&site, request("GET", &format!("{pause}?{form}")), "").await.0, 200);
+    let is_paused =
+        async || cluster.get("rollouts/web").await["spec"]["strategy"]["paused"] == true;
+    assert!(!is_paused().await);
+    assert_eq!(send(&site, request("POST", &pause).header("origin", URL), &form).await.0, 303);
+    assert!(is_paused().await);
+
+    for path in ["/launch", "/audit", "/v1/tokens", "/rollouts/a/default/pod/web"] {
+        assert_eq!(send(&site, request("GET", path), "").await.0, 404, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_button_acts_once_and_only_with_the_persons_rights() {
+    let (cluster, site, html) = waiting().await;
+    let (approve, form) = (format!("{WEB}/approve"), form_of(&html, "approve"));
+    cluster.interfere(|it| is_write(it).then_some(Interference::Refuse(StatusCode::FORBIDDEN)));
+    let (status, text) = send(&site, request("POST", &approve), &form).await;
+    assert!(status == 403 && text.contains("Your press changed nothing"), "{text}");
+    cluster.interfere(|_| None);
+
+    assert_eq!(send(&site, request("POST", &approve), &form).await.0, 303);
+    page_with(&site, WEB, "Waits for approval at step 2 of 3").await;
+    for (method, path) in [("POST", approve.clone()), ("GET", format!("{approve}?{form}"))] {
+        let (status, text) = send(&site, request(method, &path), &form).await;
+        assert!(status == 409 && text.contains("See the rollout as it is now"), "{text}");
+    }
+    assert_eq!(cluster.pods_at("v2").await, 5);
+}
+
+#[tokio::test]
+async fn the_list_is_live_and_a_filter_says_what_it_hides() {
+    let (cluster, site, _) = waiting().await;
+    let html = page_with(&site, "/rollouts", "<title>(1) Rollouts").await;
+    assert!(html.contains(&format!("href=\"{WEB}\"")) && !html.contains("/launch"), "{html}");
+    for filter in ["q=%3Cb%3Ex", "namespace=%3Cb%3Ex", "cluster=%3Cb%3Ex", "activity=moving"] {
+        let html = page_with(&site, &format!("/rollouts?{filter}"), "No rollout matches").await;
+        assert!(html.contains("1 hidden by the filter") && !html.contains("<b>x"), "{html}");
+    }
+
+    let stream = request("GET", "/v1/events").body(Body::empty()).unwrap();
+    let mut frames = site.clone().oneshot(stream).await.unwrap().into_body().into_data_stream();
+    assert!(frames.next().await.unwrap().unwrap().starts_with(b"event: ping"));
+    cluster.send("DELETE", "rollouts/web", Value::Null).await;
+    assert!(frames.next().await.unwrap().unwrap().starts_with(b"event: progress"));
+    page_with(&site, "/rollouts", "No rollouts here").await;
+}
