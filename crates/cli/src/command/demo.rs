@@ -61,6 +61,7 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
     };
     let with_page = flags.output == PlainFormat::Text && !flags.once;
     let page = if with_page { Some(DemoPage::open(out).await?) } else { None };
+    let page_url = page.as_ref().map(|page| page.url.clone());
     if flags.output == PlainFormat::Text {
         let (url, file) = (&cluster.url, kubeconfig.display());
         out.line(&format!("embedded cluster at {url}, kubeconfig in {file}"))?;
@@ -75,7 +76,7 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
             let _ = stopped.await;
         });
         let playing = async {
-            let exit = play(flags, &session, slack, out).await;
+            let exit = play(flags, &session, slack, page_url.as_deref(), out).await;
             // The operator ends in order, as it would in a cluster.
             let _ = stop.send(());
             exit
@@ -98,6 +99,7 @@ async fn play(
     flags: &DemoArgs,
     session: &Session,
     slack: Option<Transcript>,
+    page_url: Option<&str>,
     out: &mut Out,
 ) -> CommandResult {
     let mut silence = Out::nowhere();
@@ -124,8 +126,8 @@ async fn play(
     if flags.once {
         return Ok(exit);
     }
-    if text {
-        out.text(&hints(flags.story, &flags.cluster.kubeconfig))?;
+    if let Some(url) = page_url {
+        out.text(&hints(flags.story, &flags.cluster.kubeconfig, url))?;
     }
     std::future::pending().await
 }
@@ -175,16 +177,21 @@ impl Demo {
     }
 }
 
-fn hints(story: Demo, kubeconfig: &Path) -> String {
+/// They end with the page's address, because the first line has scrolled away by now.
+fn hints(story: Demo, kubeconfig: &Path, url: &str) -> String {
     let kubeconfig = std::path::absolute(kubeconfig).unwrap_or_else(|_| kubeconfig.to_owned());
     let kubeconfig = kubeconfig.display();
     // As it was started, which is hardly by its bare name: `cargo run` puts nothing on the PATH.
     let sluice = std::env::current_exe().unwrap_or_else(|_| "sluice".into());
-    let commands = story.commands(&sluice.display().to_string());
+    let sluice = sluice.display().to_string();
+    let commands = story.commands(&sluice);
     format!(
         "\nThe release page, the cluster and the operator stay until Ctrl-C. In another terminal:\n\n  \
-         export KUBECONFIG={kubeconfig}\n  \
-         {commands}\n\
-         An image with `broken` or `crash` in its name shows how a rollout fails.\n"
+         export KUBECONFIG={kubeconfig} SLUICE_SERVER={url}\n  \
+         {commands}  \
+         {sluice} releases\n\n\
+         An image with `broken` or `crash` in its name shows how a rollout fails.\n\n\
+         This rollout is at {url}/rollouts\n\
+         A release waits for you at {url}\n"
     )
 }

@@ -8,10 +8,22 @@ async fn the_demo_opens_with_a_page_on_which_a_release_waits() {
     let mut demo = Running::start(stack.sluice("demo --start-up 100ms"));
     let first = demo.line_with("").await;
     let url = first.strip_prefix("release page at ").unwrap();
-    eventually("a release that waits", async || {
-        let response = client.send(http::Request::get(url).body("").unwrap(), PATIENCE).await;
-        String::from_utf8_lossy(response.unwrap().body()).contains("Promote to 50%")
-    })
-    .await;
+    for (path, text) in [("/", "Promote to 50%"), ("/rollouts", "bedrock-tester-sts-dev")] {
+        eventually(text, async || {
+            let request = http::Request::get(format!("{url}{path}")).body("").unwrap();
+            String::from_utf8_lossy(client.send(request, PATIENCE).await.unwrap().body())
+                .contains(text)
+        })
+        .await;
+    }
+    demo.line_with(&format!("SLUICE_SERVER={url}")).await;
+    assert!(demo.line_with("A release waits for you").await.ends_with(url));
     assert_eq!(demo.terminate().await, Some(0));
+}
+
+#[tokio::test]
+async fn pods_that_are_still_starting_are_not_shown_as_a_failure() {
+    let stack = Stack::new();
+    let mut demo = Running::start(stack.sluice("demo batches --once --start-up 60s"));
+    assert!(!demo.line_with("Starting").await.contains('✖'));
 }

@@ -49,6 +49,10 @@ fn state(view: &StepsView, paint: Paint) -> String {
     if all.state == RolloutState::Held {
         return paint.text(Tone::Busy, "‖ held");
     }
+    // The Rollout is healthy as soon as it has found its workload.
+    if all.state == RolloutState::Healthy && all.ready_replicas < i64::from(all.replicas) {
+        return paint.text(Tone::Busy, "◌ Starting");
+    }
     let (mark, tone) = crate::show::rollout::mark(all);
     let step = if all.state.is_in_progress() && all.step > 0 {
         format!(", step {} of {}", all.step, all.steps)

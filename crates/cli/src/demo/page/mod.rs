@@ -30,7 +30,7 @@ const VERSIONS: [(&str, &str); 4] = [
 
 pub(crate) struct DemoPage {
     listener: TcpListener,
-    url: String,
+    pub(crate) url: String,
 }
 
 impl DemoPage {
@@ -67,6 +67,10 @@ impl DemoPage {
                 name: name.to_owned(),
                 namespace: Some(name.to_owned()),
                 context: Some(crate::embedded::CONTEXT.to_owned()),
+                // The three are one cluster, and the demo's own rollout is to be listed once.
+                watch_namespaces: Vec::from_iter(
+                    (name == CLUSTERS[0]).then(|| session.namespace.clone()),
+                ),
                 ..ClusterSettings::default()
             };
             fleet.insert(cluster, session.client().clone());
