@@ -30,14 +30,22 @@ pub(crate) struct ConnectionArgs {
 impl ConnectionArgs {
     /// Reads the kubeconfig and gets credentials; asks the cluster nothing yet.
     pub(crate) async fn open(&self) -> Result<Session, Failure> {
-        let Connection { client, address, .. } =
+        let mut session = self.open_pinned().await?;
+        session.commands.context.clone_from(&self.context);
+        Ok(session)
+    }
+
+    /// The same, but suggested commands name the context also where it is the current one, which may
+    /// have changed by the time that they are pasted.
+    pub(crate) async fn open_pinned(&self) -> Result<Session, Failure> {
+        let Connection { client, address, context, .. } =
             self.connect().await.map_err(|error| Failure::Failed(error.to_string()))?;
         let namespace = self.namespace.as_deref().unwrap_or(client.default_namespace()).to_owned();
         let mut session = Session::new(client, &namespace, &address, Clock::system());
         session.commands = Commands {
             program: Some(crate::invocation::program()),
             kubeconfig: self.kubeconfig.as_ref().map(|path| path.display().to_string()),
-            context: self.context.clone(),
+            context,
         };
         Ok(session)
     }

@@ -10,6 +10,7 @@ mod change;
 mod cluster;
 mod completion;
 mod crds;
+mod dashboard;
 mod database;
 mod demo;
 mod describe;
@@ -62,6 +63,7 @@ enum Command {
     List(list::ListArgs),
     Status(status::StatusArgs),
     Describe(describe::DescribeArgs),
+    Dashboard(dashboard::DashboardArgs),
     #[command(visible_alias = "promote")]
     Approve(approve::ApproveArgs),
     Pause(pause::PauseArgs),
@@ -100,6 +102,7 @@ impl CommandLine {
             Command::List(flags) => list::run(&flags, out).await,
             Command::Status(flags) => status::run(&flags, out).await,
             Command::Describe(flags) => describe::run(&flags, out).await,
+            Command::Dashboard(flags) => dashboard::run(&flags, out).await,
             Command::Approve(flags) => approve::run(&flags, out).await,
             Command::Pause(flags) => pause::run(&flags, out).await,
             Command::Resume(flags) => resume::run(&flags, out).await,
@@ -193,6 +196,7 @@ mod tests {
         }
         check("get tester -n default -o wide -w", None);
         check("list -A", None);
+        check("dashboard -A --context a --context b --port 0", None);
         check("status tester --for=done --for=percent=25 --timeout 10m", None);
         check("undo ssr/tester --to-revision=3", None);
         check("approve rollout/web --step 3", None);
