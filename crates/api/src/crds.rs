@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::batches;
 use crate::bedrock::StatefulsetRollout;
+use crate::checks::RolloutCheck;
 
 /// The conversion webhook's Service in the checked-in CRDs; the default of `sluice install`.
 pub const WEBHOOK: (&str, &str) = ("sluice-system", "sluice-webhook");
@@ -32,6 +33,7 @@ pub fn crd_manifests(service: (&str, &str)) -> Vec<Value> {
 fn crds_converted_by(service: (&str, &str)) -> Vec<CustomResourceDefinition> {
     let mut crds = vec![StatefulsetRollout::crd()];
     crds.extend(batches::crds(service));
+    crds.push(RolloutCheck::crd());
     crds
 }
 

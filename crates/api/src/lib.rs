@@ -1,13 +1,15 @@
 //! Sluice's custom resources: types, schemas, validation, and conversion to and from engine types.
 //!
-//! [`bedrock`] holds the group `bedrock.operator.slack.com`, and [`batches`] the group
-//! `rollouts.kruise.io`. [`crds`] builds the CRDs, [`parse`] reads YAML, and [`finding`] defines
-//! validation results. [`progress`] reads a status. This crate uses no client and no clock.
+//! [`bedrock`] holds the group `bedrock.operator.slack.com`, [`batches`] the group
+//! `rollouts.kruise.io`, and [`checks`] the group `sluice.dev`. [`crds`] builds the CRDs, [`parse`] reads
+//! YAML, and [`finding`] defines validation results. [`progress`] reads a status. This crate uses no client
+//! and no clock.
 
 pub mod batches;
 pub mod bedrock;
 pub mod canonical;
 pub mod checkpoint;
+pub mod checks;
 pub mod crds;
 pub mod domains;
 pub mod finding;

@@ -22,6 +22,7 @@ pub mod account;
 pub mod budget;
 pub mod order;
 pub mod discovery;
+pub mod analysis;
 pub mod history;
 pub mod checkpoint;
 pub mod rollback;

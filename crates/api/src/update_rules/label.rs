@@ -29,7 +29,11 @@ fn is_name(text: &str) -> bool {
     text.len() <= LONGEST_NAME && is_word(text, |c| c.is_ascii_alphanumeric(), "-_.")
 }
 
-fn is_dns_name(text: &str) -> bool {
+pub(crate) fn is_dns_label(text: &str) -> bool {
+    text.len() <= LONGEST_NAME && !text.contains('.') && is_dns_name(text)
+}
+
+pub(crate) fn is_dns_name(text: &str) -> bool {
     let is_part = |part| is_word(part, |c| c.is_ascii_lowercase() || c.is_ascii_digit(), "-");
     text.len() <= LONGEST_PREFIX && text.split('.').all(is_part)
 }

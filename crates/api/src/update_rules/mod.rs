@@ -2,7 +2,7 @@
 //!
 //! A Rollout and a StatefulsetRollout take the same three. [`UpdateRules::parse`] reads them.
 
-mod label;
+pub(crate) mod label;
 mod selector;
 #[cfg(test)]
 mod tests;
@@ -128,7 +128,7 @@ fn update_by(text: &str) -> Result<String, String> {
 }
 
 /// A user's text for a message. An annotation may have 256 kB, and the message may go into a status.
-fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     match text.char_indices().nth(80) {
         Some((end, _)) => format!("{:?}…", &text[..end]),
         None => format!("{text:?}"),

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::{ANNOTATIONS, InvalidRule, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use crate::batches::WorkloadRef;
+use crate::checks::{self, CHECK_ANNOTATION};
 use crate::finding::{Finding, FindingKind};
 use crate::structural::suggestion;
 
@@ -59,7 +60,7 @@ pub fn misplaced(object: &Value, path: &str) -> Vec<Finding> {
             "has no effect here; move it to the metadata of the Rollout or StatefulsetRollout",
         )
     };
-    let annotations = ANNOTATIONS.into_iter().filter(|name| has(object, name)).map(warning);
+    let annotations = known().filter(|name| has(object, name)).map(warning);
     annotations.chain(as_labels(object, path)).collect()
 }
 
@@ -72,7 +73,7 @@ fn as_labels(object: &Value, path: &str) -> Vec<Finding> {
         )
     };
     let labels = &object["metadata"]["labels"];
-    ANNOTATIONS.into_iter().filter(|name| labels.get(name).is_some()).map(warning).collect()
+    known().filter(|name| labels.get(name).is_some()).map(warning).collect()
 }
 
 /// `no_choice` says why Sluice cannot choose the Pods, and `no_effect` why it cannot set their pace.
@@ -97,6 +98,7 @@ fn check(rollout: &Value, no_choice: Option<String>, no_effect: Option<String>) 
     let keys = rollout["metadata"]["annotations"].as_object().into_iter().flatten();
     findings.extend(keys.filter_map(|(key, _)| misspelt(key)));
     findings.extend(as_labels(rollout, ""));
+    findings.extend(checks::impossible_name(rollout));
     findings
 }
 
@@ -108,21 +110,26 @@ fn ordered_ready(statefulset: &Value) -> Option<String> {
     })
 }
 
-/// Without this warning, a typo would release all zones at once.
+/// Without this warning, a typo would release all zones at once, or unchecked.
 fn misspelt(key: &str) -> Option<Finding> {
-    if ANNOTATIONS.contains(&key) {
+    if known().any(|name| name == key) {
         return None;
     }
     let lower = key.to_lowercase();
     let (prefix, name) = lower.split_once('/').unwrap_or(("", &lower));
     let is_ours = prefix.contains("sluice") || strsim::osa_distance(prefix, "sluice.dev") <= 2;
-    let meant = ANNOTATIONS.into_iter().find(|known| {
+    let meant = known().find(|known| {
         let edits = strsim::osa_distance(name, known.trim_start_matches("sluice.dev/"));
         (is_ours && edits <= 2) || (prefix.is_empty() && edits == 0)
     })?;
     let message =
         format!("is no annotation of Sluice and has no effect{}", suggestion(Some(meant)));
     Some(Finding::warning(path_of(key), message))
+}
+
+/// The annotations that users write on a rollout.
+fn known() -> impl Iterator<Item = &'static str> {
+    ANNOTATIONS.into_iter().chain([CHECK_ANNOTATION])
 }
 
 fn has(object: &Value, annotation: &str) -> bool {

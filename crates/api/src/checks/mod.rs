@@ -1,0 +1,31 @@
+//! The group `sluice.dev`: `RolloutCheck`, and the annotation by which a rollout names one.
+
+use std::collections::BTreeMap;
+
+mod convert;
+mod report;
+mod schema;
+mod spec;
+mod validate;
+
+pub use report::{CheckReport, LookReport};
+pub use spec::{CheckSpec, FIELDS, OnNoData, RolloutCheck, RolloutCheckSpec, Worse};
+pub(crate) use validate::impossible_name;
+pub use validate::validate;
+
+/// The API group.
+pub const GROUP: &str = "sluice.dev";
+/// The group with its only version.
+pub const API_VERSION: &str = "sluice.dev/v1alpha1";
+/// The kind.
+pub const KIND: &str = "RolloutCheck";
+/// The resource.
+pub const PLURAL: &str = "rolloutchecks";
+
+/// On a Rollout or StatefulsetRollout: the RolloutCheck of its namespace that judges its steps.
+pub const CHECK_ANNOTATION: &str = "sluice.dev/check";
+
+/// The RolloutCheck that a rollout's annotations name. An empty name counts, so that it holds the steps.
+pub fn named(annotations: &BTreeMap<String, String>) -> Option<&str> {
+    annotations.get(CHECK_ANNOTATION).map(String::as_str)
+}

@@ -1,0 +1,156 @@
+//! A check's result in words. Each message begins with the check's name, so that it can stand alone.
+
+use jiff::Timestamp;
+
+use super::samples::{Ambiguity, Breaches, Measured};
+use super::{Check, Number, Reason, Rule, Spec};
+
+/// Messages are stored in a status, so what others wrote is cut to this many characters.
+const LONGEST_QUOTE: usize = 300;
+
+/// How many updated Pods were usable throughout a window, and how many of those have enough samples.
+#[derive(Clone, Copy)]
+pub(super) struct Coverage {
+    pub(super) settled: usize,
+    pub(super) covered: usize,
+}
+
+/// What there is to say of a check that was answered.
+pub(super) struct Remark<'a> {
+    pub(super) reason: Reason,
+    pub(super) measured: Option<&'a Measured<'a>>,
+    pub(super) is_evened: bool,
+    pub(super) coverage: Coverage,
+    pub(super) has_series: bool,
+    pub(super) has_level: bool,
+    pub(super) collected: Option<Timestamp>,
+    pub(super) warnings: &'a [String],
+}
+
+impl Remark<'_> {
+    pub(super) fn message(&self, check: &Check) -> String {
+        let name = &check.name;
+        let mut message = match self.measured {
+            _ if self.reason == Reason::NoData => {
+                format!("{name} has too little data: {}.", self.what_is_missing(check))
+            }
+            Some(measured) => format!("{name} {}.", self.numbers(check, measured)),
+            None if self.has_series => format!("{name} is collecting samples."),
+            None => format!("{name} is collecting samples; so far its query finds no series."),
+        };
+        match (self.reason, self.collected) {
+            (Reason::Collecting, Some(at)) => message += &format!(" It can pass from {at}."),
+            (Reason::Collecting, None) => message += " The step's Pods are not all ready yet.",
+            (Reason::Borderline, _) => message += " That is too close to pass or fail.",
+            (Reason::StableAlsoBad, _) => {
+                message +=
+                    " The stable Pods are beyond it too, so the update may not be the cause.";
+            }
+            _ => {}
+        }
+        if !self.warnings.is_empty() {
+            message += &format!(" Prometheus warns: {}.", quoted(&self.warnings.join("; ")));
+        }
+        message
+    }
+
+    fn numbers(&self, check: &Check, measured: &Measured<'_>) -> String {
+        if let (None, Some(Breaches { count, of })) = (check.query(), measured.breaches) {
+            let latest = if measured.updated > 0.0 { "a breach" } else { "good" };
+            return format!("reported a breach in {count} of {of} calls; the latest was {latest}");
+        }
+        let [updated, limit] = [measured.updated, measured.limit]
+            .map(|it| Number::reported(it).unwrap_or(Number::ZERO));
+        let digits = updated.digits_apart(limit);
+        let mut text = format!("is {updated:.digits$}");
+        if let Some(worst) = measured.worst {
+            text += &format!(" on {} (worst: {worst})", pods(measured.pods.0, "updated"));
+        }
+        if let Some(stable) = measured.stable.and_then(Number::reported) {
+            text += &format!(" and {stable:.digits$} on {}", pods(measured.pods.1, "stable"));
+        }
+        if self.is_evened {
+            text += " at like load";
+        }
+        let bound = match check.rule() {
+            Rule::Compare { .. } => "limit",
+            Rule::Max(_) => "maximum",
+            Rule::Min(_) => "minimum",
+        };
+        text += &format!("; the {bound} is {limit:.digits$}");
+        if let Some(Breaches { count, of }) = measured.breaches.filter(|it| it.count > 0) {
+            text += &format!(", breached in {count} of {of} samples");
+        }
+        text
+    }
+
+    fn what_is_missing(&self, check: &Check) -> String {
+        let Coverage { settled, covered } = self.coverage;
+        if !self.has_series {
+            "its query finds no series; look for a misspelt metric or label, or a range shorter than \
+             two scrapes"
+                .to_owned()
+        } else if settled == 0 {
+            "no updated Pod has been ready for the warm-up and a whole duration".to_owned()
+        } else if !self.has_level {
+            "no ready stable Pod has samples to compare with".to_owned()
+        } else if !check.query().is_some_and(super::Query::is_per_pod) {
+            "it needs five of the last ten samples, and one of the last three".to_owned()
+        } else if covered < settled {
+            format!(
+                "{covered} of {} had five of the last ten samples and one of the last three, but 80% \
+                 must",
+                pods(settled, "updated")
+            )
+        } else {
+            "no stable Pod has three samples to compare with".to_owned()
+        }
+    }
+}
+
+/// For a check that could not be asked or answered.
+pub(super) fn unanswered(check: &Check, reason: Reason, why: &str) -> String {
+    let what = match reason {
+        Reason::BadQuery => "has a bad query",
+        Reason::NotConfigured => "cannot run",
+        _ => "got no usable answer",
+    };
+    format!("{} {what}: {}.", check.name, quoted(why))
+}
+
+pub(super) fn ambiguous(spec: &Spec, why: &Ambiguity<'_>) -> String {
+    let label = &spec.pod_label;
+    match why {
+        Ambiguity::NoPodLabel => format!(
+            "a series lacks the label {label}; write `sum by ({label}) (…)`, or set podLabel"
+        ),
+        Ambiguity::TwoForPod(pod) => {
+            format!("Pod {pod} has more than one series; write `sum by ({label}) (…)`")
+        }
+        Ambiguity::SeveralForService(count) => {
+            format!("it gives {count} series, but without $pods it must give one; write `sum(…)`")
+        }
+    }
+}
+
+pub(super) fn no_stable_pods(check: &Check) -> String {
+    format!("{} is skipped: there is no stable Pod to compare with.", check.name)
+}
+
+pub(super) fn not_called(check: &Check) -> String {
+    format!("{} is skipped: its URL was not called.", check.name)
+}
+
+fn pods(count: usize, which: &str) -> String {
+    format!("{count} {which} Pod{}", if count == 1 { "" } else { "s" })
+}
+
+/// One bounded line without control characters and without a final stop.
+fn quoted(text: &str) -> String {
+    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
+    let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+    match line.char_indices().nth(LONGEST_QUOTE) {
+        Some((end, _)) => format!("{}…", &line[..end]),
+        None => line.trim_end_matches('.').to_owned(),
+    }
+}

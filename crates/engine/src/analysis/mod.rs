@@ -1,0 +1,32 @@
+//! Judges a step by its metrics: are the updated Pods worse than the stable ones, or beyond a limit?
+//!
+//! [`judge`] takes one look, and [`replay`] all looks of a period. Neither remembers anything: that a
+//! failure stays is up to the fronts. `docs/reference/rolloutcheck.md` defines the method, and its
+//! constants are part of the product.
+//!
+//! In reading order: what is asked (`spec`, `promql`, `variables`), what is known (`input`), values on the
+//! grid of looks (`grid`, `samples`), the two rules (`compare`, `limit`), and the verdict (`verdict`,
+//! `message`, `result`).
+
+mod compare;
+mod grid;
+mod input;
+mod limit;
+mod message;
+mod number;
+mod promql;
+mod replay;
+mod result;
+mod samples;
+mod spec;
+mod statistics;
+mod variables;
+mod verdict;
+
+pub use input::{Answer, Pod, Series, Step};
+pub use number::Number;
+pub use replay::replay;
+pub use result::{CheckResult, Look, Reason, Verdict};
+pub use spec::{Check, OnNoData, Query, Rule, Source, Spec, Tolerance, Worse};
+pub use variables::{PODS, VARIABLES, Variables, variables_in};
+pub use verdict::{judge, needs_answer};

@@ -1,0 +1,107 @@
+//! What a look finds.
+
+use jiff::Timestamp;
+
+use super::Number;
+use crate::names::names;
+
+names! {
+    /// What the checks say of a step. The first that any check has is the step's.
+    Verdict {
+        /// The updated Pods do harm.
+        Failed,
+        /// No more Pods move, until a later look can tell.
+        Inconclusive,
+        /// The step's Pods move, but it cannot end.
+        Watching,
+        /// The step may end.
+        Passed,
+        /// The step may end, without having been judged.
+        Skipped,
+    }
+}
+
+names! {
+    /// Why a check has its verdict. Released codes never change.
+    Reason {
+        /// The updated Pods are worse than the stable ones by more than the allowance.
+        WorseThanStable,
+        /// Three samples are beyond a fixed limit, the latest among them.
+        BeyondLimit,
+        /// Neither good nor bad.
+        Borderline,
+        /// The stable Pods are beyond the fixed limit too.
+        StableAlsoBad,
+        /// There are too few samples.
+        NoData,
+        /// Prometheus or the URL gave no usable answer.
+        Unreachable,
+        /// Prometheus refused the query, or its series cannot be told apart by Pod.
+        BadQuery,
+        /// The RolloutCheck, an address or an allowed host is missing.
+        NotConfigured,
+        /// The window is not full yet.
+        Collecting,
+        /// The updated Pods are good.
+        WithinLimit,
+        /// There is nothing to compare with.
+        NoStablePods,
+        /// A person waived the step's checks.
+        Overridden,
+    }
+}
+
+impl Verdict {
+    /// Whether the step may end.
+    pub fn lets_step_end(self) -> bool {
+        matches!(self, Self::Passed | Self::Skipped)
+    }
+}
+
+/// All checks at one time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Look {
+    /// A multiple of the interval.
+    pub at: Timestamp,
+    /// In the spec's order.
+    pub checks: Vec<CheckResult>,
+}
+
+impl Look {
+    /// The step's verdict. A look without checks shows nothing, and so lets nothing pass.
+    pub fn verdict(&self) -> Verdict {
+        self.worst().map_or(Verdict::Inconclusive, |check| check.verdict)
+    }
+
+    /// The first check that has the step's verdict.
+    pub fn worst(&self) -> Option<&CheckResult> {
+        self.checks.iter().min_by_key(|check| check.verdict)
+    }
+}
+
+/// One check at one time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckResult {
+    /// The check's name.
+    pub name: String,
+    /// What it says of the step.
+    pub verdict: Verdict,
+    /// Why.
+    pub reason: Reason,
+    /// The updated Pods' value. For a URL, 1 if this look's call was a breach and 0 if it was good.
+    pub updated: Option<Number>,
+    /// The stable Pods' value.
+    pub stable: Option<Number>,
+    /// The value beyond which `updated` is bad.
+    pub limit: Option<Number>,
+    /// The same for people; never empty.
+    pub message: String,
+}
+
+impl CheckResult {
+    /// A result that rests on no samples.
+    pub fn without_numbers(name: &str, verdict: Verdict, reason: Reason, message: String) -> Self {
+        let name = name.to_owned();
+        Self { name, verdict, reason, updated: None, stable: None, limit: None, message }
+    }
+}
