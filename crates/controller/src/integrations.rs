@@ -1,6 +1,7 @@
 //! The systems outside the cluster that a controller talks to, each through a background task.
 
 use consul::Consul;
+use prometheus::Sources;
 
 use crate::callback::{self, Callbacks};
 use crate::slack::{self, SlackSettings};
@@ -11,6 +12,8 @@ use crate::{Controller, ControllerSettings, discovery};
 pub struct Integrations {
     /// Gates rollouts on service health.
     pub consul: Option<Consul>,
+    /// Where checks get their data. A check without a source holds its step.
+    pub checks: Sources,
     /// Reports the result of each rollout.
     pub callbacks: Option<Callbacks>,
     /// Posts a message for each rollout.

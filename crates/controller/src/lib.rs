@@ -25,7 +25,7 @@ mod reconcile;
 mod run;
 pub mod admission;
 
-pub use callback::{AllowedHost, Callbacks};
+pub use callback::Callbacks;
 pub use context::{Context, ControllerSettings, Triggers};
 pub use gates::Gates;
 pub use inbox::Inbox;

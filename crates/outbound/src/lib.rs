@@ -3,6 +3,7 @@
 //! A [`Client`] sends requests over the network, or straight into a tower service, so that tests can run fakes
 //! in virtual time. [`Secret`] and [`signature`] authenticate requests.
 
+mod allow;
 mod client;
 mod error;
 mod guard;
@@ -12,6 +13,7 @@ mod secret;
 pub mod signature;
 pub mod text;
 
+pub use allow::AllowedHost;
 pub use client::{Chunks, Client};
 pub use error::{Error, excerpt};
 pub use network::Connection;

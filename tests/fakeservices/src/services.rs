@@ -12,13 +12,15 @@ use axum::response::{IntoResponse, Response};
 use tokio::sync::watch;
 
 use crate::slack::FakeSlack;
-use crate::{FakeConsul, FakeReleases};
+use crate::{FakeConsul, FakePrometheus, FakeReleases};
 
 /// One of the fakes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Service {
     /// [`FakeConsul`].
     Consul,
+    /// [`FakePrometheus`].
+    Prometheus,
     /// [`FakeReleases`].
     Releases,
     /// [`FakeSlack`].
@@ -27,7 +29,7 @@ pub enum Service {
 
 impl Service {
     /// Every fake.
-    pub const ALL: &[Self] = &[Self::Consul, Self::Releases, Self::Slack];
+    pub const ALL: &[Self] = &[Self::Consul, Self::Prometheus, Self::Releases, Self::Slack];
 }
 
 /// How a service fails.
@@ -48,6 +50,8 @@ pub struct Services {
     pub url: String,
     /// Consul.
     pub consul: FakeConsul,
+    /// Prometheus.
+    pub prometheus: FakePrometheus,
     /// The release API.
     pub releases: FakeReleases,
     /// Slack.
@@ -61,6 +65,7 @@ impl Default for Services {
         Self {
             url: "http://127.0.0.1".to_owned(),
             consul: FakeConsul::default(),
+            prometheus: FakePrometheus::default(),
             releases: FakeReleases::default(),
             slack: FakeSlack::default(),
             outages: watch::Sender::default(),
@@ -75,6 +80,7 @@ impl Services {
         Service::ALL.iter().fold(Router::new(), |all, service| {
             let router = match service {
                 Service::Consul => self.consul.router(),
+                Service::Prometheus => self.prometheus.router(),
                 Service::Releases => self.releases.router(),
                 Service::Slack => self.slack.router(),
             };

@@ -8,6 +8,7 @@ use controller::{Callbacks, Integrations, SlackSettings};
 use fakeservices::Services;
 use futures::StreamExt;
 use outbound::{Client, Secret};
+use prometheus::{Prometheus, Sources};
 use simcluster::json::{Value, json};
 use slack::Workspace;
 use tokio::task::JoinHandle;
@@ -21,8 +22,10 @@ pub fn integrations(services: &Services) -> Integrations {
     let client = Client::over(services.router());
     let token = Secret::value(fakeservices::slack::TOKEN);
     let workspace = Workspace::new(client.clone(), format!("{}/api", services.url), token);
+    let url = || services.url.parse().expect("a URL");
     Integrations {
-        consul: Some(Consul::new(client.clone(), services.url.parse().expect("a URL"))),
+        consul: Some(Consul::new(client.clone(), url())),
+        checks: Sources { prometheus: Some(Prometheus::new(client.clone(), url())), urls: None },
         slack: Some(SlackSettings { workspace, cluster: "test".to_owned() }),
         callbacks: Some(Callbacks::to_loopback(client, "test")),
     }

@@ -161,6 +161,14 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &["std::env", "HashMap", "HashSet"],
     },
     Floor {
+        name: "prometheus",
+        floor: 1,
+        holds: "the data of checks: range queries to Prometheus, and calls to URLs",
+        must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        must_not_say: &["std::env", "HashMap", "HashSet", "Timestamp::now"],
+    },
+    Floor {
         name: "slack",
         floor: 1,
         holds: "Slack messages, sent within the rate limits",

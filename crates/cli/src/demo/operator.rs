@@ -46,6 +46,7 @@ pub(crate) async fn operator(
     ];
     let mut line = OperatorCommandLine::try_parse_from(given)
         .map_err(|error| Failure::Failed(error.to_string()))?;
+    line.flags.checks = operator::flags::CheckFlags::isolated(None);
     line.flags.slack = operator::flags::SlackFlags::isolated(slack);
     operator::run(line.flags, shutdown)
         .await

@@ -1,6 +1,5 @@
 //! The task that delivers `status.callbacks`, at least once.
 
-mod allow;
 mod request;
 
 use std::collections::BTreeMap;
@@ -15,7 +14,6 @@ use tokio::sync::Semaphore;
 use tracing::{info, warn};
 
 use crate::{Context, Inbox};
-pub use allow::AllowedHost;
 pub use request::Callbacks;
 
 /// The maximum number of requests in flight.

@@ -7,11 +7,9 @@ use cluster::Key;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{Request, StatusCode};
 use jiff::Timestamp;
-use outbound::{Client, ExtraRoots, Secret, SecretError, signature};
+use outbound::{AllowedHost, Client, ExtraRoots, Secret, SecretError, signature};
 use serde_json::json;
 use url::Url;
-
-use super::AllowedHost;
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 

@@ -1,7 +1,7 @@
 //! The flags for completion callbacks.
 
 use clap::Args;
-use controller::{AllowedHost, Callbacks};
+use controller::Callbacks;
 use outbound::{ExtraRoots, Secret};
 
 use crate::Error;
@@ -35,10 +35,7 @@ pub(crate) struct CallbackFlags {
 
 impl CallbackFlags {
     pub(crate) fn callbacks(&self, roots: &ExtraRoots) -> Result<Callbacks, Error> {
-        let hosts = self.bapi_allow.iter().map(|host| host.trim()).filter(|host| !host.is_empty());
-        let allowed: Result<Vec<AllowedHost>, _> = hosts.map(str::parse).collect();
-        let allowed =
-            allowed.map_err(|problem| Error::Setting { name: "--bapi-allow", problem })?;
+        let allowed = super::allowed_hosts("--bapi-allow", &self.bapi_allow)?;
         let secret = |name, path: Option<&str>| {
             let Some(secret) = path.filter(|path| !path.is_empty()).map(Secret::file) else {
                 return Ok(None);

@@ -1,13 +1,15 @@
 //! The flags of `sluice operator`. Each can also be set by a `SLUICE_*` environment variable.
 
 mod callback;
+mod checks;
 mod consul;
 pub(crate) mod gates;
 mod kruise;
 mod slack;
 
+pub use checks::CheckFlags;
 use clap::Args;
-use outbound::ExtraRoots;
+use outbound::{AllowedHost, ExtraRoots};
 use process::drain::Drain;
 use process::flags::{Address, go};
 use process::logs::LogFormat;
@@ -143,7 +145,7 @@ pub struct Flags {
     #[command(flatten)]
     pub(crate) ignored: kruise::Ignored,
 
-    /// Certificate authorities in PEM to trust besides the system's, for Slack, Consul and callbacks
+    /// Certificate authorities in PEM to trust besides the system's, for Slack, Consul, checks and callbacks
     #[arg(long, env = "SLUICE_CA_FILE", value_name = "FILE", value_parser = path)]
     ca_file: Option<PathBuf>,
 
@@ -152,6 +154,10 @@ pub struct Flags {
 
     #[command(flatten)]
     callback: callback::CallbackFlags,
+
+    /// Where checks get their data.
+    #[command(flatten)]
+    pub checks: CheckFlags,
 
     /// How to reach Slack.
     #[command(flatten)]
@@ -198,6 +204,14 @@ fn path(text: &str) -> Result<PathBuf, std::convert::Infallible> {
     Ok(PathBuf::from(text))
 }
 
+/// The hosts that the flag `name` lists.
+fn allowed_hosts(name: &'static str, hosts: &[String]) -> Result<Vec<AllowedHost>, crate::Error> {
+    let hosts = hosts.iter().map(|host| host.trim()).filter(|host| !host.is_empty());
+    hosts
+        .map(|host| host.parse().map_err(|problem| crate::Error::Setting { name, problem }))
+        .collect()
+}
+
 impl Flags {
     /// The feature gates.
     pub fn gates(&self) -> controller::Gates {
@@ -225,6 +239,7 @@ impl Flags {
         })?;
         Ok(controller::Integrations {
             consul: self.consul.consul(|name| std::env::var(name).ok(), &roots)?,
+            checks: self.checks.sources(&roots)?,
             callbacks: Some(self.callback.callbacks(&roots)?),
             slack: self.slack.settings(&self.callback.cluster_name, &roots)?,
         })

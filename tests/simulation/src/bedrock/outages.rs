@@ -16,15 +16,15 @@ use crate::testbed::Testbed;
 /// A blocking query that gets no response times out within this time.
 const DETECTION: SignedDuration = SignedDuration::from_secs(45);
 
-/// The script of `seed`, with one outage of each service.
+/// The script of `seed`, with one outage of each service that it uses.
 pub fn script(seed: u64) -> Script {
     let mut script = Script::of(seed);
     let (steps, mut rng) = (&mut script.steps, fastrand::Rng::with_seed(!seed));
-    for service in Service::ALL {
+    for service in [Service::Consul, Service::Releases, Service::Slack] {
         let outage = rng.choice([Outage::Away, Outage::Slow, Outage::Nonsense]);
         let start = rng.usize(..steps.len());
-        steps.insert(rng.usize(start + 1..=steps.len()), Step::Outage(*service, None));
-        steps.splice(start..start, [Step::Outage(*service, outage), Step::Wait(rng.u32(..90))]);
+        steps.insert(rng.usize(start + 1..=steps.len()), Step::Outage(service, None));
+        steps.splice(start..start, [Step::Outage(service, outage), Step::Wait(rng.u32(..90))]);
     }
     script
 }

@@ -163,6 +163,8 @@ impl From<Raw> for CachedPod {
         let unready = raw.condition("Ready").filter(|it| it.status != "True");
         let unready_since = unready.and_then(|it| it.last_transition_time);
         let Raw { metadata, spec, status } = raw;
+        let containers = status.init_container_statuses.iter().chain(&status.container_statuses);
+        let started = containers.filter_map(|it| it.state.running.as_ref()?.started_at).max();
         let owner = metadata.owner_references.into_iter().find(|owner| owner.controller);
         let of_deployment = owner.as_ref().is_some_and(|owner| owner.kind == "ReplicaSet");
         let labels = metadata.labels;
@@ -214,6 +216,7 @@ impl From<Raw> for CachedPod {
             aliases,
             second_ip: status.pod_ips.into_iter().nth(1).and_then(|it| it.ip),
             host_ip: status.host_ip,
+            started,
         }
     }
 }

@@ -6,6 +6,7 @@ mod tests;
 
 use engine::front::batch_release::PodMarks;
 use engine::world::Pod;
+use jiff::Timestamp;
 use serde::Deserialize;
 
 use super::labels::Labels;
@@ -36,11 +37,18 @@ pub struct CachedPod {
     pub second_ip: Option<Box<str>>,
     /// The address of its node.
     pub host_ip: Option<Box<str>>,
+    /// When the last of its running containers started.
+    pub started: Option<Timestamp>,
 }
 
 impl CachedPod {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("pods", &["/api/v1"]);
+
+    /// When a check's warm-up begins. A container can be replaced in place while its Pod stays ready.
+    pub fn serving_since(&self) -> Option<Timestamp> {
+        self.pod.ready_since.and(self.pod.ready_since.max(self.started))
+    }
 }
 
 impl Watched for CachedPod {

@@ -21,6 +21,21 @@ fn restarted(started: Option<i64>, finished: i64) -> Value {
 }
 
 #[test]
+fn a_pod_serves_since_it_became_ready_or_a_container_last_started() {
+    for (ready, started, expect) in
+        [("True", 5, Some(9)), ("True", 20, Some(20)), ("False", 20, None)]
+    {
+        let running = |second| json!({"state": {"running": {"startedAt": at(second)}}});
+        let pod = json!({"status": {
+            "conditions": [{"type": "Ready", "status": ready, "lastTransitionTime": at(9)}],
+            "containerStatuses": [running(started), running(1)],
+        }});
+        let pod = serde_json::from_value::<CachedPod>(pod).unwrap();
+        assert_eq!(pod.serving_since(), expect.map(at));
+    }
+}
+
+#[test]
 fn the_ip_address_is_kept() {
     assert_eq!(decode(&json!({}), &json!({"podIP": "10.0.0.7"})).ip.as_deref(), Some("10.0.0.7"));
     assert_eq!(decode(&json!({}), &json!({})).ip, None);

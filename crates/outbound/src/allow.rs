@@ -1,4 +1,4 @@
-//! The hosts that callbacks may go to.
+//! The hosts that a tenant's URL may name.
 
 use std::str::FromStr;
 
@@ -12,7 +12,8 @@ pub struct AllowedHost {
 }
 
 impl AllowedHost {
-    pub(super) fn matches(&self, url: &Url) -> bool {
+    /// Whether `url` names this host.
+    pub fn matches(&self, url: &Url) -> bool {
         url.host_str() == Some(&self.host)
             && self.port.is_none_or(|port| url.port_or_known_default() == Some(port))
     }

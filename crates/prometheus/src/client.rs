@@ -1,0 +1,179 @@
+//! Single requests to Prometheus.
+
+use std::str::FromStr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use engine::analysis::Answer;
+use http::header::{AUTHORIZATION, CONTENT_TYPE};
+use http::{HeaderName, HeaderValue, Request, StatusCode};
+use jiff::{SignedDuration, Timestamp};
+use outbound::{Client, Secret, excerpt};
+use tokio::sync::Semaphore;
+use url::{Url, form_urlencoded};
+
+use crate::body::parse;
+
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
+/// Many times the answer for 200 Pods.
+const LARGEST_ANSWER: usize = 4 << 20;
+/// Prometheus runs 20 queries at once by default, and others need it too.
+const CONCURRENCY: usize = 8;
+
+/// A Prometheus, or a server with its API. Clones share their connections.
+#[derive(Clone, Debug)]
+pub struct Prometheus {
+    client: Client,
+    endpoint: Url,
+    permits: Arc<Semaphore>,
+    /// Read again for each request.
+    pub credentials: Option<Credentials>,
+    /// Sent with each request.
+    pub headers: Vec<Header>,
+}
+
+/// What goes in the header `Authorization`.
+#[derive(Clone, Debug)]
+pub enum Credentials {
+    /// A token.
+    Bearer(Secret),
+    /// `USER:PASSWORD`.
+    Basic(Secret),
+}
+
+/// `NAME=VALUE`. `$namespace` in the value stands for the rollout's.
+#[derive(Clone, Debug)]
+pub struct Header(HeaderName, HeaderValue);
+
+/// The sample times of a query.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Range {
+    /// The first.
+    pub start: Timestamp,
+    /// The last.
+    pub end: Timestamp,
+    /// The time between two, in whole seconds.
+    pub step: SignedDuration,
+}
+
+impl Prometheus {
+    /// The server at `address`, which may have a path.
+    pub fn new(client: Client, mut address: Url) -> Self {
+        if let Ok(mut segments) = address.path_segments_mut() {
+            segments.pop_if_empty().extend(["api", "v1", "query_range"]);
+        }
+        Self {
+            client: client.limited_to(LARGEST_ANSWER),
+            endpoint: address,
+            permits: Arc::new(Semaphore::new(CONCURRENCY)),
+            credentials: None,
+            headers: Vec::new(),
+        }
+    }
+
+    /// Sends one query, for a rollout in `namespace`.
+    pub async fn query_range(&self, namespace: &str, query: &str, range: Range) -> Answer {
+        let _permit = self.permits.acquire().await;
+        self.send(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
+    }
+
+    async fn send(&self, namespace: &str, query: &str, range: Range) -> Result<Answer, String> {
+        // A form, because the names of 200 Pods are too long for the URLs of some proxies.
+        let form = form_urlencoded::Serializer::new(String::new())
+            .append_pair("query", query)
+            .append_pair("start", &range.start.as_second().to_string())
+            .append_pair("end", &range.end.as_second().to_string())
+            .append_pair("step", &range.step.as_secs().to_string())
+            // Thanos would otherwise leave out the stores that are down.
+            .append_pair("partial_response", "false")
+            .finish();
+        let mut request = Request::post(self.endpoint.as_str())
+            .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
+        for header in &self.headers {
+            request = request.header(&header.0, header.value(namespace));
+        }
+        let authorization = self.credentials.as_ref().map(Credentials::header).transpose()?;
+        if let Some(value) = &authorization {
+            request = request.header(AUTHORIZATION, value);
+        }
+        let request = request.body(form).map_err(|error| error.to_string())?;
+        let response = self.client.send(request, TIMEOUT).await.map_err(|error| match error {
+            outbound::Error::TooLarge(_) => {
+                format!("{error}; make the query give one series per Pod")
+            }
+            _ => error.to_string(),
+        })?;
+        let (status, body) = (response.status(), response.body());
+        if status.is_success() {
+            return parse(body).map_err(|error| format!("{error}; check --prometheus-url"));
+        }
+        let body = self.redacted(body, authorization.as_ref());
+        match parse(body.as_bytes()) {
+            Ok(answer @ Answer::BadQuery(_)) => Ok(answer),
+            Ok(Answer::Unreachable(words)) => Err(refusal(status, &words)),
+            _ => Err(refusal(status, &excerpt(body.as_bytes()))),
+        }
+    }
+
+    /// Errors end up in statuses, and a proxy's error page may echo the request.
+    fn redacted(&self, body: &[u8], authorization: Option<&HeaderValue>) -> String {
+        let sent = authorization.and_then(|it| Some(it.to_str().ok()?.split_once(' ')?.1));
+        // A shorter value is a tenant's name rather than a key, and may be part of any word.
+        let keys =
+            self.headers.iter().filter_map(|it| it.1.to_str().ok()).filter(|it| it.len() >= 16);
+        let text = String::from_utf8_lossy(body).into_owned();
+        keys.chain(sent).fold(text, |text, secret| text.replace(secret, "[redacted]"))
+    }
+}
+
+fn refusal(status: StatusCode, words: &str) -> String {
+    let remedy = match status.as_u16() {
+        300..=399 => "; redirects are not followed, so put the final address in --prometheus-url",
+        401 | 403 => "; check the credentials and --prometheus-header",
+        404 | 405 => "; check the path in --prometheus-url",
+        _ => "",
+    };
+    format!("the answer is {} {words:?}{remedy}", status.as_u16())
+}
+
+impl Credentials {
+    /// The header's value now.
+    ///
+    /// # Errors
+    /// The file cannot be read, or does not hold such credentials.
+    pub fn header(&self) -> Result<HeaderValue, String> {
+        let value = match self {
+            Self::Bearer(token) => token.bearer(),
+            Self::Basic(secret) => {
+                let pair = secret.read().map_err(|error| error.to_string())?;
+                if !pair.contains(':') {
+                    return Err(format!("{secret:?} must be USER:PASSWORD"));
+                }
+                Secret::value(BASE64_STANDARD.encode(pair)).header("Basic ")
+            }
+        };
+        value.map_err(|error| error.to_string())
+    }
+}
+
+impl Header {
+    fn value(&self, namespace: &str) -> String {
+        String::from_utf8_lossy(self.1.as_bytes()).replace("$namespace", namespace)
+    }
+}
+
+impl FromStr for Header {
+    type Err = &'static str;
+
+    /// The error leaves the text out, because it may hold a key.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let expected = "expected NAME=VALUE, as in X-Scope-OrgID=$namespace";
+        let (name, value) = text.split_once('=').ok_or(expected)?;
+        let name = name.trim().parse().map_err(|_| expected)?;
+        let mut value: HeaderValue =
+            value.trim().parse().map_err(|_| "a header's value cannot have control characters")?;
+        value.set_sensitive(true);
+        Ok(Self(name, value))
+    }
+}

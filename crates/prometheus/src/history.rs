@@ -1,0 +1,76 @@
+//! The samples from before a release. They do not change, so each Pod's are asked for once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use engine::analysis::{Answer, Pod, Series};
+use jiff::Timestamp;
+
+use crate::client::Range;
+
+/// What earlier looks at one rollout have learnt. It only saves requests, so losing it is harmless.
+#[derive(Debug, Default)]
+pub struct History {
+    /// In the order of the spec's checks.
+    pub(crate) checks: Vec<CheckHistory>,
+}
+
+/// The history of one check.
+#[derive(Debug, Default)]
+pub(crate) struct CheckHistory {
+    /// The query, expanded for no Pod in particular, and its times.
+    of: Option<(Vec<String>, Range)>,
+    /// The Pods that were asked for, also those without samples.
+    asked: BTreeSet<String>,
+    samples: Samples,
+}
+
+impl CheckHistory {
+    /// Those of `pods` that have yet to be asked for. Another query or range starts afresh.
+    pub(crate) fn missing(&mut self, query: Vec<String>, range: Range, pods: &[Pod]) -> Vec<Pod> {
+        let of = Some((query, range));
+        if self.of != of {
+            *self = Self { of, ..Self::default() };
+        }
+        pods.iter().filter(|pod| !self.asked.contains(&pod.name)).cloned().collect()
+    }
+
+    /// Adds the samples of `pods`, and returns all that are known.
+    pub(crate) fn with(&mut self, pods: Vec<Pod>, samples: Samples) -> Samples {
+        let mut all = self.samples.clone();
+        all.add(samples);
+        // An answer with warnings may be partial.
+        if all.warnings.is_empty() && !pods.is_empty() {
+            self.asked.extend(pods.into_iter().map(|pod| pod.name));
+            self.samples.clone_from(&all);
+        }
+        all
+    }
+}
+
+/// The series of several answers. Those with equal labels are one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Samples {
+    series: BTreeMap<BTreeMap<String, String>, Vec<(Timestamp, f64)>>,
+    warnings: BTreeSet<String>,
+}
+
+impl Samples {
+    /// The samples of an answer, or else the answer.
+    pub(crate) fn of(answer: Answer) -> Result<Self, Answer> {
+        let Answer::Series { series, warnings } = answer else { return Err(answer) };
+        let series = series.into_iter().map(|it| (it.labels, it.points)).collect();
+        Ok(Self { series, warnings: warnings.into_iter().collect() })
+    }
+
+    pub(crate) fn add(&mut self, other: Self) {
+        for (labels, points) in other.series {
+            self.series.entry(labels).or_default().extend(points);
+        }
+        self.warnings.extend(other.warnings);
+    }
+
+    pub(crate) fn into_answer(self) -> Answer {
+        let series = self.series.into_iter().map(|(labels, points)| Series { labels, points });
+        Answer::Series { series: series.collect(), warnings: self.warnings.into_iter().collect() }
+    }
+}
