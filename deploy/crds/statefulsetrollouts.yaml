@@ -735,6 +735,162 @@ spec:
                       type: string
                   type: object
                 type: array
+              check:
+                description: >-
+                  The verdict on the current or last step, if the annotation sluice.dev/check
+                  names a RolloutCheck.
+                nullable: true
+                properties:
+                  at:
+                    description: The time of the latest look; null before the first.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  checks:
+                    description: Each check, in the RolloutCheck's order.
+                    items:
+                      description: One check.
+                      properties:
+                        limit:
+                          description: The value beyond which the updated Pods are bad, if it is known.
+                          format: double
+                          nullable: true
+                          type: number
+                        looks:
+                          description: Its last ten looks in this release, oldest first.
+                          items:
+                            description: One check at one look.
+                            properties:
+                              at:
+                                description: The look's time.
+                                format: date-time
+                                nullable: true
+                                type: string
+                              limit:
+                                description: The limit.
+                                format: double
+                                type: number
+                              stable:
+                                description: The stable Pods' value.
+                                format: double
+                                type: number
+                              updated:
+                                description: The updated Pods' value.
+                                format: double
+                                type: number
+                              verdict:
+                                description: The check's verdict.
+                                type: string
+                            type: object
+                          type: array
+                        message:
+                          description: The same for people.
+                          type: string
+                        name:
+                          description: The check's name.
+                          type: string
+                        reason:
+                          description: Why, as a code.
+                          type: string
+                        stable:
+                          description: The stable Pods' value, if it is known.
+                          format: double
+                          nullable: true
+                          type: number
+                        updated:
+                          description: The updated Pods' value, if it is known.
+                          format: double
+                          nullable: true
+                          type: number
+                        verdict:
+                          description: Failed, Inconclusive, Watching, Passed or Skipped.
+                          type: string
+                      required:
+                      - looks
+                      - message
+                      - name
+                      - reason
+                      - verdict
+                      type: object
+                    type: array
+                  durationSeconds:
+                    description: The RolloutCheck's duration, as of the latest look.
+                    format: int64
+                    type: integer
+                  earliestPassAt:
+                    description: The first look that can pass.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  endedAt:
+                    description: When the release was over, including its rollback.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  inconclusiveLooks:
+                    description: How many looks in a row were inconclusive or missed.
+                    format: int64
+                    type: integer
+                  inheritedSkip:
+                    description: >-
+                      A value of sluice.dev/skip-check that was meant for an earlier release, until
+                      it is removed.
+                    type: string
+                  name:
+                    description: The RolloutCheck.
+                    type: string
+                  podRevision:
+                    description: The label value that identifies its Pods.
+                    type: string
+                  reachedAt:
+                    description: When the step's Pods were ready; null until then.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  retriedAt:
+                    description: When a failure of this revision was last cleared.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  revision:
+                    description: The revision that is released.
+                    type: string
+                  since:
+                    description: "When this attempt began: with the step, a retry, or the end of a pause."
+                    format: date-time
+                    nullable: true
+                    type: string
+                  stableRevision:
+                    description: The revision that it is compared with.
+                    type: string
+                  startedAt:
+                    description: Until when only the stable version ran.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  state:
+                    description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
+                    type: string
+                  step:
+                    description: The step's index from 1, or its percent.
+                    format: int64
+                    type: integer
+                  takenAt:
+                    description: When the latest look was judged.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  verdict:
+                    description: Failed, Inconclusive, Watching, Passed or Skipped.
+                    type: string
+                  waiver:
+                    description: Set if somebody overrode the step's checks.
+                    properties:
+                      note:
+                        description: Why, in the user's words.
+                        type: string
+                    type: object
+                type: object
               conditions:
                 description: >-
                   Progressing, Available, Blocked, Leaked, NotGated, NotCalledBack, Reconciling,

@@ -1,6 +1,8 @@
 //! The annotation that holds the [`Checkpoint`] of a StatefulsetRollout or Rollout.
 
-use engine::checkpoint::{Checkpoint, UnfinishedRelease};
+use engine::analysis::Reason;
+use engine::checkpoint::{CheckedStep, Checkpoint, UnfinishedRelease};
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -15,6 +17,18 @@ struct StoredCheckpoint {
     history: HistoryStatus,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     release: Option<StoredRelease>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    check: Option<StoredCheck>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct StoredCheck {
+    revision: String,
+    step: u32,
+    started_at: Timestamp,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    failure: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -29,7 +43,7 @@ struct StoredRelease {
 /// The checkpoint of a rollout. A damaged one counts as none, and the operator writes it again.
 pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
     let text = metadata.annotations.as_ref()?.get(ANNOTATION)?;
-    let StoredCheckpoint { history, release } = serde_json::from_str(text).ok()?;
+    let StoredCheckpoint { history, release, check } = serde_json::from_str(text).ok()?;
     // The status that it becomes has 32-bit integers, and would be refused for good.
     if release.as_ref().is_some_and(|it| i32::try_from(it.step.max(it.initial_replicas)).is_err()) {
         return None;
@@ -40,7 +54,13 @@ pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
         step: it.step,
         initial_replicas: it.initial_replicas,
     });
-    Some(Checkpoint { history: (&history).into(), release })
+    let check = check.map(|it| CheckedStep {
+        revision: it.revision,
+        step: it.step,
+        started_at: it.started_at,
+        failure: it.failure.as_deref().and_then(Reason::of),
+    });
+    Some(Checkpoint { history: (&history).into(), release, check })
 }
 
 /// The value of the annotation.
@@ -51,7 +71,13 @@ pub fn text(checkpoint: &Checkpoint) -> String {
         step: it.step,
         initial_replicas: it.initial_replicas,
     });
-    json!(StoredCheckpoint { history: (&checkpoint.history).into(), release }).to_string()
+    let check = checkpoint.check.clone().map(|it| StoredCheck {
+        revision: it.revision,
+        step: it.step,
+        started_at: it.started_at,
+        failure: it.failure.map(|reason| reason.name().to_owned()),
+    });
+    json!(StoredCheckpoint { history: (&checkpoint.history).into(), release, check }).to_string()
 }
 
 #[cfg(test)]
@@ -68,6 +94,7 @@ mod tests {
         let stored = json!({
             "history": {"finished": ["v1"], "attempted": "v2"},
             "release": {"revision": "v2", "stableRevision": "v1", "step": 2, "initialReplicas": 6},
+            "check": {"revision": "v2", "step": 2, "startedAt": "2026-01-01T10:00:00Z", "failure": "BeyondLimit"},
         });
         let checkpoint = read(&annotated(&stored.to_string())).unwrap();
         assert_eq!(checkpoint.history.stable(), Some("v1"));

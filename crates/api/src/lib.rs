@@ -13,6 +13,7 @@ pub mod checks;
 pub mod crds;
 pub mod domains;
 pub mod finding;
+pub mod gate;
 mod notice;
 mod on_failure;
 pub mod history;

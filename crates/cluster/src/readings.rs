@@ -2,6 +2,7 @@
 //! so a reconcile never waits for another system.
 
 mod callbacks;
+mod looks;
 mod services;
 mod slack;
 
@@ -32,6 +33,7 @@ pub(crate) struct Readings {
     services: BTreeMap<ServiceKey, ServiceReading>,
     callbacks: BTreeMap<Uid, Vec<Callback>>,
     slack: BTreeMap<Uid, SlackReceipt>,
+    looks: BTreeMap<Uid, engine::gate::Reading>,
 }
 
 impl Stores {
@@ -49,5 +51,7 @@ impl Stores {
         let uids: BTreeSet<&String> =
             self.statefulset_rollouts.rows().map(|it| &it.meta.uid).collect();
         self.readings.callbacks.retain(|uid, _| uids.contains(&uid.0));
+        let rollouts: BTreeSet<&String> = self.rollouts.rows().map(|it| &it.meta.uid).collect();
+        self.readings.looks.retain(|uid, _| uids.contains(&uid.0) || rollouts.contains(&uid.0));
     }
 }

@@ -101,6 +101,9 @@ impl Cached for Resource<Rollout> {
 
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
+        if change.new.is_none() {
+            stores.prune_readings();
+        }
     }
 
     fn listed(stores: &mut Stores) {

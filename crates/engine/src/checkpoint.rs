@@ -1,6 +1,9 @@
 //! The part of a status that safety rests on. A restore from a backup drops statuses, so it is also kept in an
 //! annotation, and read from there by a rollout that has no status.
 
+use jiff::Timestamp;
+
+use crate::analysis::Reason;
 use crate::history::ReleaseHistory;
 
 /// What a rollout needs to go on after it has lost its status.
@@ -10,6 +13,21 @@ pub struct Checkpoint {
     pub history: ReleaseHistory,
     /// A Rollout's unfinished release.
     pub release: Option<UnfinishedRelease>,
+    /// The step that is being checked.
+    pub check: Option<CheckedStep>,
+}
+
+/// Where the checks of a release stand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckedStep {
+    /// The revision that is released.
+    pub revision: String,
+    /// The step's index or percent.
+    pub step: u32,
+    /// Until when only the stable version ran. A later time would make a regression look usual.
+    pub started_at: Timestamp,
+    /// Why the step has failed, if it has.
+    pub failure: Option<Reason>,
 }
 
 /// Where a Rollout's release stands.
@@ -52,7 +70,7 @@ mod tests {
     fn a_checkpoint_fits_by_the_template_or_by_pods_of_its_stable_revision() {
         let history =
             ReleaseHistory { finished: vec!["v2".into(), "v1".into()], attempted: "v3".into() };
-        let checkpoint = Checkpoint { history, release: None };
+        let checkpoint = Checkpoint { history, ..Checkpoint::default() };
         let fits = |template: &str, pods: &[&str]| {
             checkpoint.fits(|it| it == template, |it| pods.contains(&it))
         };

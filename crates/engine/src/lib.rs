@@ -25,6 +25,7 @@ pub mod discovery;
 pub mod analysis;
 pub mod history;
 pub mod checkpoint;
+pub mod gate;
 pub mod rollback;
 pub mod front;
 pub mod mover;

@@ -103,6 +103,12 @@ names!(
         CannotChoosePods,
         /// An annotation of the rollout cannot be read.
         InvalidAnnotation,
+        /// The step waits for the verdict of its RolloutCheck.
+        WaitingForChecks,
+        /// A check of the step has failed.
+        CheckFailed,
+        /// A check of the step can neither pass nor fail.
+        CheckInconclusive,
 
         // Rollout and BatchRelease
         /// A release is starting.
@@ -225,11 +231,11 @@ impl Reason {
             | OtherDomainDown => Effect::BlocksBriefly,
             UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
             | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
-            | PodsRestarting | PodsNotReady | DomainLabelMissing => Effect::Blocks,
+            | PodsRestarting | PodsNotReady | DomainLabelMissing | CheckInconclusive => Effect::Blocks,
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
-            | InvalidAnnotation => Effect::BlocksUntilFixed,
+            | InvalidAnnotation | CheckFailed => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | ProgressDeadlineExceeded
@@ -241,7 +247,7 @@ impl Reason {
             | WorkloadNotFound | NoStableRevision | Beginning | TakingOver | Moving | Sizing
             | Labelling | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack
             | UnsupportedStyle | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt
-            | MinReadyBatching | WaitingForNodes | Self::None => Effect::None,
+            | MinReadyBatching | WaitingForNodes | WaitingForChecks | Self::None => Effect::None,
         }
     }
 
@@ -286,6 +292,8 @@ impl Reason {
             NodesForbidden => Remedy::AllowNodesOrRemoveUpdateBy,
             CannotChoosePods => Remedy::RemoveOrder,
             InvalidAnnotation => Remedy::RemoveAnnotation,
+            CheckFailed => Remedy::RetrySkipOrAbort,
+            CheckInconclusive => Remedy::WaitOrSkipChecks,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | RolledBack | CannotWriteStatefulSet
             | BudgetNotReady | EvictionRefused | ApiServerBusy | WaitingForDiscovery
@@ -295,7 +303,7 @@ impl Reason {
             | CannotWriteWorkload | WorkloadNotFound | NoStableRevision | Beginning | TakingOver
             | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
             | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | WaitingForNodes
-            | Self::None => return Option::None,
+            | WaitingForChecks | Self::None => return Option::None,
         })
     }
 }

@@ -41,6 +41,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_domain: Option<String>,
 
+    /// The verdict on the current or last step, if the annotation sluice.dev/check names a RolloutCheck.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<crate::gate::CheckStatus>,
+
     /// Status of a blue-green release. Stored, but not supported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]

@@ -29,7 +29,7 @@ pub(super) fn small_integer(_: &mut SchemaGenerator) -> Schema {
 }
 
 /// RFC 3339, as `metav1.Time`.
-pub(super) fn date_time(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn date_time(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "format": "date-time", "nullable": true })
 }
 

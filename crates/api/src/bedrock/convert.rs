@@ -19,6 +19,7 @@ use super::status::{
     StatusCondition,
 };
 use super::version::pod_version;
+use crate::gate::CheckStatus;
 use crate::narrow;
 use crate::progress::Reported;
 
@@ -109,6 +110,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         stable_revision: status.stable_revision.clone(),
         rollback_generation: status.rollback_generation,
         history: (&status.history).into(),
+        check: status.check.as_ref().map(CheckStatus::to_engine),
         replicas: narrow(status.replicas),
         target_replicas: narrow(status.target_replicas),
         updated_replicas: narrow(status.updated_replicas),
@@ -174,6 +176,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         stable_revision: status.stable_revision.clone(),
         rollback_generation: status.rollback_generation,
         history: (&status.history).into(),
+        check: status.check.as_ref().map(CheckStatus::from),
         replicas: i64::from(replicas),
         target_replicas: i64::from(target),
         updated_replicas: i64::from(updated),

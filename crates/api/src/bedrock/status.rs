@@ -116,6 +116,10 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
+    /// The verdict on the current or last step, if the annotation sluice.dev/check names a RolloutCheck.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<crate::gate::CheckStatus>,
+
     /// Desired number of Pods.
     pub replicas: i64,
 

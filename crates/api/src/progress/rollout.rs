@@ -1,6 +1,7 @@
 //! The progress of a `Rollout`.
 
 use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
+use engine::gate::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -19,6 +20,8 @@ pub struct RolloutProgress {
     pub conditions: Conditions<ConditionKind>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
+    /// The verdict on the current or last step, if it has checks.
+    pub check: Option<CheckStatus>,
     /// The current or last release.
     pub canary: Option<CanaryProgress>,
 }
@@ -95,6 +98,7 @@ impl From<&RolloutStatus> for RolloutProgress {
             message: status.message.clone(),
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
+            check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             canary: status.canary_status.as_ref().map(CanaryProgress::from),
         }
     }

@@ -2,6 +2,7 @@
 
 use engine::account::PodState;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
+use engine::gate::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -26,6 +27,8 @@ pub struct StatefulsetRolloutProgress {
     pub conditions: Conditions<ConditionKind>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
+    /// The verdict on the current or last step, if it has checks.
+    pub check: Option<CheckStatus>,
     pub paused: bool,
     pub update_revision: Option<String>,
     /// The version that is rolled out.
@@ -129,6 +132,7 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
             message: status.reason.clone(),
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
+            check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             paused: status.paused,
             update_revision: non_empty(&status.update_revision),
             version: non_empty(&status.build_metadata.version),

@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::pending::PendingWrites;
 
 pub mod batch_release;
-pub mod checkpoint;
+pub mod annotations;
 mod evictions;
 pub mod history;
 pub mod rollout;

@@ -243,6 +243,7 @@ impl Related<'_> {
             } else {
                 stores.discovery(seen, cached)
             },
+            checks: stores.checks(&rollout.metadata),
             outcome,
             settings: *settings,
             rollout: asked,

@@ -1,7 +1,7 @@
 //! What the reconcile of a `Rollout` does differently.
 
 use api::StoredNotice;
-use cluster::act::checkpoint;
+use cluster::act::annotations::{clear_skip, store_checkpoint};
 use cluster::act::rollout::act;
 use cluster::kind::RevisionSource;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
@@ -154,9 +154,15 @@ impl Resource for Observed {
         scope: &Scope<'_>,
         decision: &Self::Decision,
     ) -> Result<PendingWrites, Error> {
-        let Some(checkpoint) = &decision.checkpoint else { return Ok(PendingWrites::default()) };
+        let (client, subject) = (scope.api_client(), scope.subject);
         let (version, proceed) = ((&self.uid, &*self.resource_version), || scope.proceed(|| true));
-        checkpoint::store(scope.api_client(), scope.subject, version, checkpoint, &proceed).await
+        if let Some(checkpoint) = &decision.checkpoint {
+            store_checkpoint(client, subject, version, checkpoint, &proceed).await
+        } else if decision.clear_skip {
+            clear_skip(client, subject, version, &proceed).await
+        } else {
+            Ok(PendingWrites::default())
+        }
     }
 }
 

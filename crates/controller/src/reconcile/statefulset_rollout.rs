@@ -1,7 +1,7 @@
 //! What the reconcile of a `StatefulsetRollout` does differently.
 
 use api::StoredNotice;
-use cluster::act::checkpoint;
+use cluster::act::annotations::{clear_skip, store_checkpoint};
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Error, Event, PendingWrites, status};
@@ -165,10 +165,11 @@ impl Resource for Observed {
         decision: &Decision,
     ) -> Result<PendingWrites, Error> {
         let client = scope.api_client();
+        let (version, proceed) = ((&self.uid, &*self.resource_version), || scope.proceed(|| true));
         if let Some(checkpoint) = &decision.checkpoint {
-            let (version, proceed) =
-                ((&self.uid, &*self.resource_version), || scope.proceed(|| true));
-            checkpoint::store(client, scope.subject, version, checkpoint, &proceed).await
+            store_checkpoint(client, scope.subject, version, checkpoint, &proceed).await
+        } else if decision.clear_skip {
+            clear_skip(client, scope.subject, version, &proceed).await
         } else if decision.clear_rollback {
             clear_rollback(client, self, &|| scope.proceed(|| self.is_current(scope))).await
         } else {
@@ -196,6 +197,7 @@ fn topic_event(notice: TopicNotice) -> Event {
         Topic::Leaked => "CountLeaks",
         Topic::RolledBack => "RollBack",
         Topic::NotGated => "SkipGate",
+        Topic::Check => "Check",
     };
     Event {
         warning: notice.warning,

@@ -54,6 +54,8 @@ pub enum Remedy {
     UseOnDeleteOrRemoveOrder,
     ReportLeaksOrRemoveOrder,
     RemoveAnnotation,
+    RetrySkipOrAbort,
+    WaitOrSkipChecks,
 }
 
 impl Remedy {
@@ -177,6 +179,14 @@ impl Remedy {
                 "remove that from the rollout's annotations, or set versionLeak to Report or Pause".into()
             }
             Self::RemoveAnnotation => "or else remove the annotation".into(),
+            Self::RetrySkipOrAbort => {
+                "roll back with `sluice abort`, watch again with `sluice retry`, or override with \
+                     `sluice approve --skip-checks`"
+                    .into()
+            }
+            Self::WaitOrSkipChecks => {
+                "the rollout continues once that clears, or with `sluice approve --skip-checks`".into()
+            }
         }
     }
 }

@@ -131,6 +131,7 @@ impl Led {
             release: self.exists().then(|| self.release()),
             other_manager: None,
             label_contested: false,
+            checks: Default::default(),
             evidence: Default::default(),
             settings: rollout::RolloutSettings::default(),
         }

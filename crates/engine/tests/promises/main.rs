@@ -4,6 +4,9 @@
 #[allow(dead_code, reason = "only StatefulSets have a StatefulsetRollout")]
 mod kubernetes;
 
+#[path = "../looks/mod.rs"]
+mod looks;
+
 mod fixture;
 mod judge;
 mod model;
@@ -25,6 +28,7 @@ mod begin;
 mod leak;
 mod prevent;
 mod discovery;
+mod checks;
 mod waking;
 mod telling;
 mod admission;

@@ -88,6 +88,7 @@ pub(crate) fn healthy() -> World {
         inherited_replicas: None,
         domain: None,
         last_domain: None,
+        check: None,
         history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
@@ -102,6 +103,7 @@ pub(crate) fn healthy() -> World {
         release: None,
         other_manager: None,
         label_contested: false,
+        checks: Default::default(),
         evidence: Default::default(),
         settings: RolloutSettings::default(),
     }
@@ -151,6 +153,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
         inherited_replicas: None,
         domain: None,
         last_domain: None,
+        check: None,
         history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),

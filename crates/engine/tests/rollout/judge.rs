@@ -29,6 +29,7 @@ pub(crate) fn judge(cluster: &Cluster, world: &World, decision: &Decision) {
         }
         _ => {}
     }
+    passed(cluster, world, decision);
     let cycles = decision.notices.iter().any(|notice| notice.reason == "TooManyTransitions");
     assert!(!cycles, "the states form a cycle: {decision:#?}");
     let said = |kind| decision.status.condition(kind);
@@ -45,6 +46,28 @@ pub(crate) fn judge(cluster: &Cluster, world: &World, decision: &Decision) {
     for kind in ConditionKind::ALL {
         let of_kind = decision.status.conditions.iter().filter(|it| it.kind == *kind);
         assert!(of_kind.count() < 2, "{} twice", kind.name());
+    }
+}
+
+/// With checks, a release grows or succeeds only after the Pods that it has allowed so far have passed.
+fn passed(cluster: &Cluster, world: &World, decision: &Decision) {
+    let (Some(workload), Some(release)) = (&world.workload, &world.release) else { return };
+    let size =
+        |plan: &ReleasePlan| Some(plan.batches[plan.partition? as usize].of(workload.replicas));
+    let stage = decision.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let goes_on = match &decision.action {
+        Some(Action::Update(plan)) => size(plan) > size(&release.plan),
+        Some(Action::Promote(_)) => stage == Some(Reason::Finalising),
+        _ => false,
+    };
+    let revision = &workload.update_revision;
+    let back = workload.in_rollback || world.status.history.finished.contains(revision);
+    let exempt = |it: &engine::gate::Request| back || it.note.is_some();
+    if let Some(pods) = size(&release.plan).filter(|_| goes_on)
+        && !world.checks.request.as_ref().is_none_or(exempt)
+    {
+        let pods = pods.min(workload.replicas - 1);
+        assert!(cluster.task.has_passed(revision, pods), "{pods} Pods did not pass: {decision:#?}");
     }
 }
 

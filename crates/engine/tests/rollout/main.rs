@@ -1,5 +1,8 @@
 //! The front of `Rollout`: tables of single looks, walks over a small cluster, and what the original did.
 
+#[path = "../looks/mod.rs"]
+mod looks;
+
 mod fixture;
 mod recording;
 mod model;
@@ -16,6 +19,7 @@ mod ending;
 mod blocked;
 mod stuck;
 mod health;
+mod checks;
 mod replay;
 mod stories;
 mod walk;

@@ -5,12 +5,16 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use engine::checkpoint::Checkpoint;
+use engine::front::Notice;
 use engine::front::rollout::{
-    Action, Decision, OwnedRelease, Phase, ReleasePlan, RolloutSettings, Status, StepRollout,
-    StepState, UpdatedPods, WorkloadSummary, World, decide,
+    Action, Decision, Evidence, OwnedRelease, Phase, ReleasePlan, RolloutSettings, Status,
+    StepRollout, StepState, UpdatedPods, WorkloadSummary, World, decide,
 };
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
+
+use crate::looks::Looks;
 
 /// Where the operator crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,6 +77,10 @@ pub(crate) struct Cluster {
     pub(crate) looks: u32,
     /// The kind can roll back in batches.
     pub(crate) back_in_batches: bool,
+    /// The task that judges the metrics, and the annotations that ask for it.
+    pub(crate) task: Looks,
+    pub(crate) notices: Vec<Notice>,
+    checkpoint: Option<Checkpoint>,
     hidden: Option<Work>,
     seen: VecDeque<Seen>,
     last: Option<World>,
@@ -109,6 +117,9 @@ impl Cluster {
             leapt: false,
             looks: 0,
             back_in_batches: false,
+            task: Looks::default(),
+            notices: Vec::new(),
+            checkpoint: None,
             hidden: None,
             seen: VecDeque::new(),
             last: None,
@@ -127,6 +138,9 @@ impl Cluster {
         self.now += SignedDuration::from_secs(1);
         self.own_controller();
         self.release_controller();
+        let pods = self.work.as_ref().map_or(&[][..], |work| &work.pods);
+        let running = |revision: &str| count(pods, |pod| format!("r{pod}") == revision);
+        self.task.tick(self.status.check.as_ref(), running, self.now);
         self.seen.push_back((self.work.clone(), self.batches.clone()));
         while self.seen.len() > self.lag + 1 {
             self.seen.pop_front();
@@ -134,6 +148,12 @@ impl Cluster {
         for _ in 0..3 {
             self.look();
         }
+    }
+
+    /// How many Pods run the template.
+    pub(crate) fn updated(&self) -> usize {
+        let work = self.work.as_ref().expect("there");
+        work.pods.iter().filter(|pod| **pod == work.template).count()
     }
 
     pub(crate) fn version(&mut self) -> u64 {
@@ -163,7 +183,8 @@ impl Cluster {
             }),
             other_manager: None,
             label_contested: false,
-            evidence: Default::default(),
+            checks: self.task.checks.clone(),
+            evidence: Evidence { checkpoint: self.checkpoint.clone(), ..Evidence::default() },
             settings: self.settings,
         })
     }
@@ -198,7 +219,12 @@ impl Cluster {
             self.leapt = false;
         }
         self.status = decision.status.clone();
+        self.notices.extend(decision.notices.iter().cloned());
         if crash != Some(Crash::BeforeAction) {
+            self.checkpoint = decision.checkpoint.clone().or(self.checkpoint.take());
+            if decision.clear_skip {
+                self.task.clear_skip();
+            }
             self.act(&decision);
         }
     }
@@ -222,7 +248,10 @@ impl Cluster {
                 rollout.finalizer = true;
                 rollout.marked_hash = Some(rollout.hash.clone());
             }
-            Action::RollBack => panic!("onFailure is Hold"),
+            Action::RollBack => {
+                let stable = self.status.history.stable().expect("there is a way back");
+                self.change(stable[1..].parse().expect("a template"));
+            }
             Action::UpdatePlanHash => rollout.marked_hash = Some(rollout.hash.clone()),
             // Asked of the server itself, not of what may be late.
             Action::RemoveFinalizer => {

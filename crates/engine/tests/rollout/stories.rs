@@ -15,15 +15,14 @@ fn at_step_1() -> Cluster {
 }
 
 #[track_caller]
-fn stands(cluster: &Cluster, step: u32, state: StepState, updated: usize) {
+pub(crate) fn stands(cluster: &Cluster, step: u32, state: StepState, updated: usize) {
     let canary = cluster.status.canary.as_ref().expect("a release");
     assert_eq!((canary.current_step, canary.state), (step, state));
-    let work = cluster.work.as_ref().expect("there");
-    assert_eq!(work.pods.iter().filter(|pod| **pod == work.template).count(), updated);
+    assert_eq!(cluster.updated(), updated);
 }
 
 #[track_caller]
-fn released(cluster: &Cluster, template: u32, succeeded: bool) {
+pub(crate) fn released(cluster: &Cluster, template: u32, succeeded: bool) {
     let work = cluster.work.as_ref().expect("there");
     assert!(!work.marked && !work.held && !work.controlled, "{work:?}");
     assert!(work.pods.iter().all(|pod| *pod == template), "{work:?}");

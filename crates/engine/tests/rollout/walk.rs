@@ -1,9 +1,10 @@
 //! Walks over the small cluster with random events, every decision judged.
 
-use engine::front::rollout::{Pause, Phase, Step, StepRollout};
+use engine::front::rollout::{Pause, Phase, Step, StepRollout, StepState};
 use engine::quantity::IntOrPercent::{Int, Percent};
 use proptest::prelude::*;
 
+use crate::looks::{Looks, Metrics};
 use crate::model::{Cluster, Crash, is_bad};
 
 #[derive(Clone, Copy, Debug)]
@@ -12,6 +13,9 @@ pub(crate) enum Event {
     Approve,
     RaceApprove,
     Jump(u32),
+    /// Somebody writes this step into the status.
+    Leap(u32),
+    Retry,
     Pause(bool),
     Disable(bool),
     Plan(usize),
@@ -67,6 +71,18 @@ pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
         }
         Event::RaceApprove => cluster.race = true,
         Event::Jump(to) => cluster.jump(to),
+        Event::Leap(to) => {
+            cluster.jump(to);
+            if let Some(canary) = &mut cluster.status.canary {
+                (canary.current_step, canary.next_step) = (to, i64::from(to) + 1);
+                canary.state = StepState::BeforeStepUpgrade;
+            }
+        }
+        Event::Retry => {
+            if let Some(check) = &cluster.status.check {
+                cluster.task.retry(check);
+            }
+        }
         Event::Pause(paused) => rollout(cluster, &|it| it.paused = paused),
         Event::Disable(disabled) => rollout(cluster, &|it| it.disabled = disabled),
         Event::Plan(which) => {
@@ -110,6 +126,22 @@ fn events() -> impl Strategy<Value = Event> {
         2 => (0..4usize).prop_map(Event::Lag),
         4 => crashes().prop_map(Event::Crash),
         1 => any::<bool>().prop_map(Event::RollbackInBatch),
+    ]
+}
+
+/// What may let a step with checks end too early.
+fn checked_events() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        4 => (1..4u32).prop_map(Event::Change),
+        6 => Just(Event::Approve),
+        1 => Just(Event::RaceApprove),
+        3 => (0..5u32).prop_map(Event::Jump),
+        2 => (1..4u32).prop_map(Event::Leap),
+        2 => Just(Event::Retry),
+        2 => any::<bool>().prop_map(Event::Pause),
+        4 => (0..4usize).prop_map(Event::Plan),
+        1 => (0..4usize).prop_map(Event::Lag),
+        3 => crashes().prop_map(Event::Crash),
     ]
 }
 
@@ -209,6 +241,26 @@ proptest! {
             apply(&mut cluster, event);
             cluster.run(ticks);
         }
+        mend(&mut cluster);
+        rests(&mut cluster);
+    }
+
+    #[test]
+    fn no_step_of_a_walk_ends_without_its_pass(
+        which in 0..4usize,
+        steps in prop::collection::vec((checked_events(), Metrics::any(), 0..20u32), 1..14),
+    ) {
+        let mut cluster = begin(5, which, false);
+        cluster.task = Looks::asked();
+        cluster.change(2);
+        for (event, metrics, ticks) in steps {
+            cluster.task.metrics = metrics;
+            apply(&mut cluster, event);
+            cluster.run(ticks);
+        }
+        cluster.task.metrics = Metrics::Good;
+        cluster.run(10);
+        apply(&mut cluster, Event::Retry);
         mend(&mut cluster);
         rests(&mut cluster);
     }

@@ -193,7 +193,8 @@ impl From<Reason> for ReasonCode {
             | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
-            | NodesForbidden | CannotChoosePods | InvalidAnnotation | Reason::None
+            | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
+            | CheckFailed | CheckInconclusive | Reason::None
             => Self::Other,
         }
     }

@@ -736,6 +736,162 @@ items:
                         type: string
                     type: object
                   type: array
+                check:
+                  description: >-
+                    The verdict on the current or last step, if the annotation sluice.dev/check
+                    names a RolloutCheck.
+                  nullable: true
+                  properties:
+                    at:
+                      description: The time of the latest look; null before the first.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    checks:
+                      description: Each check, in the RolloutCheck's order.
+                      items:
+                        description: One check.
+                        properties:
+                          limit:
+                            description: The value beyond which the updated Pods are bad, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          looks:
+                            description: Its last ten looks in this release, oldest first.
+                            items:
+                              description: One check at one look.
+                              properties:
+                                at:
+                                  description: The look's time.
+                                  format: date-time
+                                  nullable: true
+                                  type: string
+                                limit:
+                                  description: The limit.
+                                  format: double
+                                  type: number
+                                stable:
+                                  description: The stable Pods' value.
+                                  format: double
+                                  type: number
+                                updated:
+                                  description: The updated Pods' value.
+                                  format: double
+                                  type: number
+                                verdict:
+                                  description: The check's verdict.
+                                  type: string
+                              type: object
+                            type: array
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          stable:
+                            description: The stable Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          updated:
+                            description: The updated Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                        required:
+                        - looks
+                        - message
+                        - name
+                        - reason
+                        - verdict
+                        type: object
+                      type: array
+                    durationSeconds:
+                      description: The RolloutCheck's duration, as of the latest look.
+                      format: int64
+                      type: integer
+                    earliestPassAt:
+                      description: The first look that can pass.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    endedAt:
+                      description: When the release was over, including its rollback.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    inconclusiveLooks:
+                      description: How many looks in a row were inconclusive or missed.
+                      format: int64
+                      type: integer
+                    inheritedSkip:
+                      description: >-
+                        A value of sluice.dev/skip-check that was meant for an earlier release, until
+                        it is removed.
+                      type: string
+                    name:
+                      description: The RolloutCheck.
+                      type: string
+                    podRevision:
+                      description: The label value that identifies its Pods.
+                      type: string
+                    reachedAt:
+                      description: When the step's Pods were ready; null until then.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    retriedAt:
+                      description: When a failure of this revision was last cleared.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    revision:
+                      description: The revision that is released.
+                      type: string
+                    since:
+                      description: "When this attempt began: with the step, a retry, or the end of a pause."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    stableRevision:
+                      description: The revision that it is compared with.
+                      type: string
+                    startedAt:
+                      description: Until when only the stable version ran.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    state:
+                      description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
+                      type: string
+                    step:
+                      description: The step's index from 1, or its percent.
+                      format: int64
+                      type: integer
+                    takenAt:
+                      description: When the latest look was judged.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    verdict:
+                      description: Failed, Inconclusive, Watching, Passed or Skipped.
+                      type: string
+                    waiver:
+                      description: Set if somebody overrode the step's checks.
+                      properties:
+                        note:
+                          description: Why, in the user's words.
+                          type: string
+                      type: object
+                  type: object
                 conditions:
                   description: >-
                     Progressing, Available, Blocked, Leaked, NotGated, NotCalledBack, Reconciling,
@@ -1383,6 +1539,161 @@ items:
                   - nextStepIndex
                   - podTemplateHash
                   type: object
+                check:
+                  description: >-
+                    The verdict on the current or last step, if the annotation sluice.dev/check
+                    names a RolloutCheck.
+                  properties:
+                    at:
+                      description: The time of the latest look; null before the first.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    checks:
+                      description: Each check, in the RolloutCheck's order.
+                      items:
+                        description: One check.
+                        properties:
+                          limit:
+                            description: The value beyond which the updated Pods are bad, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          looks:
+                            description: Its last ten looks in this release, oldest first.
+                            items:
+                              description: One check at one look.
+                              properties:
+                                at:
+                                  description: The look's time.
+                                  format: date-time
+                                  nullable: true
+                                  type: string
+                                limit:
+                                  description: The limit.
+                                  format: double
+                                  type: number
+                                stable:
+                                  description: The stable Pods' value.
+                                  format: double
+                                  type: number
+                                updated:
+                                  description: The updated Pods' value.
+                                  format: double
+                                  type: number
+                                verdict:
+                                  description: The check's verdict.
+                                  type: string
+                              type: object
+                            type: array
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          stable:
+                            description: The stable Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          updated:
+                            description: The updated Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                        required:
+                        - looks
+                        - message
+                        - name
+                        - reason
+                        - verdict
+                        type: object
+                      type: array
+                    durationSeconds:
+                      description: The RolloutCheck's duration, as of the latest look.
+                      format: int64
+                      type: integer
+                    earliestPassAt:
+                      description: The first look that can pass.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    endedAt:
+                      description: When the release was over, including its rollback.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    inconclusiveLooks:
+                      description: How many looks in a row were inconclusive or missed.
+                      format: int64
+                      type: integer
+                    inheritedSkip:
+                      description: >-
+                        A value of sluice.dev/skip-check that was meant for an earlier release, until
+                        it is removed.
+                      type: string
+                    name:
+                      description: The RolloutCheck.
+                      type: string
+                    podRevision:
+                      description: The label value that identifies its Pods.
+                      type: string
+                    reachedAt:
+                      description: When the step's Pods were ready; null until then.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    retriedAt:
+                      description: When a failure of this revision was last cleared.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    revision:
+                      description: The revision that is released.
+                      type: string
+                    since:
+                      description: "When this attempt began: with the step, a retry, or the end of a pause."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    stableRevision:
+                      description: The revision that it is compared with.
+                      type: string
+                    startedAt:
+                      description: Until when only the stable version ran.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    state:
+                      description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
+                      type: string
+                    step:
+                      description: The step's index from 1, or its percent.
+                      format: int64
+                      type: integer
+                    takenAt:
+                      description: When the latest look was judged.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    verdict:
+                      description: Failed, Inconclusive, Watching, Passed or Skipped.
+                      type: string
+                    waiver:
+                      description: Set if somebody overrode the step's checks.
+                      properties:
+                        note:
+                          description: Why, in the user's words.
+                          type: string
+                      type: object
+                  type: object
                 conditions:
                   description: Conditions such as Progressing, Succeeded and Terminating.
                   items:
@@ -1843,6 +2154,161 @@ items:
                   - finalisingStep
                   - nextStepIndex
                   - podTemplateHash
+                  type: object
+                check:
+                  description: >-
+                    The verdict on the current or last step, if the annotation sluice.dev/check
+                    names a RolloutCheck.
+                  properties:
+                    at:
+                      description: The time of the latest look; null before the first.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    checks:
+                      description: Each check, in the RolloutCheck's order.
+                      items:
+                        description: One check.
+                        properties:
+                          limit:
+                            description: The value beyond which the updated Pods are bad, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          looks:
+                            description: Its last ten looks in this release, oldest first.
+                            items:
+                              description: One check at one look.
+                              properties:
+                                at:
+                                  description: The look's time.
+                                  format: date-time
+                                  nullable: true
+                                  type: string
+                                limit:
+                                  description: The limit.
+                                  format: double
+                                  type: number
+                                stable:
+                                  description: The stable Pods' value.
+                                  format: double
+                                  type: number
+                                updated:
+                                  description: The updated Pods' value.
+                                  format: double
+                                  type: number
+                                verdict:
+                                  description: The check's verdict.
+                                  type: string
+                              type: object
+                            type: array
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          stable:
+                            description: The stable Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          updated:
+                            description: The updated Pods' value, if it is known.
+                            format: double
+                            nullable: true
+                            type: number
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                        required:
+                        - looks
+                        - message
+                        - name
+                        - reason
+                        - verdict
+                        type: object
+                      type: array
+                    durationSeconds:
+                      description: The RolloutCheck's duration, as of the latest look.
+                      format: int64
+                      type: integer
+                    earliestPassAt:
+                      description: The first look that can pass.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    endedAt:
+                      description: When the release was over, including its rollback.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    inconclusiveLooks:
+                      description: How many looks in a row were inconclusive or missed.
+                      format: int64
+                      type: integer
+                    inheritedSkip:
+                      description: >-
+                        A value of sluice.dev/skip-check that was meant for an earlier release, until
+                        it is removed.
+                      type: string
+                    name:
+                      description: The RolloutCheck.
+                      type: string
+                    podRevision:
+                      description: The label value that identifies its Pods.
+                      type: string
+                    reachedAt:
+                      description: When the step's Pods were ready; null until then.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    retriedAt:
+                      description: When a failure of this revision was last cleared.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    revision:
+                      description: The revision that is released.
+                      type: string
+                    since:
+                      description: "When this attempt began: with the step, a retry, or the end of a pause."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    stableRevision:
+                      description: The revision that it is compared with.
+                      type: string
+                    startedAt:
+                      description: Until when only the stable version ran.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    state:
+                      description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
+                      type: string
+                    step:
+                      description: The step's index from 1, or its percent.
+                      format: int64
+                      type: integer
+                    takenAt:
+                      description: When the latest look was judged.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    verdict:
+                      description: Failed, Inconclusive, Watching, Passed or Skipped.
+                      type: string
+                    waiver:
+                      description: Set if somebody overrode the step's checks.
+                      properties:
+                        note:
+                          description: Why, in the user's words.
+                          type: string
+                      type: object
                   type: object
                 conditions:
                   description: Conditions such as Progressing, Succeeded and Terminating.
@@ -2863,3 +3329,117 @@ items:
       storage: true
       subresources:
         status: {}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    name: rolloutchecks.sluice.dev
+  spec:
+    group: sluice.dev
+    names:
+      categories:
+      - sluice
+      kind: RolloutCheck
+      plural: rolloutchecks
+      singular: rolloutcheck
+    scope: Namespaced
+    versions:
+    - name: v1alpha1
+      schema:
+        openAPIV3Schema:
+          description: Judges each step of the rollouts that name it in the annotation sluice.dev/check
+          properties:
+            spec:
+              description: The checks that each step of a rollout must pass.
+              properties:
+                checks:
+                  description: From 1 to 10 checks. The worst verdict among them is the step's.
+                  items:
+                    description: One query or URL.
+                    properties:
+                      dividedBy:
+                        description: A denominator for the query. A missing numerator then counts as zero.
+                        maxLength: 8192
+                        type: string
+                      max:
+                        description: >-
+                          A fixed upper limit instead of the comparison. Three breaches in ten samples
+                          fail.
+                        type: number
+                      min:
+                        description: >-
+                          A fixed lower limit instead of the comparison. Three breaches in ten samples
+                          fail.
+                        type: number
+                      name:
+                        description: A DNS label that no other check here has.
+                        type: string
+                      onNoData:
+                        description: "What too few samples mean: Hold (the default) waits for more, and Skip lets the step end."
+                        enum:
+                        - Hold
+                        - Skip
+                        type: string
+                      query:
+                        description: |-
+                          PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
+                          $namespace, $name and $revision describe the workload. Without $pods: one series, and max or min.
+                        maxLength: 8192
+                        type: string
+                      tolerance:
+                        description: The same as an amount in the metric's unit, which error ratios need.
+                        minimum: 0
+                        type: number
+                      tolerancePercent:
+                        description: >-
+                          How much worse than the stable Pods the updated ones may be, besides noise; by
+                          default 20.
+                        minimum: 0
+                        type: number
+                      url:
+                        description: "Instead of a query: one GET for each look. 2xx is good; 412, 500 and 503 are breaches."
+                        maxLength: 8192
+                        type: string
+                      worse:
+                        description: "The direction of harm in a comparison: Higher (the default) or Lower."
+                        enum:
+                        - Higher
+                        - Lower
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  maxItems: 10
+                  minItems: 1
+                  type: array
+                durationSeconds:
+                  description: |-
+                    How long the updated Pods are watched: a multiple of ten, by default 600. Sluice looks ten times
+                    in it.
+                  format: int32
+                  minimum: 10
+                  multipleOf: 10
+                  type: integer
+                namespaceLabel:
+                  description: The metrics' label for the namespace, by default namespace.
+                  maxLength: 8192
+                  type: string
+                podLabel:
+                  description: The metrics' label for a Pod's name, by default pod.
+                  maxLength: 8192
+                  type: string
+                warmUpSeconds:
+                  description: >-
+                    Ignored time after a Pod becomes ready, by default 60. Sluice adds the query's
+                    longest range.
+                  format: int32
+                  minimum: 0
+                  type: integer
+              required:
+              - checks
+              type: object
+          required:
+          - spec
+          title: RolloutCheck
+          type: object
+      served: true
+      storage: true

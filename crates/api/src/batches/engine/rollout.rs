@@ -15,6 +15,7 @@ use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
 use super::super::rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
 use super::{narrow, says_true, times};
 use crate::bedrock::PROGRESS_DEADLINE_SECONDS;
+use crate::gate::CheckStatus;
 
 const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
 
@@ -107,6 +108,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
+        check: status.check.as_ref().map(CheckStatus::to_engine),
     }
 }
 
@@ -162,6 +164,7 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
+        check: status.check.as_ref().map(CheckStatus::from),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),
         message: status.message.clone(),

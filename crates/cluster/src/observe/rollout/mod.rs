@@ -110,6 +110,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         other_manager: None,
         label_contested: false,
         evidence,
+        checks: stores.checks(&rollout.metadata),
         settings: *settings,
     };
     let rollback_source = rollback::source(

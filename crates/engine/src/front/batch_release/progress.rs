@@ -49,7 +49,8 @@ impl Remark {
             | Beginning | TakingOver | Moving | Sizing | Labelling | NextBatch | LettingGo
             | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
-            | NodesForbidden | CannotChoosePods | InvalidAnnotation | Reason::None => {
+            | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
+            | CheckFailed | CheckInconclusive | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }
             }
         }

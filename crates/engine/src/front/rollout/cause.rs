@@ -45,6 +45,10 @@ causes! {
         "you need manually confirm to enter the next step";
     Approved => Reason::InRolling,
         "continues when its Pods are ready";
+    Checking => Reason::InRolling,
+        "waits for its checks";
+    PlanWaits => Reason::InRolling,
+        "the changed steps apply when its checks have passed";
 }
 
 causes! {

@@ -3,7 +3,7 @@
 use super::cause::Stage;
 use super::status::{ConditionKind, StepState};
 use super::world::WorkloadSummary;
-use super::{Flow, Reconcile, release, restore};
+use super::{Flow, Reconcile, check, release, restore};
 
 /// Whether the template is another than the one that is released.
 pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
@@ -21,9 +21,12 @@ pub(super) fn detect(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
             (false, _) => released_again(cx),
         });
     }
-    let hash = &cx.world.rollout.hash;
-    let canary = cx.status.canary.as_ref()?;
-    (canary.rollout_hash != *hash).then(|| planned_again(cx, workload))
+    if is_plan_pending(cx) { planned_again(cx, workload) } else { None }
+}
+
+/// Whether the steps are others than those that the release follows.
+pub(super) fn is_plan_pending(cx: &Reconcile<'_>) -> bool {
+    cx.status.canary.as_ref().is_some_and(|canary| canary.rollout_hash != cx.world.rollout.hash)
 }
 
 /// What follows where a change is taken back before its first step; `None` where it is not.
@@ -85,39 +88,38 @@ fn released_again(cx: &mut Reconcile<'_>) -> Flow {
 
 /// Handles changed steps: continues at the first step that is not behind the batches already allowed,
 /// preferring the current one. If their number has changed, at the largest step that is not ahead of them.
-fn planned_again(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    let (steps, count) = (cx.steps(), cx.step_count());
+/// `None` while a larger step waits for the checks of the current one.
+fn planned_again(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
+    let count = cx.step_count();
     let allowed = cx.release().and_then(|release| {
         let batch = usize::try_from(release.plan.partition?).ok()?;
         Some(release.plan.batches.get(batch)?.of(workload.replicas))
     });
-    let renumbered = cx.release().is_some_and(|release| release.plan.batches.len() != steps.len());
-    let hash = cx.world.rollout.hash.clone();
-    let Some(canary) = &mut cx.status.canary else { return Flow::Rest };
-    canary.rollout_hash = hash;
-    let current = canary.current_step.clamp(1, count.max(1));
-    let size = |step: &u32| {
-        let step = usize::try_from(*step - 1).ok().and_then(|index| steps.get(index));
-        step.map_or(0, |step| step.replicas.of(workload.replicas))
-    };
-    if renumbered {
+    let allowed = allowed.unwrap_or(0);
+    let renumbered = cx.release().is_some_and(|it| it.plan.batches.len() != cx.steps().len());
+    let current = cx.status.canary.as_ref()?.current_step.clamp(1, count.max(1));
+    let size = |step: &u32| cx.step(*step).map_or(0, |step| step.replicas.of(workload.replicas));
+    let step = if renumbered {
         // The same number may now be a far larger step, which nobody has approved.
-        let approved = (1..=count).filter(|step| size(step) <= allowed.unwrap_or(0));
-        let step = approved.rev().max_by_key(size).unwrap_or(1);
-        return go_to(cx, workload, step);
+        let approved = (1..=count).filter(|step| size(step) <= allowed);
+        approved.rev().max_by_key(size).unwrap_or(1)
+    } else {
+        let mut candidates = std::iter::once(current).chain(1..=count);
+        candidates.find(|step| size(step) >= allowed).unwrap_or(count.max(1))
+    };
+    let size = size(&step);
+    if size > allowed && check::defers_plan(cx) {
+        return None;
     }
-    let step = std::iter::once(current)
-        .chain(1..=count)
-        .find(|step| size(step) >= allowed.unwrap_or(0))
-        .unwrap_or(count.max(1));
-    go_to(cx, workload, step)
+    cx.status.canary.as_mut()?.rollout_hash.clone_from(&cx.world.rollout.hash);
+    check::replan(cx, step, size == allowed);
+    Some(go_to(cx, workload, step))
 }
 
 /// Jumps forwards or backwards to a step. If its Pods are already updated, only the wait remains.
 pub(super) fn go_to(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, step: u32) -> Flow {
     let next = cx.after(step);
-    let index = usize::try_from(step.saturating_sub(1)).unwrap_or(usize::MAX);
-    let size = cx.steps().get(index).map(|step| step.replicas.of(workload.replicas));
+    let size = cx.step(step).map(|step| step.replicas.of(workload.replicas));
     let (started, now) = (cx.release().is_some(), cx.now);
     let Some(canary) = &mut cx.status.canary else { return Flow::Rest };
     canary.current_step = step;

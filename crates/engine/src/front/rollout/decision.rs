@@ -20,6 +20,8 @@ pub struct Decision {
     pub action: Option<Action>,
     /// The checkpoint to store on the Rollout. There is no action then.
     pub checkpoint: Option<Checkpoint>,
+    /// Whether to remove the annotation that waived an earlier step. There is no other write then.
+    pub clear_skip: bool,
     /// Events to emit on the Rollout once the status is written.
     pub notices: Vec<Notice>,
     /// When to requeue if no event arrives.

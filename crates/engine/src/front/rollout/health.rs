@@ -43,7 +43,7 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool 
     let Some(canary) = &cx.status.canary else { return false };
     // A Pod older than the pause has had its time to start. An approval doesn't change that.
     let blocked = cx.status.condition(ConditionKind::Blocked);
-    let reached = canary.state == StepState::StepPaused
+    let reached = matches!(canary.state, StepState::StepPaused | StepState::StepMetricsAnalysis)
         || blocked.is_some_and(|it| it.reason == Reason::PodsNotReady);
     let paused_at = canary.last_update.filter(|_| reached);
     let check = check(cx, workload);
@@ -55,6 +55,11 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool 
     cx.wake_at(cx.now.checked_add(RECHECK).ok());
     cx.unhealthy = Some(hold);
     true
+}
+
+/// Whether too many updated Pods are not ready, even if they may just be starting.
+pub(super) fn are_down(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    check(cx, workload).outage(|_| false).is_some()
 }
 
 /// Whether a timed pause must go on, because restarted Pods have not been ready for all of it.

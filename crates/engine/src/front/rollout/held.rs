@@ -1,10 +1,11 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::status::{ConditionKind, Phase};
-use super::{Reconcile, restore};
+use super::{Reconcile, check, restore};
+use crate::analysis::Verdict;
 use crate::reason::Reason;
 
-/// Maintains the Blocked condition and the message, for causes from the BatchRelease.
+/// Maintains the Blocked condition and the message, for causes from the BatchRelease and the checks.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
     let of_release = |status: &super::Status| {
         status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
@@ -43,8 +44,13 @@ fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     if let Some(degraded) = held.filter(|(reason, _)| reason.is_min_ready_degraded()) {
         return Some(degraded.clone());
     }
-    if let Some(hold) = &cx.unhealthy {
-        return hold.reason().blocks().then(|| (hold.reason(), hold.to_string()));
+    let unhealthy = cx.unhealthy.as_ref().filter(|hold| hold.reason().blocks());
+    // Pods that are down have no data, and say more than the check does.
+    let block = check::block(cx, Verdict::Failed)
+        .or_else(|| unhealthy.map(|hold| (hold.reason(), hold.to_string())))
+        .or_else(|| check::block(cx, Verdict::Inconclusive));
+    if block.is_some() || cx.unhealthy.is_some() {
+        return block;
     }
     cx.waits.as_ref()?;
     let release = cx.release()?;

@@ -1,11 +1,11 @@
 //! The conditions `Reconciling` and `Stalled`, by which Helm, Flux and other users of kstatus wait.
 //!
 //! At most one is present. With neither, the Rollout reads as current. These tools may roll back on a timeout
-//! or on `Stalled`, so a wait for a person or a timer has neither, and trouble that may pass is `Reconciling`
-//! until the deadline.
+//! or on `Stalled`, so a wait for a person, a timer or a check has neither, and trouble that may pass is
+//! `Reconciling` until the deadline.
 
 use super::status::{Condition, ConditionKind, Phase, Status, StepState};
-use super::{Action, Reconcile, change};
+use super::{Action, Reconcile, change, check};
 use crate::reason::Reason;
 
 const KINDS: [ConditionKind; 2] = [ConditionKind::Reconciling, ConditionKind::Stalled];
@@ -114,8 +114,9 @@ fn releasing(cx: &Reconcile<'_>) -> Option<Verdict> {
     if let Some(cause) = lasting.or(holding(status, ConditionKind::Stuck)) {
         return Some(Verdict::stalled(cause));
     }
-    let step_waits = stage.reason == Reason::InRolling
-        && status.canary.as_ref().is_some_and(|canary| canary.state == StepState::StepPaused);
+    let paused = status.canary.as_ref().is_some_and(|canary| canary.state == StepState::StepPaused);
+    let checked = check::open(cx).is_some_and(|check| check.watch.reached_at.is_some());
+    let step_waits = stage.reason == Reason::InRolling && (paused || checked);
     // A step of a superseded release still waits while its BatchRelease is deleted.
     let superseded = cx.workload().is_some_and(|workload| change::changed(cx, workload));
     let at_rest = step_waits && cx.waits.is_none() && !superseded;

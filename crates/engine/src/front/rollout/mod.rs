@@ -15,6 +15,7 @@ mod progress;
 mod change;
 mod step;
 mod health;
+mod check;
 mod release;
 mod surge;
 mod finalise;
@@ -56,14 +57,17 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
             status: cx.status,
             action: None,
             checkpoint: None,
+            clear_skip: false,
             notices: cx.notices,
             wake: None,
         };
     }
     cx.status.observed_generation = world.rollout.generation;
+    check::read(&mut cx);
     transitions::follow(&mut cx, phase::next);
     history::record(&mut cx);
     restore::note(&mut cx);
+    check::note(&mut cx);
     stuck::note(&mut cx);
     rollback::decide(&mut cx);
     held::note(&mut cx);
@@ -78,7 +82,9 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     finalise::close_step(&mut cx.status);
     kstatus::report(&mut cx);
     let checkpoint = restore::checkpoint(&cx).filter(|_| cx.action.is_none());
+    let inherited = check::open(&cx).is_some_and(|check| check.inherited_skip.is_some());
     Decision {
+        clear_skip: inherited && cx.action.is_none() && checkpoint.is_none(),
         status: cx.status,
         action: cx.action,
         checkpoint,
@@ -106,6 +112,8 @@ struct Reconcile<'a> {
     waits: Option<Awaited>,
     /// Why the health gate is closed.
     unhealthy: Option<Hold>,
+    /// Whether the reconcile got as far as a step that has checks.
+    checking: bool,
 }
 
 impl<'a> Reconcile<'a> {
@@ -119,6 +127,7 @@ impl<'a> Reconcile<'a> {
             wake: None,
             waits: None,
             unhealthy: None,
+            checking: false,
         }
     }
 
@@ -183,6 +192,11 @@ impl<'a> Reconcile<'a> {
         self.world.workload.as_ref()
     }
 
+    /// The workload, if its revisions and counts are current.
+    fn seen_workload(&self) -> Option<&'a WorkloadSummary> {
+        self.workload().filter(|it| it.is_observed() && !it.update_revision.is_empty())
+    }
+
     /// The workload, unless another Rollout manages it and so owns its mark.
     fn managed_workload(&self) -> Option<&'a WorkloadSummary> {
         self.workload().filter(|_| self.world.rollout.rival.is_none())
@@ -196,6 +210,11 @@ impl<'a> Reconcile<'a> {
     /// The steps; empty if they are invalid, which is checked earlier.
     fn steps(&self) -> &'a [Step] {
         self.world.rollout.steps.as_deref().unwrap_or_default()
+    }
+
+    /// The step of this index, from 1.
+    fn step(&self, index: u32) -> Option<Step> {
+        self.steps().get(usize::try_from(index.checked_sub(1)?).ok()?).copied()
     }
 
     fn step_count(&self) -> u32 {

@@ -4,8 +4,9 @@ use super::cause::{Obstacle, Stage};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
-    Action, Flow, Reconcile, abort, change, finalise, progress, protection, release, restore,
+    Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, release, restore,
 };
+use crate::analysis::Verdict;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
 use crate::reason::Reason;
 
@@ -16,7 +17,7 @@ const HEALTHY: &str = "rollout is healthy";
 /// Where the Rollout goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     let rollout = &cx.world.rollout;
-    let seen = cx.workload().filter(|w| w.is_observed() && !w.update_revision.is_empty());
+    let seen = cx.seen_workload();
     if let Some(workload) = seen {
         refresh(cx, workload);
     }
@@ -69,7 +70,8 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         // stoppable.
         let rolls = cx.status.condition(ConditionKind::Progressing);
         let rolls = rolls.is_some_and(|it| matches!(it.reason, Reason::InRolling | Reason::Paused));
-        let stop = rollout.paused && rolls && phase == Phase::Progressing;
+        let checks_hold = check::open(cx).is_some_and(|it| it.verdict <= Verdict::Inconclusive);
+        let stop = (rollout.paused || checks_hold) && rolls && phase == Phase::Progressing;
         return if stop { release::pause(cx) } else { Flow::Rest };
     }
     if let Some(flow) = abort::follow(cx, workload) {

@@ -4,7 +4,9 @@ use super::cause::{Awaited, Stage};
 use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
-use super::{Action, Flow, Reconcile, ReleasePhase, change, health, release, restore, step, surge};
+use super::{
+    Action, Flow, Reconcile, ReleasePhase, change, check, health, release, restore, step, surge,
+};
 use crate::reason::Reason;
 
 /// Where the release goes from here.
@@ -76,6 +78,7 @@ fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) ->
     if let Some(flow) = restore::await_target(cx, workload) {
         return flow;
     }
+    check::follow(cx, workload);
     if cx.world.rollout.paused {
         cx.set_stage(Stage::Paused);
         surge::report(cx, workload);
@@ -86,6 +89,9 @@ fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) ->
     }
     if was_paused {
         return cx.go_on(Stage::Rolling);
+    }
+    if change::is_plan_pending(cx) {
+        return check::finish_old_plan(cx, workload);
     }
     if cx.status.canary.as_ref().is_some_and(|canary| canary.state == StepState::Completed) {
         return cx.go_on(Stage::Finalising);

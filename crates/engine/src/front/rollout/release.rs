@@ -3,7 +3,7 @@
 use super::cause::Awaited;
 use super::status::StepState;
 use super::world::{OwnedRelease, ReleasePlan, WorkloadSummary};
-use super::{Action, BatchState, Flow, Reconcile, ReleasePhase};
+use super::{Action, BatchState, Flow, Reconcile, ReleasePhase, change};
 use crate::reason::Reason;
 
 /// What the current step asks for.
@@ -46,14 +46,28 @@ pub(super) fn reach(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Optio
     if let Some(flow) = sync(cx, workload) {
         return Some(flow);
     }
-    let release = cx.release()?;
     let step = cx.status.canary.as_ref()?.current_step;
+    await_batch(cx, step)
+}
+
+fn is_ready_at(release: &OwnedRelease, step: u32) -> bool {
     let seen = release.plan_seen && release.observed_generation >= release.generation;
-    let there = release.batch_state == Some(BatchState::Ready)
-        && release.current_batch.saturating_add(1) >= step;
-    if seen && there {
-        return None;
-    }
+    seen && release.batch_state == Some(BatchState::Ready)
+        && release.current_batch.saturating_add(1) >= step
+}
+
+/// Whether the Pods of this step are ready, by the plan that the release follows.
+pub(super) fn has_reached(cx: &Reconcile<'_>, step: u32) -> bool {
+    cx.release().is_some_and(|release| {
+        let planned = cx.steps().iter().map(|step| &step.replicas).eq(&release.plan.batches)
+            && release.plan.partition == step.checked_sub(1);
+        (planned || change::is_plan_pending(cx)) && is_ready_at(release, step)
+    })
+}
+
+/// Waits for the Pods of this step; `None` once they are ready.
+pub(super) fn await_batch(cx: &mut Reconcile<'_>, step: u32) -> Option<Flow> {
+    let release = cx.release().filter(|release| !is_ready_at(release, step))?;
     let (updated, ready, count) = (release.updated, release.updated_ready, cx.step_count());
     Some(cx.wait(Awaited::Batch { step, of: count, updated, ready }))
 }
@@ -75,6 +89,12 @@ pub(super) fn pause(cx: &mut Reconcile<'_>) -> Flow {
         }
         _ => Flow::Rest,
     }
+}
+
+/// Ends a [`pause`] and changes nothing else; `None` if there is none.
+pub(super) fn resume(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    let release = cx.release().filter(|release| release.plan.paused && !release.deleting)?;
+    Some(cx.act(Action::Update(ReleasePlan { paused: false, ..release.plan.clone() })))
 }
 
 /// Like [`pause`], but creates the BatchRelease if there is none: it keeps the workload held, and a rollback

@@ -6,9 +6,10 @@
 use super::cause::{NoStable, Stage};
 use super::status::{Canary, ConditionKind, Phase};
 use super::world::WorkloadSummary;
-use super::{Flow, Reconcile, change, progress, release};
+use super::{Flow, Reconcile, change, check, progress, release};
 use crate::checkpoint::{Checkpoint, UnfinishedRelease};
 use crate::explain::Remedy;
+use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
 /// Restores the status of a Rollout that sees its workload for the first time; `None` if it goes on as a new
@@ -28,6 +29,7 @@ pub(super) fn resume(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
         let text = format!("the release goes on at step {} after a restore", unfinished.step);
         cx.notify("Restored", false, text);
         go_on(cx, workload, unfinished);
+        cx.status.check = check::recall(cx);
     } else if cx.status.history.stable().is_none() {
         if !evidence.ambiguous {
             return None;
@@ -119,6 +121,7 @@ pub(super) fn checkpoint(cx: &Reconcile<'_>) -> Option<Checkpoint> {
             .or(cx.status.inherited_replicas)
             .unwrap_or(workload.replicas),
     });
-    let checkpoint = Checkpoint { history: cx.status.history.clone(), release };
+    let check = cx.status.check.as_ref().and_then(CheckStatus::checkpoint);
+    let checkpoint = Checkpoint { history: cx.status.history.clone(), release, check };
     checkpoint.unless(cx.world.evidence.checkpoint.as_ref())
 }

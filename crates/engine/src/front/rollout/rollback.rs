@@ -1,8 +1,9 @@
-//! `onFailure: RollBack`: aborts a release that is stuck in one of its steps.
+//! `onFailure: RollBack`: aborts a release that is stuck in one of its steps, or has failed a check.
 
 use super::cause::Awaited;
 use super::status::ConditionKind;
-use super::{Action, Reconcile, health};
+use super::{Action, Reconcile, check, health};
+use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
 /// Asks for the rollback when it is due, and maintains the condition `RolledBack`.
@@ -13,19 +14,30 @@ pub(super) fn decide(cx: &mut Reconcile<'_>) {
         Some(Reason::Initializing | Reason::Finalising) => return cx.status.remove_condition(kind),
         _ => return,
     }
-    let Some(message) = due(cx) else { return };
-    if cx.workload().is_some_and(|workload| health::is_recovering(cx, workload)) {
+    let failed = check::open(cx).filter(|check| cx.checking && check.has_failed());
+    let failed = failed.map(CheckStatus::summary);
+    let Some((workload, cause)) = cx.workload().zip(failed.clone().or_else(|| stuck(cx))) else {
+        return;
+    };
+    let (history, down) = (&cx.world.status.history, workload.updated_pods.old_pods_down);
+    let on_failure = cx.world.rollout.on_failure;
+    let Some(stable) = on_failure.target(history, |it| workload.is_at(it), down) else { return };
+    if failed.is_none() && health::is_recovering(cx, workload) {
         return cx.wake_at(cx.now.checked_add(health::RECHECK).ok());
     }
     if cx.status.condition(kind).is_none() {
+        let message = format!("automatic rollback to revision {stable}: {cause}");
         cx.notify(Reason::RolledBack.name(), true, message.clone());
         cx.status.set_condition(kind, true, Reason::RolledBack, message, cx.now);
+    } else if failed.is_some() && cx.action.is_some() {
+        // The first try has not got through, so the batch is stopped before the next.
+        return;
     }
     cx.action = Some(Action::RollBack);
 }
 
-/// Why the release goes back now, if it does.
-fn due(cx: &Reconcile<'_>) -> Option<String> {
+/// How the release has missed its deadline, if it has.
+fn stuck(cx: &Reconcile<'_>) -> Option<String> {
     let stuck = cx.status.condition(ConditionKind::Stuck).filter(|it| it.holds)?;
     // After the operator was down, the deadline may have passed although the Pods came up long ago.
     let confirmed = match cx.waits.as_ref()? {
@@ -33,12 +45,5 @@ fn due(cx: &Reconcile<'_>) -> Option<String> {
         Awaited::Batch { .. } => cx.unhealthy.is_some() || cx.release()?.stuck,
         _ => false,
     };
-    let workload = cx.workload().filter(|_| confirmed)?;
-    let down = workload.updated_pods.old_pods_down;
-    let stable = cx.world.rollout.on_failure.target(
-        &cx.world.status.history,
-        |it| workload.is_at(it),
-        down,
-    )?;
-    Some(format!("automatic rollback to revision {stable}: {}", stuck.message))
+    confirmed.then(|| stuck.message.clone())
 }

@@ -6,6 +6,7 @@
 use jiff::Timestamp;
 
 use crate::front::batch_release::Change;
+use crate::gate::CheckStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
@@ -31,6 +32,8 @@ pub struct Status {
     pub domain: Option<String>,
     /// `lastDomain`: the one in which a BatchRelease last evicted a ready Pod.
     pub last_domain: Option<String>,
+    /// `check`: the verdict on the step, if the Rollout names a RolloutCheck.
+    pub check: Option<CheckStatus>,
 }
 
 /// `status.canaryStatus`.
@@ -95,7 +98,7 @@ names!(
         StepUpgrade,
         /// Passed through: traffic is not routed.
         StepTrafficRouting,
-        /// Passed through: there are no metrics.
+        /// A last step of 100% waits here for its checks. All others pass through.
         StepMetricsAnalysis,
         /// Done, and waiting.
         StepPaused,

@@ -7,18 +7,21 @@ use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, StepState};
 use super::world::{Pause, Step, WorkloadSummary};
-use super::{BatchState, Flow, Reconcile, change, health, release};
+use super::{BatchState, Flow, Reconcile, change, check, health, release};
 
 /// Where the step goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if let Some(flow) = jump(cx, workload) {
         return flow;
     }
+    // The step may just have been corrected.
+    check::follow(cx, workload);
     let Some(canary) = &cx.status.canary else { return Flow::Rest };
     let (index, state) = (canary.current_step, canary.state);
-    let Some(step) = usize::try_from(index - 1).ok().and_then(|at| cx.steps().get(at)) else {
-        return Flow::Rest;
-    };
+    let Some(step) = cx.step(index) else { return Flow::Rest };
+    if let Some(flow) = check::hold_pods(cx, workload, index) {
+        return flow;
+    }
     match state {
         StepState::BeforeStepUpgrade => enter(cx, StepState::StepUpgrade),
         StepState::StepUpgrade => {
@@ -31,14 +34,18 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
             enter(cx, StepState::StepTrafficRouting)
         }
         StepState::StepTrafficRouting => enter(cx, StepState::StepMetricsAnalysis),
+        StepState::StepMetricsAnalysis if is_final(cx, index, step) => {
+            leave(cx, workload, index, StepState::StepPaused)
+        }
         StepState::StepMetricsAnalysis => enter(cx, StepState::StepPaused),
-        StepState::StepPaused => paused(cx, workload, index, *step),
+        StepState::StepPaused => paused(cx, workload, index, step),
         StepState::StepReady => ready(cx, workload, index),
         StepState::Completed => Flow::Again,
     }
 }
 
-/// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected.
+/// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected, and one that goes
+/// forward stays as it is until the step has passed its checks.
 fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let count = cx.step_count();
     let allowed = cx.release().and_then(|release| release.plan.partition).unwrap_or(0);
@@ -55,6 +62,9 @@ fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     }
     let to = u32::try_from(asked).ok().filter(|step| (1..=count).contains(step));
     if let Some(step) = to {
+        if step > current && check::holds_step(cx) {
+            return None;
+        }
         cx.notify("Jumped", false, format!("from step {current} to step {step}, as requested"));
         return Some(change::go_to(cx, workload, step));
     }
@@ -73,18 +83,32 @@ fn enter(cx: &mut Reconcile<'_>, state: StepState) -> Flow {
     Flow::Again
 }
 
-fn set_activity(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
+/// Enters `state` once the step has passed its checks.
+fn leave(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, state: StepState) -> Flow {
+    if !check::holds_step(cx) {
+        return enter(cx, state);
+    }
+    set_activity(cx, index, StepActivity::Checking);
+    health::holds(cx, workload);
+    release::sync(cx, workload).unwrap_or(Flow::Rest)
+}
+
+/// Whether this is the last step and covers all Pods, so that it has no pause.
+fn is_final(cx: &Reconcile<'_>, index: u32, step: Step) -> bool {
+    index == cx.step_count() && step.replicas == IntOrPercent::ALL
+}
+
+pub(super) fn set_activity(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {
     cx.set_stage(Stage::Step { step: index, of: cx.step_count(), activity });
 }
 
 /// Waits for approval or the timer, except after a final step that covers all Pods.
 fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: Step) -> Flow {
-    let last = index == cx.step_count();
-    if last && step.replicas == IntOrPercent::ALL {
+    if is_final(cx, index, step) {
         return enter(cx, StepState::StepReady);
     }
     match step.pause {
-        Pause::Seconds(0) => return enter(cx, StepState::StepReady),
+        Pause::Seconds(0) => return leave(cx, workload, index, StepState::StepReady),
         Pause::Seconds(_) if lacks_canary(cx, step) => {
             // The pause starts over when there is a Pod to watch.
             if let Some(canary) = &mut cx.status.canary {
@@ -103,7 +127,7 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
             } else if health::extends(cx, workload, pause) {
                 what = StepActivity::ExtendedPause { seconds };
             } else if !unhealthy {
-                return enter(cx, StepState::StepReady);
+                return leave(cx, workload, index, StepState::StepReady);
             }
             set_activity(cx, index, what);
         }
@@ -126,12 +150,17 @@ fn lacks_canary(cx: &Reconcile<'_>, step: Step) -> bool {
     })
 }
 
-/// The step is approved. An approval only skips the pause, so the step still waits for its Pods to be ready.
+/// The step is approved. An approval only skips the pause, so the step still waits for its Pods to be ready,
+/// and for its checks.
 fn ready(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Flow {
     let unhealthy = health::holds(cx, workload).then_some(Flow::Rest);
     if let Some(flow) = release::reach(cx, workload).or(unhealthy) {
         set_activity(cx, index, StepActivity::Approved);
         return flow;
+    }
+    if check::holds_step(cx) {
+        set_activity(cx, index, StepActivity::Checking);
+        return Flow::Rest;
     }
     if index >= cx.step_count() {
         return enter(cx, StepState::Completed);

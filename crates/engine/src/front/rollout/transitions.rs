@@ -53,6 +53,7 @@ mod tests {
             other_manager: None,
             label_contested: false,
             evidence: Evidence::default(),
+            checks: crate::gate::Checks::default(),
             settings: RolloutSettings::default(),
         }
     }

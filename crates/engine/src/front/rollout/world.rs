@@ -7,6 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::checkpoint::Checkpoint;
 use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
+use crate::gate::Checks;
 use crate::label;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
@@ -32,6 +33,8 @@ pub struct World {
     pub label_contested: bool,
     /// What tells the stable revision where the status does not.
     pub evidence: Evidence,
+    /// What its annotations ask of checks, and the latest look.
+    pub checks: Checks,
     /// Operator settings.
     pub settings: RolloutSettings,
 }
@@ -50,13 +53,9 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// The label of the Pods that run `revision`, and whether most are ready. A CloneSet's revisions go by the
-    /// end of that label.
+    /// The label of the Pods that run `revision`, and whether most are ready.
     pub fn pods_of(&self, revision: &str) -> Option<(&str, bool)> {
-        let matches = |label: &str| {
-            label.strip_suffix(revision).is_some_and(|rest| rest.is_empty() || rest.ends_with('-'))
-        };
-        let found = self.running.iter().find(|(label, _)| !revision.is_empty() && matches(label));
+        let found = self.running.iter().find(|(it, _)| label::is_of_revision(it, revision));
         found.map(|(label, ready)| (label.as_str(), *ready))
     }
 

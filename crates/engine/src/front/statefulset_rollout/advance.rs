@@ -3,7 +3,7 @@
 use super::cause::PhaseCause;
 use super::report::completed;
 use super::rollback::percent;
-use super::{Assessment, Phase, Status, VersionLeak, World, scaled_down};
+use super::{Assessment, Phase, Status, VersionLeak, World, check, scaled_down};
 use crate::account::{Account, Slot};
 use crate::action::Action;
 use crate::budget;
@@ -24,15 +24,16 @@ pub(super) fn advance(
     let MoveContext { inputs, account, .. } = *context;
     let (rollout, workload) = (&world.rollout, inputs.facts.workload);
     let mover = Mover::of(inputs);
+    if let Some(assessment) = check::failed(world, context) {
+        return assessment;
+    }
     if let Some(why) = stopped_by_leak(world, workload, account, status) {
         return frozen(mover, context, why);
     }
     if let Some(assessment) = scaled_down::hold(world, status, context) {
         return assessment;
     }
-    let reached = account.left() == 0;
-    let good = account.awaited() == 0 && !opened(account);
-    if before == Phase::Done && reached && !opened(account) {
+    if before == Phase::Done && account.left() == 0 && !opened(account) {
         // The phase is final, but whoever decides about the remaining Pods must learn of crashes.
         let restarts = restarts(context).filter(|_| account.old() > 0);
         let why = restarts.map_or_else(|| completed(account, percent(world)), Into::into);
@@ -40,7 +41,7 @@ pub(super) fn advance(
         assessment.action = partition::settle(inputs, account);
         return assessment;
     }
-    if reached && good {
+    if is_reached(account) {
         if let Some(action) = partition::settle(inputs, account) {
             let cause = PhaseCause::Settling { revision: workload.update_revision.clone() };
             return Assessment::act(world.explain(cause), action);
@@ -49,7 +50,9 @@ pub(super) fn advance(
         if let Some(why) = discovery::hold(inputs).filter(|_| account.moved() > 0) {
             return Assessment::new(Phase::InProgress, why.into());
         }
-        return Assessment::new(Phase::Done, completed(account, percent(world)));
+        if !check::holds_step(world) {
+            return Assessment::new(Phase::Done, completed(account, percent(world)));
+        }
     }
     let (updated, replicas, target) = (account.moved(), account.replicas(), account.target);
     if rollout.pause_requested {
@@ -58,6 +61,9 @@ pub(super) fn advance(
             context,
             world.explain(PhaseCause::Paused { updated, replicas, target }),
         );
+    }
+    if let Some(assessment) = check::hold(world, context) {
+        return assessment;
     }
     if let Some(why) = refusal(context, mover) {
         return Assessment {
@@ -114,7 +120,12 @@ fn restarts(context: &MoveContext<'_>) -> Option<Hold> {
     check.restarts(inputs.limits.probation, now)
 }
 
-fn opened(account: &Account<'_>) -> bool {
+/// Whether the target's Pods are updated and available.
+pub(super) fn is_reached(account: &Account<'_>) -> bool {
+    account.left() == 0 && account.awaited() == 0 && !opened(account)
+}
+
+pub(super) fn opened(account: &Account<'_>) -> bool {
     account.slots.iter().any(|slot| slot.open && slot.movable())
 }
 

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::{ConditionKind, Phase, World};
+use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
 /// A change of percent, StatefulSet or identity starts a new rollout, which resets the clocks and retries
@@ -36,7 +37,9 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
         status.phase = Some(Phase::Pending);
         status.reason_code = None;
     }
-    if asked && one_revision(world, &status.update_revision) {
+    // A revision is not stable before it has passed its checks, even if all Pods run it.
+    let unproven = status.check.as_ref().is_some_and(CheckStatus::holds_step);
+    if asked && !unproven && one_revision(world, &status.update_revision) {
         status.stable_revision.clone_from(&status.update_revision);
     }
     if asked && world.workload.is_none() && !status.workload_name.is_empty() {

@@ -1,6 +1,7 @@
 //! Why a StatefulsetRollout is in its phase.
 
 use crate::explain::{Cause, Explanation, Hold, Pacing, PodProblem, causes, clause, listed, pods};
+use crate::gate::CheckCause;
 use crate::quantity::Percent;
 use crate::reason::Reason;
 use crate::world::BudgetLimit;
@@ -62,6 +63,11 @@ causes! {
         "pauseRequested is true; {updated} of {replicas} Pods updated, {target} wanted";
     Leaked { names: Vec<String> } => Reason::LeakFound,
         "{} came back at the update revision outside any step ({})", pods(names.len()), listed(names);
+
+    // Its checks
+    Check { cause: CheckCause, step: u32, waiting: Option<u8> } => cause.reason(),
+        "at {step}%, {}{}", cause.text(object),
+        clause(waiting.map(|percent| format!("{percent}% follows the pass")));
 
     // The end
     Empty => Reason::Completed,

@@ -20,6 +20,8 @@ pub struct Decision {
     pub checkpoint: Option<Checkpoint>,
     /// Whether to remove the rollout's [`Rollback`](super::Rollback), after the action.
     pub clear_rollback: bool,
+    /// Whether to remove the annotation that waived an earlier step, after the action.
+    pub clear_skip: bool,
     /// When to requeue if no event arrives; `None` for no timer.
     pub wake: Option<Timestamp>,
 }

@@ -6,13 +6,16 @@
 use jiff::Timestamp;
 
 use super::{Condition, ConditionKind, Phase, Status, World};
+use crate::reason::Reason;
 
 /// The one that applies to a status whose other conditions are set.
 pub(super) fn condition(world: &World, status: &Status, now: Timestamp) -> Option<Condition> {
     let reason = status.reason_code?;
     // These tools may roll back on `Stalled`, so a block that can clear by itself gets until the deadline.
     let overdue = status.condition(ConditionKind::Blocked).is_some_and(|blocked| {
-        blocked.holds && now.duration_since(blocked.since) >= world.rollout.progress_deadline
+        // Missing data never rolls back.
+        let counts = blocked.holds && blocked.reason != Reason::CheckInconclusive;
+        counts && now.duration_since(blocked.since) >= world.rollout.progress_deadline
     });
     let kind = match status.phase? {
         Phase::Failed => ConditionKind::Stalled,

@@ -12,6 +12,7 @@ pub mod limits;
 mod begin;
 mod spec;
 mod advance;
+mod check;
 mod clock;
 mod describe;
 mod history;
@@ -35,6 +36,7 @@ use crate::account::Account;
 use crate::action::Action;
 use crate::budget;
 use crate::explain::Explanation;
+use crate::gate::CheckStatus;
 use crate::mover::{MoveContext, Mover};
 use crate::order::DomainRecord;
 use crate::reason::Reason;
@@ -55,13 +57,19 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         world.settings.discovery_max_age.and_then(|age| world.discovery.expired(age, now));
     let expired = expired.map(|discovery| World { discovery, ..world.clone() });
     let world = expired.as_ref().unwrap_or(world);
+    let stored = &world.status;
     let renewed = begin(world, now);
     let world = renewed.as_ref().unwrap_or(world);
-    let decision = step(world, now);
-    match rollback::retargeted(world, &decision.status) {
-        Some(world) => step(&world, now),
-        None => decision,
+    let checked = check::prepare(world, stored, now);
+    let world = checked.as_ref().unwrap_or(world);
+    let mut decision = step(world, now);
+    if let Some(world) = rollback::retargeted(world, &decision.status) {
+        decision = step(&world, now);
     }
+    if check::is_next_step_due(&decision.status, stored) {
+        decision.wake = Some(now);
+    }
+    decision
 }
 
 /// The state of a rollout after one reconcile.
@@ -87,7 +95,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     let context = inputs.as_ref().zip(account.as_ref());
     let context = context.map(|(inputs, account)| MoveContext { inputs, account, now });
     let mut status = world.status.clone();
-    restore::recall(&mut status, world);
+    restore::recall(&mut status, world, now);
     describe_world(&mut status, world, account.as_ref(), now);
     let mut assessment = assess(world, &status, context.as_ref(), now);
     if let Some(why) = tried_again(world, &assessment) {
@@ -124,13 +132,18 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.conditions = conditions(world, &status, status.reason_code.unwrap_or(Reason::None), now);
     status.conditions.extend(rolled_back);
     status.conditions.extend(kstatus::condition(world, &status, now));
+    let stale_at = check::note(&mut status, world, now);
     let wake = wake(world, &status, account.as_ref(), &assessment, early, now);
+    let wake = wake.into_iter().chain(stale_at).min();
     status.reconcile_after = wake;
     status.last_updated = Some(now);
     let checkpoint = restore::checkpoint(world, &status).filter(|_| !roll_back);
-    // Each of the three writes the rollout at the version that was read.
+    // Each of the four writes the rollout at the version that was read.
     let clear_rollback = !roll_back && checkpoint.is_none() && rollback::is_superseded(world);
-    Decision { status, action: assessment.action, roll_back, checkpoint, clear_rollback, wake }
+    let inherited = status.check.as_ref().is_some_and(|check| check.inherited_skip.is_some());
+    let clear_skip = inherited && !roll_back && checkpoint.is_none() && !clear_rollback;
+    let action = assessment.action;
+    Decision { status, action, roll_back, checkpoint, clear_rollback, clear_skip, wake }
 }
 
 fn assess(
@@ -141,7 +154,10 @@ fn assess(
 ) -> Assessment {
     let rollout = &world.rollout;
     let before = world.status.phase.unwrap_or(Phase::Pending);
-    if before == Phase::Failed {
+    // A retry, an override or the removal of the annotation ends a failure without a change of the spec.
+    let cleared = world.status.reason_code == Some(Reason::CheckFailed)
+        && !world.status.check.as_ref().is_some_and(CheckStatus::has_failed);
+    if before == Phase::Failed && !cleared {
         let reason = world.status.reason_code.unwrap_or(Reason::ProgressDeadlineExceeded);
         let stored = PhaseCause::Stored { reason, message: world.status.reason.clone() };
         let mut assessment = Assessment::new(before, world.explain(stored));

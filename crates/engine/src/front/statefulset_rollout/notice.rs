@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 
 use super::{ConditionKind, Phase, Status};
 use crate::account::{PodState, announces_more};
+use crate::front::Notice;
+use crate::gate;
 use crate::reason::Reason;
 use crate::world::{Settings, Uid};
 
@@ -38,6 +40,8 @@ pub enum Topic {
     NotGated,
     /// An automatic rollback.
     RolledBack,
+    /// The verdict on its step.
+    Check,
 }
 
 /// Whether the phase's revision is still unknown. Until the StatefulSet controller observes the template, the
@@ -113,13 +117,22 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
         }
         Topic::Blocked => old.reason_code == new.reason_code,
         Topic::NotGated => ungated(old) == ungated(new),
-        Topic::RolledBack => true,
+        Topic::RolledBack | Topic::Check => true,
     };
     let already_sent = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
     let minor = |notice: &TopicNotice| notice.topic == Topic::Group && follows_closely(old, new);
-    levels(new).into_iter().filter(|notice| !already_sent(notice) && !minor(notice)).collect()
+    let of_check = |notice: &TopicNotice| {
+        notice.topic == Topic::Blocked && new.reason_code.is_some_and(gate::has_own_notice)
+    };
+    let verdict = gate::notice(old.check.as_ref(), new.check.as_ref()).map(|notice| {
+        let Notice { reason, warning, text } = notice;
+        TopicNotice { topic: Topic::Check, reason, warning, text }
+    });
+    let news =
+        levels(new).into_iter().filter(|it| !already_sent(it) && !minor(it) && !of_check(it));
+    verdict.into_iter().chain(news).collect()
 }
 
 /// Whether a group comes right after the last, and within the same tenth of the Pods. A notice for each of

@@ -1,9 +1,12 @@
 //! Goes on after the rollout or its StatefulSet has lost its status, as in a restore from a backup.
 
+use jiff::Timestamp;
+
 use super::cause::PhaseCause;
-use super::{Assessment, Phase, Status, World};
+use super::{Assessment, Phase, Status, World, check};
 use crate::action::Action;
 use crate::checkpoint::Checkpoint;
+use crate::gate::CheckStatus;
 use crate::mover::{MoveContext, Mover};
 use crate::reason::Reason;
 use crate::world::Workload;
@@ -14,13 +17,17 @@ fn first_seen<'a>(world: &'a World, status: &Status) -> Option<&'a Workload> {
     world.workload.as_ref().filter(|it| blank && it.observed_generation >= it.generation)
 }
 
-/// Takes the history from the checkpoint.
-pub(super) fn recall(status: &mut Status, world: &World) {
+/// Takes the history and the checked step from the checkpoint.
+pub(super) fn recall(status: &mut Status, world: &World, now: Timestamp) {
     let Some(workload) = first_seen(world, status) else { return };
     let has_pods = |revision: &str| world.pods.iter().any(|pod| pod.revision == revision);
     let fits = |it: &&Checkpoint| it.fits(|it| it == workload.update_revision, has_pods);
-    if let Some(checkpoint) = world.checkpoint.as_ref().filter(fits) {
-        status.history = checkpoint.history.clone();
+    let Some(checkpoint) = world.checkpoint.as_ref().filter(fits) else { return };
+    status.history = checkpoint.history.clone();
+    let stored = checkpoint.check.as_ref().filter(|it| it.revision == workload.update_revision);
+    if let (None, Some(stored), Some(request)) = (&status.check, stored, &world.checks.request) {
+        let release = check::release(world, status, &workload.update_revision);
+        status.check = Some(CheckStatus::restore(stored, request, &release, now));
     }
 }
 
@@ -68,5 +75,7 @@ pub(super) fn hold_stable(
 
 /// The checkpoint to write, if the stored one is behind the status.
 pub(super) fn checkpoint(world: &World, status: &Status) -> Option<Checkpoint> {
-    Checkpoint { history: status.history.clone(), release: None }.unless(world.checkpoint.as_ref())
+    let check = status.check.as_ref().and_then(CheckStatus::checkpoint);
+    Checkpoint { history: status.history.clone(), release: None, check }
+        .unless(world.checkpoint.as_ref())
 }

@@ -78,7 +78,8 @@ pub(super) fn target(world: &World) -> Option<&str> {
 
 /// Whether the stable template has to be restored.
 pub(super) fn is_due(world: &World, status: &Status) -> bool {
-    status.reason_code == Some(Reason::ProgressDeadlineExceeded) && target(world).is_some()
+    matches!(status.reason_code, Some(Reason::ProgressDeadlineExceeded | Reason::CheckFailed))
+        && target(world).is_some()
 }
 
 /// Returns the condition `RolledBack`, and turns the end of the rollback into a failure.

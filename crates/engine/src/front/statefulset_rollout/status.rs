@@ -5,6 +5,7 @@ use jiff::Timestamp;
 use super::Build;
 use crate::account::{PodRow, announces_more};
 use crate::front::batch_release::Change;
+use crate::gate::CheckStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::order::DomainRecord;
@@ -113,6 +114,8 @@ pub struct Status {
     pub desired_hash: String,
     /// `statefulsetApplied`: what was last applied, and the generation that came of it.
     pub applied: Option<Applied>,
+    /// `check`: the verdict on the step, if the rollout names a RolloutCheck.
+    pub check: Option<CheckStatus>,
 }
 
 impl Status {

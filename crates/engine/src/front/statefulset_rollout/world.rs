@@ -6,6 +6,7 @@ use super::cause::PhaseCause;
 use super::status::Status;
 use crate::checkpoint::Checkpoint;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
+use crate::gate::Checks;
 use crate::order::{Placement, UpdateRules};
 use crate::quantity::Percent;
 use crate::rollback::OnFailure;
@@ -41,6 +42,8 @@ pub struct World {
     pub placement: Placement,
     /// Pod health according to service discovery, or why there is no reading.
     pub discovery: Discovery,
+    /// What its annotations ask of checks, and the latest look.
+    pub checks: Checks,
     /// The result of the last action, as far as this process knows.
     pub outcome: Outcome,
     /// Operator settings.

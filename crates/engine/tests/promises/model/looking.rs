@@ -30,10 +30,16 @@ impl Cluster {
         if self.operator.sees() {
             self.view = self.truth();
         }
-        let event =
-            Some((&self.view, &self.rollout)) != self.looked_at.as_ref().map(|(v, r)| (v, r));
+        let running = |revision: &str| {
+            let pods = self.kubernetes.pods.iter().filter(|pod| pod.revision == revision);
+            u32::try_from(pods.count()).expect("few")
+        };
+        self.task.tick(self.status.check.as_ref(), running, self.kubernetes.now);
+        let seen = (&self.view, &self.rollout, &self.task.checks);
+        let event = Some(seen) != self.looked_at.as_ref().map(|(v, r, c)| (v, r, c));
         if event || self.operator.wake.is_some_and(|at| at <= self.kubernetes.now) {
-            self.looked_at = Some((self.view.clone(), self.rollout.clone()));
+            self.looked_at =
+                Some((self.view.clone(), self.rollout.clone(), self.task.checks.clone()));
             self.look(judge);
         }
     }
@@ -74,6 +80,14 @@ impl Cluster {
             self.status = decision.status.clone();
         }
         self.operator.wake = decision.wake;
+        self.checkpoint = decision.checkpoint.or(self.checkpoint.take());
+        if decision.clear_skip {
+            self.task.clear_skip();
+        }
+        if decision.roll_back {
+            let stable = self.status.history.stable().expect("there is a way back").to_owned();
+            self.template(&stable);
+        }
         let Some(action) = decision.action else { return };
         if self.dies(Crash::BeforeAction) {
             return;

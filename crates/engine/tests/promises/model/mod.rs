@@ -4,13 +4,16 @@
 mod looking;
 mod writes;
 
+use engine::checkpoint::Checkpoint;
 use engine::front::statefulset_rollout::{PercentRollout, Status, World};
+use engine::gate::Checks;
 use engine::order::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};
 
 use crate::fixture::rollout;
 use crate::kubernetes::{Controller, Kubernetes, Operator};
+use crate::looks::Looks;
 
 /// How a cluster is made.
 #[derive(Clone, Copy, Debug)]
@@ -83,7 +86,10 @@ pub(crate) struct Cluster {
     set: Option<Set>,
     pub(crate) status: Status,
     view: View,
-    looked_at: Option<(View, PercentRollout)>,
+    looked_at: Option<(View, PercentRollout, Checks)>,
+    /// The task that judges the metrics, and the annotations that ask for it.
+    pub(crate) task: Looks,
+    checkpoint: Option<Checkpoint>,
     /// Whether service discovery cannot be reached.
     pub(crate) unreachable: bool,
     /// Writes to the StatefulSet that are still forbidden.
@@ -120,6 +126,8 @@ impl Cluster {
                 placement: Placement::default(),
             },
             looked_at: None,
+            task: Looks::default(),
+            checkpoint: None,
             unreachable: false,
             forbidden: 0,
             sets: 0,
@@ -238,9 +246,10 @@ impl Cluster {
             pods: self.view.pods.clone(),
             rival: None,
             namesake: None,
+            checks: self.task.checks.clone(),
             rules: self.view.rules.clone(),
             placement: self.view.placement.clone(),
-            checkpoint: None,
+            checkpoint: self.checkpoint.clone(),
             revisions: Vec::new(),
             budgets: self.view.budget.iter().cloned().collect(),
             discovery: self.view.discovery.clone(),

@@ -1,0 +1,202 @@
+//! The [gate](crate::gate) on a StatefulsetRollout, whose steps are its percentages.
+//!
+//! A raised percent waits because the rest of the decision does not see it: [`prepare`] hands on a world whose
+//! percent is that of the step being checked.
+
+use jiff::Timestamp;
+
+use super::advance::{is_reached, opened};
+use super::cause::PhaseCause;
+use super::limits::inputs;
+use super::spec::applied;
+use super::{Assessment, Phase, Status, World, restore, rollback};
+use crate::account::Account;
+use crate::analysis::Verdict;
+use crate::explain::Explanation;
+use crate::gate::{CheckStatus, Release, Request};
+use crate::mover::{MoveContext, Mover};
+use crate::quantity::Percent;
+use crate::world::Workload;
+
+/// The checks of the revision that the StatefulSet has.
+pub(super) fn open(world: &World) -> Option<&CheckStatus> {
+    let revision = &world.workload.as_ref()?.update_revision;
+    world.status.check.as_ref().filter(|it| it.is_open() && it.watch.revision == *revision)
+}
+
+/// The world with its checks up to date; `None` if it has none. `stored` is the status as it was read.
+pub(super) fn prepare(world: &World, stored: &Status, now: Timestamp) -> Option<World> {
+    if world.checks.request.is_none() && stored.check.is_none() {
+        return None;
+    }
+    let mut next = world.clone();
+    let Some(request) = &world.checks.request else {
+        next.status.check = None;
+        return Some(next);
+    };
+    if let Some(check) = &mut next.status.check {
+        // With another template, the new identity belongs to a rollback or to the next release.
+        let same_template = stored.desired_hash == world.rollout.desired_hash
+            || world.workload.as_ref().is_some_and(|set| set.template_matches);
+        if stored.identity != world.rollout.identity && same_template {
+            check.retry(now);
+        }
+        check.follow(&world.checks, now);
+    }
+    let workload = current(world);
+    if let Some(workload) = workload {
+        next.status.check = at_step(&next, workload, request, stored, now);
+    }
+    let step = open(&next).and_then(|check| Percent::new(check.watch.step.into()).ok());
+    if let Some(step) = step.filter(|step| step.get() < world.rollout.percent.get()) {
+        next.rollout.percent = step;
+    }
+    let awaited = open(&next).is_some_and(|check| check.watch.reached_at.is_none());
+    let reached = workload.filter(|_| awaited).is_some_and(|workload| {
+        let inputs = inputs(&next, workload);
+        is_reached(&Account::new(&inputs, now))
+    });
+    if let Some(check) = &mut next.status.check {
+        if reached {
+            check.reach(now);
+        }
+        check.follow(&world.checks, now);
+        check.settle();
+    }
+    Some(next)
+}
+
+/// The StatefulSet, if its update revision is that of the rollout's template. Somebody's edit of it, which is
+/// about to be reverted, must not replace a verdict.
+fn current(world: &World) -> Option<&Workload> {
+    let (set, applied) = (world.workload.as_ref()?, applied(world)?);
+    let ours = applied.hash == world.rollout.desired_hash
+        && (set.template_matches || applied.generation == set.generation);
+    (ours && set.observed_generation >= set.generation).then_some(set)
+}
+
+/// The checks of the step that the rollout is at.
+fn at_step(
+    world: &World,
+    workload: &Workload,
+    request: &Request,
+    stored: &Status,
+    now: Timestamp,
+) -> Option<CheckStatus> {
+    let mut status = world.status.clone();
+    restore::recall(&mut status, world, now);
+    let (revision, percent) = (&workload.update_revision, world.rollout.percent);
+    let step = u32::from(percent.get());
+    let has_old = world.pods.iter().any(|pod| pod.revision != *revision);
+    let goes_back = status.history.finished.contains(revision)
+        || rollback::marked(world).is_some_and(|it| it.revision == *revision);
+    let mut previous = status.check.take();
+    let going_on =
+        previous.take_if(|it| it.is_open() && it.watch.revision == *revision && !goes_back);
+    let mut check = match going_on {
+        Some(mut check) => {
+            if step > check.watch.step && check.is_cleared_in(stored.check.as_ref()) {
+                check.enter(step, request, now);
+            } else if step < check.watch.step && check.holds_step() {
+                check.renumber(step, request);
+            }
+            check
+        }
+        None => {
+            if let Some(previous) = &mut previous {
+                previous.close(goes_back && has_old, now);
+            }
+            // A first deployment replaces nothing.
+            let replaces = has_old
+                || (![revision.as_str(), ""].contains(&stored.update_revision.as_str())
+                    && status.history.stable().is_some()
+                    && workload.replicas > 0);
+            if goes_back || !replaces {
+                return previous;
+            }
+            let release = release(world, &status, revision);
+            let mut check = CheckStatus::begin(previous.as_ref(), request, &release, step, now);
+            if status.phase == Some(Phase::Done) {
+                check.excuse("the step was done before the rollout named a RolloutCheck.");
+            }
+            check
+        }
+    };
+    if check.watch.step == 0 {
+        check.excuse("the step has no Pods.");
+    }
+    Some(check)
+}
+
+pub(super) fn release<'a>(world: &World, status: &'a Status, revision: &'a str) -> Release<'a> {
+    let updated = world.pods.iter().filter(|pod| pod.revision == revision);
+    Release {
+        revision,
+        pod_revision: revision,
+        stable_revision: status.history.stable().unwrap_or(&status.stable_revision),
+        first_pod: updated.map(|pod| pod.created).min(),
+    }
+}
+
+/// Whether a raised percent only waits for the pass to be stored.
+pub(super) fn is_next_step_due(status: &Status, stored: &Status) -> bool {
+    status.check.as_ref().is_some_and(|check| {
+        let passed = check.is_open() && !check.holds_step();
+        passed && is_behind(status, check) && !check.is_cleared_in(stored.check.as_ref())
+    })
+}
+
+/// Whether the rollout may not be done yet: its step has not passed, or is not the one that is asked for.
+pub(super) fn holds_step(world: &World) -> bool {
+    open(world).is_some_and(|check| check.holds_step() || is_behind(&world.status, check))
+}
+
+fn is_behind(status: &Status, check: &CheckStatus) -> bool {
+    status.percent_requested.is_some_and(|percent| check.watch.step < u32::from(percent))
+}
+
+/// The end of a rollout whose check has failed.
+pub(super) fn failed(world: &World, context: &MoveContext<'_>) -> Option<Assessment> {
+    let check = open(world).filter(|check| check.has_failed())?;
+    let why = explain(world, check);
+    let why = if rollback::target(world).is_some() { why } else { why.with_remedy() };
+    Some(Assessment { phase: Phase::Failed, why, action: super::given_up(world, Some(context)) })
+}
+
+/// The wait of a step that is reached, or whose remaining Pods may not move.
+pub(super) fn hold(world: &World, context: &MoveContext<'_>) -> Option<Assessment> {
+    let (check, account) = (open(world)?, context.account);
+    // With no Pod left to move, what keeps the moved ones down is the better explanation.
+    let only_awaits = account.left() == 0 && !opened(account);
+    let holds = is_reached(account) || (check.holds_pods() && !only_awaits);
+    holds.then(|| Assessment {
+        phase: Phase::InProgress,
+        why: explain(world, check).with_remedy(),
+        action: Mover::of(context.inputs).freeze(context).filter(|_| !only_awaits),
+    })
+}
+
+fn explain(world: &World, check: &CheckStatus) -> Explanation<PhaseCause> {
+    let waiting = world.status.percent_requested.filter(|_| is_behind(&world.status, check));
+    let waiting = waiting.filter(|_| check.verdict != Verdict::Failed);
+    world.explain(PhaseCause::Check { cause: check.cause(), step: check.watch.step, waiting })
+}
+
+/// Stops the looks while the rollout stands still for another reason, and closes them when its revision has
+/// finished. Returns when they need the next reconcile.
+pub(super) fn note(status: &mut Status, world: &World, now: Timestamp) -> Option<Timestamp> {
+    let mut check = status.check.take()?;
+    let finished = status.history.finished.contains(&check.watch.revision);
+    if check.is_open() && (finished || world.workload.is_none()) {
+        check.close(false, now);
+    }
+    if check.holds_step() && check.watch.revision == status.update_revision {
+        // Without a history, the stable revision is only known once the Pods have been described.
+        let stable = status.history.stable().unwrap_or(&status.stable_revision);
+        stable.clone_into(&mut check.watch.stable_revision);
+    }
+    check.set_paused(status.phase != Some(Phase::InProgress), now);
+    let wake = check.stale_at().filter(|at| *at > now);
+    status.check = Some(check);
+    wake
+}

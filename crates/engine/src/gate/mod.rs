@@ -1,0 +1,19 @@
+//! The gate that a RolloutCheck puts on a step, for both fronts that have steps.
+//!
+//! A front records in its status what is to be [watched](Watch). A background task takes the looks, has
+//! [`analysis`](crate::analysis) judge them, and reports each as a [`Reading`]. The front folds readings into
+//! its [`CheckStatus`], which alone decides whether Pods move and whether the step ends.
+
+mod cause;
+mod follow;
+mod notice;
+mod status;
+mod steps;
+mod watch;
+
+pub(crate) use cause::CheckCause;
+pub use notice::changed;
+pub(crate) use notice::{has_own_notice, notice};
+pub use status::{CheckRecord, CheckStatus, PastLook, State, Waiver};
+pub(crate) use steps::Release;
+pub use watch::{Checks, Reading, Request, Watch};

@@ -1,0 +1,32 @@
+//! One Event for each change of verdict.
+
+use super::CheckStatus;
+use crate::analysis::Verdict;
+use crate::front::Notice;
+use crate::reason::Reason;
+
+/// The verdict of `new`, if it is another than that of `old`, or that of another step.
+pub fn changed(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<Verdict> {
+    let new = new?;
+    let same = old.is_some_and(|old| {
+        let same_step = old.watch.since == new.watch.since || old.watch.id() == new.watch.id();
+        same_step && old.verdict == new.verdict && old.waiver == new.waiver
+    });
+    (!same).then_some(new.verdict)
+}
+
+/// The Event for the change from `old` to `new`.
+pub(crate) fn notice(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<Notice> {
+    let (verdict, new) = (changed(old, new)?, new?);
+    let retried = new.watch.retried_at > old.and_then(|old| old.watch.retried_at);
+    Some(Notice {
+        reason: format!("Check{}", if retried { "Retried" } else { verdict.name() }),
+        warning: verdict <= Verdict::Inconclusive || new.waiver.is_some(),
+        text: format!("step {}: {}", new.watch.id(), new.summary()),
+    })
+}
+
+/// Whether [`notice`] reports a block with this reason already.
+pub(crate) fn has_own_notice(reason: Reason) -> bool {
+    matches!(reason, Reason::CheckFailed | Reason::CheckInconclusive)
+}

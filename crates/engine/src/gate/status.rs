@@ -1,0 +1,161 @@
+//! `status.check`, and what it allows.
+
+use jiff::Timestamp;
+
+use super::{CheckCause, Watch};
+use crate::analysis::{CheckResult, Number, Reason, Verdict};
+use crate::names::names;
+
+names!(
+    /// `status.check.state`.
+    State {
+        /// Looks are taken.
+        Looking,
+        /// The rollout stands still for another reason, and so do the looks.
+        Paused,
+        /// The step's verdict is final.
+        Decided,
+        /// The release is over. Its last verdict stays for people to read.
+        Closed,
+    }
+);
+
+/// The checks of the current step, or of the last one that had any.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckStatus {
+    /// What is watched.
+    pub watch: Watch,
+    /// Whether it still is.
+    pub state: State,
+    /// The step's verdict.
+    pub verdict: Verdict,
+    /// The time of the attempt's latest look; `None` before its first.
+    pub at: Option<Timestamp>,
+    /// When that look was judged.
+    pub taken_at: Option<Timestamp>,
+    /// In the RolloutCheck's order. Empty before the release's first look.
+    pub checks: Vec<CheckRecord>,
+    /// The RolloutCheck's duration, as of the latest look.
+    pub duration_seconds: u32,
+    /// The first look that can pass, once the step is reached.
+    pub earliest_pass: Option<Timestamp>,
+    /// How many looks in a row were inconclusive or missed.
+    pub inconclusive_looks: u32,
+    /// Set if somebody overrode the step's checks.
+    pub waiver: Option<Waiver>,
+    /// When the release was over, including its rollback.
+    pub ended_at: Option<Timestamp>,
+    /// A value of the skip annotation that was meant for an earlier release or attempt, until it is removed.
+    pub inherited_skip: Option<String>,
+}
+
+/// An override.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Waiver {
+    /// Why, in the user's words.
+    pub note: Option<String>,
+}
+
+/// One check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckRecord {
+    /// Where it stands.
+    pub result: CheckResult,
+    /// Its last looks in this release, oldest first.
+    pub looks: Vec<PastLook>,
+}
+
+/// One check at one look.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PastLook {
+    /// The look's time.
+    pub at: Timestamp,
+    /// The check's verdict.
+    pub verdict: Verdict,
+    /// The updated Pods' value.
+    pub updated: Option<Number>,
+    /// The stable Pods' value.
+    pub stable: Option<Number>,
+    /// The limit.
+    pub limit: Option<Number>,
+}
+
+impl CheckStatus {
+    /// What is to be looked at now, if anything.
+    pub fn wanted(&self) -> Option<&Watch> {
+        (self.state == State::Looking).then_some(&self.watch)
+    }
+
+    /// Whether it is about the current step of the current release.
+    pub fn is_open(&self) -> bool {
+        self.state != State::Closed
+    }
+
+    /// Whether the current step may not end yet.
+    pub fn holds_step(&self) -> bool {
+        let judged = self.watch.reached_at.is_some() && self.taken_at.is_some();
+        match self.state {
+            State::Looking => !(judged && self.verdict.lets_step_end()),
+            State::Paused => true,
+            State::Decided => !self.verdict.lets_step_end(),
+            State::Closed => false,
+        }
+    }
+
+    /// Whether no more Pods may move: before an attempt's first look, and after a bad one.
+    pub(crate) fn holds_pods(&self) -> bool {
+        match self.state {
+            State::Looking => self.taken_at.is_none() || self.verdict == Verdict::Inconclusive,
+            State::Paused | State::Decided | State::Closed => self.holds_step(),
+        }
+    }
+
+    /// Whether the current step has failed.
+    pub fn has_failed(&self) -> bool {
+        self.is_open() && self.verdict == Verdict::Failed
+    }
+
+    /// Whether the step may end, and the `stored` status says so too. Otherwise the next step would replace a
+    /// pass before anybody has seen it.
+    pub(crate) fn is_cleared_in(&self, stored: Option<&Self>) -> bool {
+        let agrees = |stored: &Self| stored.watch.since == self.watch.since && !stored.holds_step();
+        !self.holds_step() && stored.is_some_and(agrees)
+    }
+
+    /// The first check that has the step's verdict.
+    pub fn worst(&self) -> Option<&CheckResult> {
+        self.checks.iter().map(|it| &it.result).min_by_key(|it| it.verdict)
+    }
+
+    /// The verdict and its cause, in words.
+    pub fn summary(&self) -> String {
+        self.cause().words()
+    }
+
+    pub(crate) fn cause(&self) -> CheckCause {
+        let name = self.watch.name.clone();
+        let said = |it: &CheckResult| it.message.trim_end_matches('.').to_owned();
+        let detail = self.worst().map(said).unwrap_or_default();
+        match self.verdict {
+            Verdict::Failed => CheckCause::Failed { name, detail },
+            Verdict::Inconclusive => CheckCause::Inconclusive { name, detail },
+            Verdict::Watching if self.taken_at.is_none() => CheckCause::FirstLook { name },
+            Verdict::Watching => CheckCause::Watching { name, until: self.earliest_pass },
+            Verdict::Passed => CheckCause::Passed { name, detail },
+            Verdict::Skipped => CheckCause::Skipped { name, detail },
+        }
+    }
+
+    /// Gives the step and all its checks a verdict that no look gave.
+    pub(super) fn declare(&mut self, verdict: Verdict, reason: Reason, message: &str) {
+        let result =
+            |name: &str| CheckResult::without_numbers(name, verdict, reason, message.into());
+        if self.checks.is_empty() {
+            self.checks.push(CheckRecord { result: result(&self.watch.name), looks: Vec::new() });
+        }
+        for record in &mut self.checks {
+            record.result = result(&record.result.name);
+        }
+        self.verdict = verdict;
+    }
+}
