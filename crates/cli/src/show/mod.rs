@@ -5,6 +5,7 @@
 //! a terminal or fake a line.
 
 pub(crate) mod batch;
+pub(crate) mod checks;
 pub(crate) mod diagnosis;
 pub(crate) mod fold;
 pub(crate) mod grid;

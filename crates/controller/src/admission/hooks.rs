@@ -3,7 +3,7 @@
 //!
 //! | write | while the operator is down | why |
 //! | --- | --- | --- |
-//! | our three resources | allowed | the status reports the same errors, and pausing must work |
+//! | our own resources | allowed | the status reports the same errors, and pausing must work |
 //! | direct edit of a managed StatefulSet | allowed | the webhook only warns |
 //! | workload | denied | its own controller would replace Pods regardless of the steps |
 //!
@@ -14,10 +14,11 @@
 
 use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
 use api::bedrock::OWNER_ANNOTATION;
+use api::checks;
 use cluster::Kind;
 use serde_json::{Value, json};
 
-use super::{ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
+use super::{ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
 
 /// Name of both configurations; cluster-scoped.
 pub const NAME: &str = "sluice";
@@ -66,6 +67,9 @@ pub fn validating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>
         hook["matchConditions"] = json!([{"name": "asks-otherwise", "expression": expression}]);
         webhooks.push(hook);
     }
+    let mut writes = rule(checks::GROUP, &["v1alpha1"], checks::PLURAL);
+    writes["operations"] = json!(["CREATE", "UPDATE"]);
+    webhooks.push(hook("rolloutchecks.sluice.dev", ROLLOUT_CHECKS, writes));
     webhooks.extend(manual_edits(&client_config(STATEFULSETS), namespace));
     configuration("ValidatingWebhookConfiguration", &webhooks)
 }

@@ -13,6 +13,7 @@ mod ending;
 mod manual_edits;
 pub mod hooks;
 mod rolled_back;
+mod rollout_checks;
 mod rollouts;
 mod statefulset_rollouts;
 mod workloads;
@@ -39,6 +40,8 @@ use crate::metrics::Metrics;
 pub const STATEFULSET_ROLLOUTS: &str = "/admit/statefulsetrollouts";
 /// The path that reviews of `Rollout`s and `BatchRelease`s are posted to.
 pub const ROLLOUTS: &str = "/admit/rollouts";
+/// The path that reviews of `RolloutCheck`s are posted to.
+pub const ROLLOUT_CHECKS: &str = "/admit/rolloutchecks";
 /// The path that reviews of workloads are posted to.
 pub const WORKLOADS: &str = "/admit/workloads";
 /// The path for direct edits of StatefulSets that a `StatefulsetRollout` may manage.
@@ -86,6 +89,7 @@ impl Webhook {
             }
             STATEFULSET_ROLLOUTS => statefulset_rollouts::review_request(self, request),
             ROLLOUTS => rollouts::review_request(self, request),
+            ROLLOUT_CHECKS => rollout_checks::review_request(request),
             WORKLOADS => workloads::review_request(self, request),
             _ => return None,
         };
@@ -112,7 +116,14 @@ where
         let admission = self.clone();
         async move {
             let path = request.uri().path().to_owned();
-            let paths = [STATEFULSET_ROLLOUTS, ROLLOUTS, WORKLOADS, STATEFULSETS, CONVERT_PATH];
+            let paths = [
+                STATEFULSET_ROLLOUTS,
+                ROLLOUTS,
+                ROLLOUT_CHECKS,
+                WORKLOADS,
+                STATEFULSETS,
+                CONVERT_PATH,
+            ];
             if !paths.contains(&path.as_str()) {
                 return Ok(text(StatusCode::NOT_FOUND, "no webhook at this path"));
             }

@@ -2,6 +2,7 @@
 
 use api::batches::Version;
 use api::batches::names::GROUP;
+use api::checks;
 use cluster::{Front, Kind};
 use serde_json::Value;
 
@@ -11,6 +12,8 @@ pub(super) enum ManifestKind {
     Percent,
     /// A Rollout or a BatchRelease, in either version.
     Batches,
+    /// A RolloutCheck.
+    Check,
     Other,
     /// Field and message: meant to be ours, and written wrongly.
     Wrong(&'static str, String),
@@ -26,6 +29,9 @@ pub(super) fn kind(object: &Value) -> ManifestKind {
     if version.split_once('/').is_some_and(|(group, _)| group == GROUP) {
         return batches(version, kind);
     }
+    if kind == checks::KIND || version == checks::API_VERSION {
+        return check(version, kind);
+    }
     match (version == API_VERSION, kind == KIND) {
         (true, true) => ManifestKind::Percent,
         (false, true) => ManifestKind::Wrong(
@@ -39,6 +45,20 @@ pub(super) fn kind(object: &Value) -> ManifestKind {
             ManifestKind::Wrong("kind", "is missing: this is not a Kubernetes object".to_owned())
         }
         (false, false) => ManifestKind::Other,
+    }
+}
+
+fn check(version: &str, kind: &str) -> ManifestKind {
+    use checks::{API_VERSION, KIND};
+    if kind != KIND {
+        ManifestKind::Wrong("kind", format!("is {kind:?}, but {API_VERSION} has {KIND} only"))
+    } else if version != API_VERSION {
+        ManifestKind::Wrong(
+            "apiVersion",
+            format!("is {version:?}, but a {KIND} is of {API_VERSION:?}"),
+        )
+    } else {
+        ManifestKind::Check
     }
 }
 

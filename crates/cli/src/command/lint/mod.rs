@@ -2,6 +2,7 @@
 
 pub(super) mod bedrock;
 pub(super) mod budgets;
+mod checks;
 pub(super) mod cross;
 mod fields;
 pub(super) mod kind;
@@ -24,7 +25,7 @@ use crate::out::{Out, PlainFormat};
 use crate::show::counted;
 use crate::show::paint::Paint;
 
-/// Check manifests offline: StatefulsetRollouts, Rollouts, BatchReleases, bedrock.yaml
+/// Check manifests offline: StatefulsetRollouts, Rollouts, BatchReleases, RolloutChecks, bedrock.yaml
 ///
 /// Their workloads and PodDisruptionBudgets are checked too, if they are in the files.
 #[derive(clap::Args, Debug)]
@@ -47,10 +48,10 @@ pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
     let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
     let report = lint_all(&files);
     let errors = report.remarks.iter().any(|remark| remark.severity == "error");
-    if report.rollouts == 0 && report.services.is_none() && !errors {
+    if report.rollouts + report.checks == 0 && report.services.is_none() && !errors {
         let others = counted(report.others, "object");
         return Err(Failure::Failed(format!(
-            "nothing to check in {others}: no StatefulsetRollout, and no Rollout or BatchRelease of \
+            "nothing to check in {others}: no StatefulsetRollout or RolloutCheck, and no Rollout or BatchRelease of \
              rollouts.kruise.io"
         )));
     }
@@ -115,7 +116,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
     for (index, object) in objects.iter().enumerate() {
         let place =
             |path: &str| places.get(index).map_or((1, 1), |(part, it)| part.in_file(it.find(path)));
-        let findings = match kind(object) {
+        let mut findings = match kind(object) {
             ManifestKind::Percent => {
                 report.rollouts += 1;
                 of_percent(object, manifests.objects)
@@ -123,6 +124,12 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
             ManifestKind::Batches => {
                 report.rollouts += 1;
                 of_batches(object, manifests)
+            }
+            ManifestKind::Check => {
+                report.checks += 1;
+                let mut findings = api::checks::validate(object);
+                findings.extend(checks::unused(object, manifests.objects));
+                findings
             }
             ManifestKind::Other => {
                 report.others += 1;
@@ -138,6 +145,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
                 continue;
             }
         };
+        findings.extend(checks::misnamed(object, manifests.objects));
         for finding in findings {
             let severe = denies(std::slice::from_ref(&finding));
             report.remarks.push(LocatedFinding {

@@ -27,12 +27,19 @@ pub(super) struct LocatedFinding {
 pub(super) struct LintReport {
     /// How many rollouts were looked at.
     pub(super) rollouts: usize,
+    /// How many RolloutChecks were.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub(super) checks: usize,
     /// How many services were, if there is a `bedrock.yaml`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) services: Option<usize>,
     /// How many objects of other kinds were not.
     pub(super) others: usize,
     pub(super) remarks: Vec<LocatedFinding>,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 pub(super) fn words(report: &LintReport, paint: Paint) -> String {
@@ -49,12 +56,13 @@ pub(super) fn words(report: &LintReport, paint: Paint) -> String {
     let of = |severity| {
         counted(report.remarks.iter().filter(|one| one.severity == severity).count(), severity)
     };
-    let rollouts = counted(report.rollouts, "rollout");
-    let checked = match report.services.map(|it| counted(it, "service")) {
-        None => rollouts,
-        Some(services) if report.rollouts == 0 => services,
-        Some(services) => format!("{rollouts} and {services}"),
-    };
+    let checks = (report.checks > 0).then(|| counted(report.checks, api::checks::KIND));
+    let services = report.services.map(|it| counted(it, "service"));
+    let mut all: Vec<String> = checks.into_iter().chain(services).collect();
+    if report.rollouts > 0 || all.is_empty() {
+        all.insert(0, counted(report.rollouts, "rollout"));
+    }
+    let checked = all.join(" and ");
     text.push_str(&format!("{checked} checked: {}, {}\n", of("error"), of("warning")));
     text
 }

@@ -1,0 +1,50 @@
+//! The table of a step's checks.
+
+use api::checks::CheckReport;
+use engine::analysis::{Number, Reason, Verdict};
+
+use super::paint::{Paint, Tone};
+use super::table::{Cell, columns, toned};
+
+/// A row for each check, then the messages of those that need explaining.
+pub(crate) fn table<'a>(checks: impl IntoIterator<Item = &'a CheckReport>, paint: Paint) -> String {
+    let checks: Vec<&CheckReport> = checks.into_iter().collect();
+    let rows: Vec<Vec<Cell>> = checks.iter().map(|check| row(check)).collect();
+    let mut text = columns(paint, &["CHECK", "VERDICT", "UPDATED", "STABLE", "LIMIT"], &rows);
+    for check in checks.into_iter().filter(|check| !is_plain(check)) {
+        text.push_str(&paint.text(Tone::Plain, &check.message));
+        text.push('\n');
+    }
+    text
+}
+
+/// The colour of a verdict. A skip never looks like a pass.
+pub(crate) fn tone(verdict: &str) -> Tone {
+    match Verdict::of(verdict) {
+        Some(Verdict::Passed) => Tone::Good,
+        Some(Verdict::Watching) => Tone::Busy,
+        Some(Verdict::Skipped) => Tone::Plain,
+        Some(Verdict::Failed | Verdict::Inconclusive) | None => Tone::Bad,
+    }
+}
+
+/// Whether the verdict says it all.
+pub(crate) fn is_plain(check: &CheckReport) -> bool {
+    matches!(Reason::of(&check.reason), Some(Reason::WithinLimit | Reason::Collecting))
+}
+
+fn row(check: &CheckReport) -> Vec<Cell> {
+    let CheckReport { name, verdict, reason, .. } = check;
+    let words = if is_plain(check) { verdict.clone() } else { format!("{verdict} ({reason})") };
+    let numbers = [check.updated, check.stable, check.limit].map(|it| it.and_then(Number::new));
+    let digits = numbers[0].zip(numbers[2]).map(|(updated, limit)| updated.digits_apart(limit));
+    let cell = |number: Option<Number>| match (number, digits) {
+        (Some(number), Some(digits)) => Cell::from(format!("{number:.digits$}")),
+        (Some(number), None) => Cell::from(number.to_string()),
+        (None, _) => toned(Tone::Faint, "–"),
+    };
+    [name.as_str().into(), toned(tone(verdict), words)]
+        .into_iter()
+        .chain(numbers.map(cell))
+        .collect()
+}
