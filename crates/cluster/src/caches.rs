@@ -26,6 +26,7 @@ use crate::nodes::Nodes;
 use crate::pending::PendingWrites;
 use crate::placement::PlacementChanges;
 use crate::readings::Readings;
+use crate::rollout_checks::RolloutChecks;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::Table;
 use crate::triggers::{Cached, Woken};
@@ -66,6 +67,7 @@ pub(crate) struct Stores {
     /// Indexed by the object that they are about.
     pub(crate) events: Table<CachedEvent>,
     pub(crate) nodes: Nodes,
+    pub(crate) rollout_checks: RolloutChecks,
     /// The labels that Pods, and Nodes, have in common.
     pub(crate) label_pool: LabelPool,
     pub(crate) placement_changes: PlacementChanges,

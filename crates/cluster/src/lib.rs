@@ -28,6 +28,7 @@ pub mod ownership;
 pub mod kruise_manager;
 pub mod readings;
 pub mod rollback;
+mod rollout_checks;
 pub mod cached;
 pub mod subject;
 pub mod status;

@@ -38,7 +38,7 @@ pub(crate) struct Readings {
 
 impl Stores {
     /// A rollout's status, including our last write even if the watch has not shown it yet.
-    fn latest_status<'a>(
+    pub(crate) fn latest_status<'a>(
         &'a self,
         seen: &'a Resource<StatefulsetRollout>,
     ) -> Option<&'a StatefulsetRolloutStatus> {

@@ -139,6 +139,9 @@ where
     };
     woken.insert(subject.clone(), if changed { Trigger::Changed } else { Trigger::Event });
     stores.forget_written::<T>(&change.key);
+    if T::FRONT != Front::BatchRelease {
+        stores.rollout_checks.note(&subject, new.map(|it| &it.meta));
+    }
     match (old, new) {
         (_, None) => stores.placement_changes.forget(&subject),
         (Some(old), Some(new)) if old.rules != new.rules => stores.note_rules_change(&subject),

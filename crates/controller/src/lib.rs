@@ -18,6 +18,7 @@ mod inbox;
 mod outbox;
 mod notices;
 mod discovery;
+mod looks;
 mod callback;
 mod slack;
 mod integrations;

@@ -1,6 +1,7 @@
 //! Prometheus metrics. Labels never contain object names, so the number of series is bounded.
 
 use cluster::Front;
+use engine::analysis::Verdict;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -34,6 +35,7 @@ pub struct Metrics {
     kruise_manager: Gauge,
     orphans: Gauge,
     admissions: Family<Labels, Counter>,
+    verdicts: Family<[(&'static str, &'static str); 1], Counter>,
 }
 
 impl Metrics {
@@ -72,14 +74,23 @@ impl Metrics {
             self.kruise_manager.clone(),
         );
         r.register("admissions", "Admission reviews, by verdict", self.admissions.clone());
+        r.register("check_verdicts", "Changes of a step's verdict", self.verdicts.clone());
+        // A series that began at 1 would hide the first failure from `increase`.
+        for verdict in Verdict::ALL {
+            self.verdicts.get_or_create(&[("verdict", verdict.name())]).inc_by(0);
+        }
     }
 
     pub(crate) fn reconcile(&self) {
         self.passes.inc();
     }
 
-    pub(crate) fn status_write(&self) {
+    /// `verdict` is the step's, if the write has changed it.
+    pub(crate) fn status_write(&self, verdict: Option<Verdict>) {
         self.status_writes.inc();
+        if let Some(verdict) = verdict {
+            self.verdicts.get_or_create(&[("verdict", verdict.name())]).inc();
+        }
     }
 
     pub(crate) fn action(&self, name: &str) {
@@ -232,6 +243,19 @@ mod tests {
         ] {
             let line = format!("sluice_{metric}{{{label}=\"{value}\",word=\"{value}\"}} 1\n");
             assert!(served.contains(&line), "{line} is not in {served}");
+        }
+    }
+
+    #[test]
+    fn every_verdict_is_counted_from_zero() {
+        let (metrics, mut registry) = (Metrics::default(), Registry::default());
+        metrics.register(&mut registry);
+        metrics.status_write(Some(Verdict::Passed));
+        metrics.status_write(None);
+        let mut served = String::new();
+        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
+        for series in [r#"{verdict="Passed"} 1"#, r#"{verdict="Failed"} 0"#] {
+            assert!(served.contains(&format!("sluice_check_verdicts_total{series}\n")), "{served}");
         }
     }
 

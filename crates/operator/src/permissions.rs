@@ -97,6 +97,13 @@ pub const SERVED: &[Rule] = &[
         why: "record the Pods of each step",
     },
     Rule {
+        group: "sluice.dev",
+        resource: "rolloutchecks",
+        verbs: &["list", "watch"],
+        name: None,
+        why: "read the checks, only while a rollout has the annotation `sluice.dev/check`",
+    },
+    Rule {
         group: "apps",
         resource: "deployments",
         verbs: &["get", "list", "watch", "patch"],
@@ -304,6 +311,13 @@ pub const REGISTRATION: &[Rule] = &[
         verbs: &["list", "patch", "watch"],
         name: Some(registration::CONVERTED[1]),
         why: "the same",
+    },
+    Rule {
+        group: "apiextensions.k8s.io",
+        resource: "customresourcedefinitions",
+        verbs: &["list", "watch"],
+        name: Some("rolloutchecks.sluice.dev"),
+        why: "wait for the CRD",
     },
     Rule {
         group: "apiextensions.k8s.io",

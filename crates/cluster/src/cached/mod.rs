@@ -14,6 +14,7 @@ pub mod pod;
 pub mod budget;
 pub mod event;
 pub(crate) mod node;
+pub(crate) mod check;
 
 pub use budget::CachedBudget;
 pub use event::CachedEvent;

@@ -1,6 +1,7 @@
 //! Builds the engine's `World` from the caches, without making requests. One file per front.
 
 pub mod batch_release;
+pub mod checks;
 pub mod orphans;
 pub mod rollout;
 pub mod statefulset_rollout;

@@ -71,6 +71,7 @@ impl Resource for Observed {
             action: decision.action.clone(),
             wake: decision.wake,
             gauges: Gauges::of_release(new),
+            verdict: None,
             from: position(old),
             to: position(new),
             message: new.message.clone(),

@@ -2,6 +2,7 @@
 
 use api::StoredNotice;
 use cluster::{ActReport, Error, Event, PendingWrites, Proceed};
+use engine::analysis::Verdict;
 use engine::front::Notice;
 use engine::front::batch_release::Change;
 use engine::world::Uid;
@@ -129,6 +130,8 @@ pub(super) struct Plan<R: Resource> {
     /// When to reconcile again if no event arrives.
     pub(super) wake: Option<Timestamp>,
     pub(super) gauges: Gauges,
+    /// The step's verdict, if it has changed.
+    pub(super) verdict: Option<Verdict>,
     /// The observed and the new status, for the log.
     pub(super) from: Position,
     pub(super) to: Position,

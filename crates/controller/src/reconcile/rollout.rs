@@ -76,6 +76,7 @@ impl Resource for Observed {
             action: decision.action.clone(),
             wake: earlier(decision.wake, earlier(manager_until, contested_until)),
             gauges: Gauges::of_rollout(&self.world.rollout, new),
+            verdict: engine::gate::changed(old.check.as_ref(), new.check.as_ref()),
             from: position(old),
             to: position(new),
             message: new.message.clone(),

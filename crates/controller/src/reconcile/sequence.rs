@@ -139,7 +139,7 @@ impl<R: Resource> Sequence<'_, R> {
     }
 
     fn status_written(&mut self, plan: &Plan<R>) {
-        self.scope.context().metrics.status_write();
+        self.scope.context().metrics.status_write(plan.verdict);
         self.state.backoff.write_succeeded();
         self.state.counts_due = None;
         // Recording a receipt must not delay the reaction to the next event.

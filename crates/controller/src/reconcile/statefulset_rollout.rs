@@ -80,6 +80,7 @@ impl Resource for Observed {
             action,
             wake,
             gauges: Gauges::of(new),
+            verdict: engine::gate::changed(old.check.as_ref(), new.check.as_ref()),
             from: position(old),
             to: position(new),
             message: new.reason.clone(),

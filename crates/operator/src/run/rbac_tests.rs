@@ -22,7 +22,8 @@ const BUDGETS: &str = "/apis/policy/v1/namespaces/shop/poddisruptionbudgets";
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 /// The optional CRDs.
-const MAY_BE_MISSING: [&str; 5] = [
+const MAY_BE_MISSING: [&str; 6] = [
+    "rolloutchecks.sluice.dev",
     "rollouts.rollouts.kruise.io",
     "batchreleases.rollouts.kruise.io",
     "clonesets.apps.kruise.io",
@@ -289,6 +290,9 @@ impl Stage {
         let second = self.begin();
         self.image("app:v4").await;
         self.until("RolloutDone").await;
+        let checked = json!({"metadata": {"annotations": {"sluice.dev/check": "web"}}});
+        self.send("PATCH", ROLLOUT, &checked).await;
+        tokio::time::sleep(Duration::from_secs(10)).await;
         // The optional CRDs are deleted, and the operator waits for them.
         for name in MAY_BE_MISSING {
             self.send("DELETE", &format!("{DEFINITIONS}/{name}"), &json!({})).await;

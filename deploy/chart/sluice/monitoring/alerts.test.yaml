@@ -51,6 +51,23 @@ tests:
   - expr: count by (alertname) (ALERTS{alertname="SluiceRolloutBlocked",alertstate="firing"})
     eval_time: 35m
     exp_samples: [{labels: '{alertname="SluiceRolloutBlocked"}', value: 1}]
+- name: SluiceCheckFailed
+  interval: 1m
+  input_series:
+  - series: sluice_check_verdicts_total{verdict="Failed"}
+    values: 0+0x19 1+0x300
+  - series: sluice_check_verdicts_total{verdict="Passed"}
+    values: 0+1x320
+  promql_expr_test:
+  - expr: count by (alertname) (ALERTS{alertname="SluiceCheckFailed",alertstate="firing"})
+    eval_time: 20m
+    exp_samples: []
+  - expr: count by (alertname) (ALERTS{alertname="SluiceCheckFailed",alertstate="firing"})
+    eval_time: 21m
+    exp_samples: [{labels: '{alertname="SluiceCheckFailed"}', value: 1}]
+  - expr: count by (alertname) (ALERTS{alertname="SluiceCheckFailed",alertstate="firing"})
+    eval_time: 40m
+    exp_samples: []
 - name: SluicePodsLeaked
   interval: 1m
   input_series:

@@ -32,6 +32,14 @@ groups:
     annotations:
       summary: A rollout is blocked by {{ $labels.reason }}.
       description: Find it with `sluice list -A --stuck`.
+  - alert: SluiceCheckFailed
+    # A rollout that went back by itself is not blocked, so no other alert would tell of it.
+    expr: sum(increase(sluice_check_verdicts_total{verdict="Failed"}[15m])) > 0
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: A step failed its checks, and is held or was rolled back.
+      description: Find it with `kubectl get events -A --field-selector reason=CheckFailed`.
   - alert: SluicePodsLeaked
     expr: sum(sluice_leaked_pods) > 0
     for: 1m

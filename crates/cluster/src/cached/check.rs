@@ -1,0 +1,64 @@
+//! Cached RolloutChecks, as the engine reads them.
+
+use std::sync::Arc;
+
+use api::checks::{PLURAL, RolloutCheckSpec};
+use engine::analysis::Spec;
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::meta::Meta;
+use crate::key::Key;
+use crate::table::Row;
+use crate::watch::{Source, Watched};
+
+/// A RolloutCheck.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(from = "Raw")]
+pub(crate) struct CachedCheck {
+    key: Key,
+    resource_version: String,
+    /// Without the webhook an invalid one can be stored.
+    pub(crate) spec: Result<Arc<Spec>, String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Raw {
+    metadata: Meta,
+    spec: Value,
+}
+
+impl From<Raw> for CachedCheck {
+    fn from(Raw { metadata, spec }: Raw) -> Self {
+        let spec = RolloutCheckSpec::deserialize(spec).map_err(|error| error.to_string());
+        let spec =
+            spec.and_then(|it| it.to_engine().map_err(|it| format!("{}: {}", it.path, it.message)));
+        Self {
+            key: metadata.key(),
+            resource_version: metadata.resource_version,
+            spec: spec.map(Arc::new),
+        }
+    }
+}
+
+impl CachedCheck {
+    pub(crate) const SOURCE: Source =
+        Source::of(PLURAL, &["/apis/sluice.dev/v1alpha1"]).optional("rolloutchecks.sluice.dev");
+}
+
+impl Watched for CachedCheck {
+    fn resource_version(&self) -> &str {
+        &self.resource_version
+    }
+}
+
+impl Row for CachedCheck {
+    fn key(&self) -> Key {
+        self.key.clone()
+    }
+
+    fn is_equivalent(&self, other: &Self) -> bool {
+        self.spec == other.spec
+    }
+}

@@ -1,0 +1,83 @@
+//! What the next look at a rollout needs, from the caches.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use engine::analysis::{Spec, Step};
+use engine::gate::{CheckRecord, CheckStatus, Watch};
+use engine::world::Uid;
+use jiff::Timestamp;
+
+use crate::caches::{Caches, Stores};
+use crate::key::Key;
+use crate::subject::{Front, Subject, WorkloadKey};
+use crate::workload::Snapshot;
+
+/// A rollout whose status asks for looks.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Wanted {
+    /// The rollout's UID.
+    pub uid: Uid,
+    /// Its workload.
+    pub workload: WorkloadKey,
+    /// What the looks are for.
+    pub watch: Watch,
+    /// Its RolloutCheck, or what is wrong with that.
+    pub spec: Result<Arc<Spec>, String>,
+}
+
+/// By the name of a check: the times of its recorded looks, and whether its number was above zero. For a `url`
+/// that is a breach.
+pub type Calls = BTreeMap<String, Vec<(Timestamp, bool)>>;
+
+impl Caches {
+    /// `None` if the rollout wants no looks, or the RolloutChecks have yet to be listed. This copies little, so
+    /// it can follow every reconcile.
+    pub fn wanted_looks(&self, subject: &Subject) -> Option<Wanted> {
+        let stores = self.lock();
+        let (uid, workload, status) = stores.check_status(subject)?;
+        let watch = status.wanted()?.clone();
+        let spec = stores.rollout_checks.spec(&Key::new(&subject.key.namespace, &watch.name))?;
+        Some(Wanted { uid: Uid::from(uid), workload: workload.clone(), watch, spec })
+    }
+
+    /// The step with its Pods as they are now.
+    pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> Step {
+        let stores = self.lock();
+        let pods = Snapshot::of(&stores, workload).map(|it| it.pods).unwrap_or_default();
+        let pods = pods.into_iter().filter(|seen| seen.pod.deletion.is_none());
+        let pods =
+            pods.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since()));
+        Step { started_at: watch.started_at, reached_at: watch.reached_at, pods: pods.collect() }
+    }
+
+    /// Nobody can be asked what a URL answered earlier, so that comes from the status.
+    pub fn earlier_calls(&self, subject: &Subject) -> Calls {
+        let checks = self.lock().check_status(subject).map(|(_, _, status)| status.checks);
+        let calls = |check: CheckRecord| {
+            let looks = check.looks.iter().filter_map(|it| Some((it.at, it.updated?.get() > 0.0)));
+            (check.result.name.clone(), looks.collect())
+        };
+        checks.into_iter().flatten().map(calls).collect()
+    }
+}
+
+impl Stores {
+    /// A rollout's UID, workload and `status.check`, including our last write.
+    fn check_status(&self, subject: &Subject) -> Option<(&str, &WorkloadKey, CheckStatus)> {
+        let (meta, workload, check) = match subject.front {
+            Front::StatefulsetRollout => {
+                let seen = self.statefulset_rollouts.get(&subject.key)?;
+                (&seen.meta, &seen.workload, &self.latest_status(seen)?.check)
+            }
+            Front::Rollout => {
+                let seen = self.rollouts.get(&subject.key)?;
+                let written = self.written.rollouts.newer_than(&seen.meta).map(|it| &it.status);
+                let status = written.or(seen.object.as_ref().ok()?.status.as_ref())?;
+                (&seen.meta, &seen.workload, &status.check)
+            }
+            Front::BatchRelease => return None,
+        };
+        Some((&meta.uid, workload.as_ref()?, check.as_ref()?.to_engine()))
+    }
+}

@@ -1,0 +1,165 @@
+//! The task that takes the looks which `status.check` asks for, judges them, and reports each as a reading.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::Subject;
+use cluster::observe::checks::Wanted;
+use engine::analysis::{Answer, Spec, Variables, judge};
+use engine::gate::Reading;
+use futures::FutureExt;
+use futures::stream::{FuturesUnordered, StreamExt};
+use jiff::Timestamp;
+use prometheus::{History, Question, Sources, latest_look, next_look_due};
+use tokio::sync::Notify;
+use tracing::warn;
+
+use crate::{Context, Inbox};
+
+/// Stands for "until something changes", which is beyond the range of tokio's timers.
+const LONGEST_PAUSE: Duration = Duration::from_secs(86_400);
+
+/// Runs one [`Looker`] for each rollout that wants looks.
+pub(crate) async fn run(sources: Sources, context: Context, mut inbox: Inbox) {
+    let mut running = FuturesUnordered::new();
+    let mut reconciled: BTreeMap<Subject, Arc<Notify>> = BTreeMap::new();
+    loop {
+        let subject = tokio::select! {
+            biased;
+            subject = inbox.next() => subject,
+            Some(ended) = running.next() => {
+                reconciled.remove(&ended);
+                continue;
+            }
+        };
+        // The loop has stopped and could record no look, so the rest is the next leader's.
+        let Some(subject) = subject else { return };
+        if let Some(reconciled) = reconciled.get(&subject) {
+            reconciled.notify_one();
+        } else if context.triggers.caches.wanted_looks(&subject).is_some() {
+            let notify = Arc::clone(reconciled.entry(subject.clone()).or_default());
+            let (history, last) = (History::default(), None);
+            let looker = Looker {
+                sources: &sources,
+                context: &context,
+                subject: subject.clone(),
+                history,
+                last,
+            };
+            running.push(looker.run(notify).map(|()| subject));
+        }
+    }
+}
+
+/// The looks at one rollout.
+struct Looker<'a> {
+    sources: &'a Sources,
+    context: &'a Context,
+    subject: Subject,
+    history: History,
+    last: Option<LastLook>,
+}
+
+struct LastLook {
+    wanted: Wanted,
+    at: Timestamp,
+    answers: Vec<Answer>,
+}
+
+impl Looker<'_> {
+    /// Ends when the rollout wants no more looks.
+    async fn run(mut self, reconciled: Arc<Notify>) {
+        let Context { triggers, clock, .. } = self.context;
+        while let Some(wanted) = triggers.caches.wanted_looks(&self.subject) {
+            let pause = self.due(&wanted).duration_since(clock.now());
+            if !pause.is_positive() {
+                let uid = wanted.uid.clone();
+                let reading = self.look(wanted).await;
+                triggers.caches.report_look(uid, reading);
+                triggers.wake(self.subject.clone());
+                continue;
+            }
+            let _ = tokio::time::timeout(
+                pause.unsigned_abs().min(LONGEST_PAUSE),
+                reconciled.notified(),
+            )
+            .await;
+        }
+    }
+
+    /// At once if there is something new to look at. An edit of the checks waits for the next look.
+    fn due(&self, wanted: &Wanted) -> Timestamp {
+        let same = |last: &&LastLook| {
+            (&last.wanted.uid, &last.wanted.watch) == (&wanted.uid, &wanted.watch)
+        };
+        let Some(last) = self.last.as_ref().filter(same) else { return Timestamp::MIN };
+        match (&last.wanted.spec, &wanted.spec) {
+            // The status expects the next look by the interval that it knows.
+            (Ok(before), Ok(now)) => {
+                let due = |spec: &Spec| next_look_due(spec, spec.look_at_or_before(last.at));
+                due(before).min(due(now))
+            }
+            (before, now) if before == now => Timestamp::MAX,
+            _ => Timestamp::MIN,
+        }
+    }
+
+    async fn look(&mut self, wanted: Wanted) -> Reading {
+        let Context { triggers, clock, .. } = self.context;
+        let (watch, now) = (wanted.watch.clone(), clock.now());
+        let spec = match wanted.spec.clone() {
+            Ok(spec) => spec,
+            Err(why) => {
+                self.last = Some(LastLook { wanted, at: now, answers: Vec::new() });
+                return Reading::not_configured(watch, why, now);
+            }
+        };
+        let (at, step) = (latest_look(&spec, now), triggers.caches.watched_step(&wanted));
+        let answers = match self.last.take().filter(|last| last.serves(&wanted, at)) {
+            Some(last) => last.answers,
+            None => {
+                let (workload, calls) =
+                    (&wanted.workload.key, &triggers.caches.earlier_calls(&self.subject));
+                let variables = &Variables {
+                    namespace: &workload.namespace,
+                    name: &workload.name,
+                    revision: &watch.revision,
+                };
+                let question = Question { spec: &spec, step: &step, variables, at, calls };
+                let answers = self.sources.answers(question, &mut self.history).await;
+                self.report_outages(&spec, &answers);
+                answers
+            }
+        };
+        let look = judge(&spec, &step, &answers, at);
+        self.last = Some(LastLook { wanted, at, answers });
+        Reading::new(watch, &spec, look, clock.now())
+    }
+
+    fn report_outages(&self, spec: &Spec, answers: &[Answer]) {
+        let (kind, key) = (self.subject.front.kind(), &self.subject.key);
+        for (check, answer) in spec.checks.iter().zip(answers) {
+            if let Answer::Unreachable(error) = answer {
+                self.context.metrics.error("check");
+                warn!(
+                    kind,
+                    namespace = key.namespace,
+                    name = key.name,
+                    check = check.name,
+                    error,
+                    "a check got no answer"
+                );
+            }
+        }
+    }
+}
+
+impl LastLook {
+    /// A step that is reached between two looks is judged again, but nobody is asked twice.
+    fn serves(&self, wanted: &Wanted, at: Timestamp) -> bool {
+        let mut same = wanted.clone();
+        same.watch.reached_at = self.wanted.watch.reached_at;
+        (self.at, &self.wanted) == (at, &same) && !self.answers.contains(&Answer::NotAsked)
+    }
+}
