@@ -3,7 +3,7 @@
 use clap::Parser;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
 use simulation::batches::script::Script;
-use simulation::{FaultMode, Report, batches, bedrock, in_virtual_time, order};
+use simulation::{FaultMode, Report, batches, bedrock, checks, in_virtual_time, order};
 
 /// Runs simulations of the whole operator and says which promises were broken.
 #[derive(Parser)]
@@ -35,6 +35,9 @@ struct Flags {
     /// Run either resource zone by zone and with the leader last, among lost Pods and a moving leader.
     #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "pods"])]
     order: bool,
+    /// Run either resource with checks, among restarts of the operator and outages of Prometheus.
+    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "order", "pods"])]
+    checks: bool,
     /// Print every request of the operator.
     #[arg(long)]
     log: bool,
@@ -70,6 +73,13 @@ fn main() -> std::process::ExitCode {
                     println!("{script:?}");
                 }
                 in_virtual_time(order::run_script(seed, &script, flags.rate))
+            }
+            false if flags.checks => {
+                let script = checks::Script::of(seed);
+                if flags.log {
+                    println!("{script:?}");
+                }
+                in_virtual_time(checks::run_script(seed, &script, &fault_mode))
             }
             false if flags.neighbours => in_virtual_time(bedrock::run_script(
                 seed,

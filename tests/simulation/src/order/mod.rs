@@ -6,4 +6,5 @@ mod script;
 
 pub(crate) use ledger::Ledger;
 pub use run::run_script;
+pub(crate) use run::{ROLLOUTS, STATEFULSET_ROLLOUTS};
 pub use script::Script;

@@ -18,9 +18,9 @@ use crate::recorder::{AfterWrite, CACHE_LAG, RequestRecorder};
 use crate::testbed::{FaultMode, Report, Testbed};
 use crate::{batches, bedrock};
 
-pub(super) const STATEFULSET_ROLLOUTS: &str =
+pub(crate) const STATEFULSET_ROLLOUTS: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
-pub(super) const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
+pub(crate) const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
 const PODS: &str = "/api/v1/namespaces/default/pods";
 /// Two in each zone.
 pub(super) const NODES: u32 = 6;

@@ -1,7 +1,9 @@
 //! Work beside the loop: notices that survive a crash, and tasks that bring facts from outside.
 
 mod callback;
+mod checks;
 mod consul;
+mod looks;
 mod notices;
 mod outside;
 mod pace;

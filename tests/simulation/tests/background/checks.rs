@@ -1,0 +1,96 @@
+//! Seeds of checked releases, in which the operator restarts and Prometheus is lost.
+//!
+//! Replay one by hand: `cargo xtask simulate --checks --seed N --log`.
+
+use std::ops::Range;
+
+use fakeservices::Outage;
+use simcluster::fault::When;
+use simulation::checks::{Mishap, Release, Script, Version, run_script};
+use simulation::{FaultMode, Report, in_virtual_time};
+
+fn seeded(seed: u64) -> Report {
+    in_virtual_time(run_script(seed, &Script::of(seed), &FaultMode::Rate(seed, 0.02)))
+}
+
+fn check(seeds: Range<u64>) {
+    for seed in seeds {
+        let broken = seeded(seed).broken;
+        assert!(
+            broken.is_empty(),
+            "{broken:#?}\nreplay: cargo xtask simulate --checks --seed {seed} --log"
+        );
+    }
+}
+
+#[test]
+fn seeds_0_to_3() {
+    check(0..4);
+}
+
+#[test]
+#[ignore = "slow"]
+fn seeds_4_to_47() {
+    check(4..48);
+}
+
+#[test]
+fn a_seed_replays_exactly() {
+    assert_eq!(seeded(1).log, seeded(1).log);
+}
+
+/// One release on each resource, for each way to end.
+fn short(mishaps: &[(u64, Mishap)]) -> Vec<Script> {
+    let both = |version| {
+        let releases = vec![Release { version, mishaps: mishaps.to_vec() }];
+        [0, 1].map(|seed| Script {
+            rolls_back: true,
+            eager: true,
+            releases: releases.clone(),
+            ..Script::of(seed)
+        })
+    };
+    [Version::Good, Version::Slow].into_iter().flat_map(both).collect()
+}
+
+fn expect_kept(script: &Script, faults: &FaultMode) -> Report {
+    let report = in_virtual_time(run_script(1, script, faults));
+    assert!(report.broken.is_empty(), "{:#?}\n{script:?} {faults:?}", report.broken);
+    report
+}
+
+#[test]
+fn without_the_annotation_steps_end_unwatched_and_nothing_is_asked() {
+    for script in short(&[]) {
+        let script = Script { annotated: false, ..script };
+        let report = in_virtual_time(run_script(1, &script, &FaultMode::None));
+        assert!(report.broken.iter().any(|it| it.contains(" pass: ")), "{:#?}", report.broken);
+        assert!(report.log.iter().all(|line| !line.contains("rolloutchecks")));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn prometheus_is_lost_at_any_look_and_the_operator_meanwhile() {
+    for at in (0..190).step_by(5) {
+        let lost = (at, Mishap::Prometheus(Some(Outage::Away)));
+        for script in short(&[lost, (at + 30, Mishap::Kill), (at + 130, Mishap::Prometheus(None))])
+        {
+            expect_kept(&script, &FaultMode::None);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_operator_crashes_around_any_status_write() {
+    for script in short(&[]) {
+        let log = expect_kept(&script, &FaultMode::None).log;
+        let writes = (1..).zip(log.iter().filter(|line| !line.contains(" GET ")));
+        for (number, _) in writes.filter(|(_, line)| line.contains("rollouts/web/status")) {
+            for when in [When::Before, When::After] {
+                expect_kept(&script, &FaultMode::Crash(number, when));
+            }
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! The task that takes looks: what it asks, and what happens while a RolloutCheck cannot be had.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn};
+use axum::response::IntoResponse;
+use controller::{ControllerSettings, Integrations};
+use fakeservices::Services;
+use http::StatusCode;
+use prometheus::{Sources, Urls};
+use serde_json::{Value, json};
+use simulation::services::integrations;
+use simulation::{Harness, in_virtual_time, wait_for};
+
+use crate::consul::{operator, patch};
+use crate::outside::{status, until_done};
+use crate::{PERCENT, by_percent, request, wait};
+
+const CHECKS: &str = "/apis/sluice.dev/v1alpha1/namespaces/default/rolloutchecks";
+const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+
+/// One check, with a look each minute.
+async fn create_check(harness: &Harness, mut check: Value) {
+    check["name"] = json!("one");
+    let object = json!({
+        "apiVersion": "sluice.dev/v1alpha1", "kind": "RolloutCheck", "metadata": {"name": "web"},
+        "spec": {"checks": [check]},
+    });
+    request(harness, "POST", CHECKS, object).await;
+}
+
+fn checked(image: &str, replicas: u32, percent: u8) -> Value {
+    let mut rollout = by_percent(image);
+    rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "web"});
+    rollout["spec"]["statefulset"]["spec"]["replicas"] = json!(replicas);
+    rollout["spec"]["percent"] = json!(percent);
+    rollout
+}
+
+/// Deploys a first version, which needs no checks, and starts a release.
+async fn release(harness: &Harness, replicas: u32, percent: u8) {
+    request(harness, "POST", PERCENT, checked("app:v1", replicas, 100)).await;
+    until_done(harness).await;
+    patch(harness, checked("app:v2", replicas, percent)).await;
+}
+
+fn healthy() -> Services {
+    let services = Services::default();
+    services.prometheus.set("cpu", |_| Some(1.0));
+    services
+}
+
+async fn expect_not_configured(harness: &Harness, remedy: &str) {
+    wait(60).await;
+    let status = status(harness).await;
+    let check = &status["check"]["checks"][0];
+    assert_eq!(
+        (&check["reason"], &status["updatedReplicas"]),
+        (&json!("NotConfigured"), &json!(0))
+    );
+    assert!(check["message"].to_string().contains(remedy), "{check:#}");
+}
+
+async fn expect_verdict(harness: &Harness, verdict: &str) {
+    let reached = || async { status(harness).await["check"]["verdict"] == verdict };
+    let reached = wait_for(Duration::from_secs(900), reached).await;
+    assert!(reached.is_ok(), "{:#}", status(harness).await);
+}
+
+#[test]
+fn a_thousand_pods_take_at_most_ten_requests_a_look_and_none_at_rest() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::with(1, |it| it.nodes = 50).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        release(&harness, 1000, 1).await;
+        let requests = || services.take_requests().into_values().sum::<u64>();
+        assert_eq!(requests(), 0);
+        // Looks are taken at half past each minute.
+        wait(60 - harness.clock.now().as_second().unsigned_abs() % 60).await;
+        let mut looks = vec![requests()];
+        for _ in 0..25 {
+            wait(60).await;
+            looks.push(requests());
+        }
+        assert_eq!(status(&harness).await["check"]["verdict"], "Passed");
+        assert!(looks.iter().all(|requests| *requests <= 10), "{looks:?}");
+        assert_eq!((&looks[2..10], &looks[15..]), (&[5; 8][..], &[0; 11][..]), "{looks:?}");
+    });
+}
+
+#[test]
+fn a_pause_stops_the_looks() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        release(&harness, 2, 50).await;
+        wait(100).await;
+        patch(&harness, json!({"spec": {"pauseRequested": true}})).await;
+        wait(1).await;
+        assert!(!services.take_requests().is_empty());
+        wait(900).await;
+        assert!(services.take_requests().is_empty());
+        patch(&harness, json!({"spec": {"pauseRequested": false}})).await;
+        expect_verdict(&harness, "Passed").await;
+    });
+}
+
+#[test]
+fn a_release_waits_for_the_definition_the_resource_and_a_working_query() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        request(&harness, "DELETE", &format!("{DEFINITIONS}/rolloutchecks.sluice.dev"), json!({}))
+            .await;
+        let _operator = operator(&harness, &services);
+        release(&harness, 2, 50).await;
+        expect_not_configured(&harness, "its CRD is missing").await;
+        let definition = api::crds().into_iter().find(|it| it.spec.names.kind == "RolloutCheck");
+        request(&harness, "POST", DEFINITIONS, json!(definition)).await;
+        expect_not_configured(&harness, "does not exist").await;
+        create_check(&harness, json!({"query": "cpu{$nodes}"})).await;
+        expect_not_configured(&harness, "is invalid: spec.checks[0].query").await;
+        let edit = async |query: &str| {
+            let spec = json!({"spec": {"checks": [{"name": "one", "query": query}]}});
+            request(&harness, "PATCH", &format!("{CHECKS}/web"), spec).await;
+        };
+        edit("sum(cpu{$pods}").await;
+        wait(1).await;
+        let held = status(&harness).await;
+        assert_eq!(held["check"]["checks"][0]["reason"], "BadQuery");
+        assert_eq!(held["updatedReplicas"], 0);
+        edit("cpu{$pods}").await;
+        expect_verdict(&harness, "Passed").await;
+    });
+}
+
+#[test]
+fn a_release_waits_for_the_permission_and_the_operator_is_ready_without_it() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let allowed = Arc::new(AtomicBool::new(false));
+        let rule = Arc::clone(&allowed);
+        let router = harness.router().layer(from_fn(move |request: Request, next: Next| {
+            let refused =
+                request.uri().path().contains("rolloutchecks") && !rule.load(Ordering::Relaxed);
+            let refusal = json!({"kind": "Status", "status": "Failure", "code": 403}).to_string();
+            async move {
+                if refused {
+                    (StatusCode::FORBIDDEN, refusal).into_response()
+                } else {
+                    next.run(request).await
+                }
+            }
+        }));
+        let operator = harness.operator_integrated(
+            router,
+            "one",
+            ControllerSettings::default(),
+            integrations(&services),
+        );
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        release(&harness, 2, 50).await;
+        expect_not_configured(&harness, "let the operator list and watch").await;
+        assert!(operator.admission.triggers.caches.ready());
+        allowed.store(true, Ordering::Relaxed);
+        expect_verdict(&harness, "Passed").await;
+    });
+}
+
+#[test]
+fn the_breaches_of_a_url_add_up_over_restarts() {
+    in_virtual_time(async {
+        let (harness, calls) = (Harness::start(1).await, Arc::new(AtomicU32::new(0)));
+        let counted = Arc::clone(&calls);
+        let client = outbound::Client::over(Router::new().fallback(move || {
+            counted.fetch_add(1, Ordering::Relaxed);
+            std::future::ready(StatusCode::PRECONDITION_FAILED)
+        }));
+        let urls = Some(Urls::new(client, vec!["smoke.invalid".parse().unwrap()]));
+        let integrations =
+            Integrations { checks: Sources { prometheus: None, urls }, ..Integrations::default() };
+        let start = |name: &str| {
+            let settings = ControllerSettings::default();
+            harness.operator_integrated(harness.router(), name, settings, integrations.clone())
+        };
+        let mut operator = start("first");
+        create_check(&harness, json!({"url": "http://smoke.invalid/$name"})).await;
+        release(&harness, 2, 50).await;
+        // No operator lives long enough to see three breaches itself.
+        for life in 0..8 {
+            wait(40).await;
+            operator.stop().await.unwrap();
+            operator = start(&format!("life-{life}"));
+        }
+        assert_eq!(status(&harness).await["check"]["checks"][0]["reason"], "BeyondLimit");
+        let before = calls.load(Ordering::Relaxed);
+        wait(600).await;
+        assert_eq!(calls.load(Ordering::Relaxed), before);
+    });
+}
