@@ -99,6 +99,13 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - sluice.dev
+  resources:
+  - rolloutchecks
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - apps
   resources:
   - deployments
@@ -288,6 +295,15 @@ rules:
   verbs:
   - list
   - patch
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - rolloutchecks.sluice.dev
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
   - watch
 - apiGroups:
   - apiextensions.k8s.io

@@ -59,6 +59,26 @@ consul:
   # The key in that Secret. The one that consul-k8s creates has `tls.crt`.
   caSecretKey: ca.crt
 
+prometheus:
+  # Where checks send their queries, as in http://prometheus-operated.monitoring.svc:9090.
+  url: ""
+  # A Secret whose key `token` is a bearer token.
+  tokenSecret: ""
+  # Instead, a Secret whose key `auth` is USER:PASSWORD.
+  basicAuthSecret: ""
+  # More headers, as in `X-Scope-OrgID: $namespace`. They show in the Deployment.
+  headers: {}
+  # A Secret with the CA that signed Prometheus's certificate.
+  caSecret: ""
+  # The key in that Secret.
+  caSecretKey: ca.crt
+  # A Secret with a client certificate in `tls.crt` and its key in `tls.key`.
+  clientCertSecret: ""
+
+checks:
+  # The hosts that a check's `url` may name, as HOST or HOST:PORT.
+  allow: []
+
 callback:
   # The hosts that callbacks may go to. This chart's release API is added.
   allow: []

@@ -99,6 +99,8 @@ fn every_option_renders_and_sets_variables_that_the_operator_reads() {
     let shell = Shell::new();
     let flags = "--set slack.existingSecret=a,callback.existingSecret=b,networkPolicy.enabled=true \
         --set consul.address=consul:8500,consul.existingSecret=c,consul.caSecret=d,caSecret=g \
+        --set prometheus.url=p,prometheus.tokenSecret=h,prometheus.caSecret=i,checks.allow[0]=j \
+        --set prometheus.clientCertSecret=k,prometheus.headers.l=m \
         --set serviceMonitor.enabled=true,serviceMonitor.additionalLabels.release=prometheus \
         --set prometheusRule.enabled=true,dashboard.enabled=true --kube-version 1.33.1-gke.1 \
         --set api.postgres.existingSecret=e,api.replicaCount=2,api.kubeconfigSecret=f";
@@ -149,6 +151,38 @@ fn the_server_is_told_of_the_operators_lease_and_may_get_only_that() {
     let role = find(&chart, "Role", "sluice-api-lease");
     assert_eq!(role["metadata"]["namespace"], "ops");
     assert_eq!(role["rules"][0]["resourceNames"], json!([cluster::elector::NAME]));
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn each_flag_for_checks_has_a_value_and_credentials_are_files() {
+    let shell = Shell::new();
+    let common = "--set prometheus.url=https://mimir.example,prometheus.caSecret=ca \
+        --set prometheus.clientCertSecret=client,'checks.allow={a.example,b.example:81}' \
+        --set-json 'prometheus.headers={\"A\": \"$namespace\", \"B\": 12345678}'";
+    for (value, flag, key) in
+        [("tokenSecret", "TOKEN_FILE", "token"), ("basicAuthSecret", "BASIC_AUTH_FILE", "auth")]
+    {
+        let chart = render(&shell, &format!("{common} --set prometheus.{value}=login"));
+        let variable = |name: &str| {
+            let mut all = items(&container(&chart)["env"]).iter();
+            text(&all.find(|it| it["name"] == format!("SLUICE_{name}")).unwrap()["value"])
+        };
+        assert_eq!(variable("PROMETHEUS_URL"), "https://mimir.example");
+        assert_eq!(variable("PROMETHEUS_HEADER"), "A=$namespace\nB=12345678");
+        assert_eq!(variable("CHECK_ALLOW"), "a.example,b.example:81");
+        let pod = &find(&chart, "Deployment", "sluice")["spec"]["template"]["spec"];
+        for (flag, name, key) in [
+            (flag, "login", key),
+            ("CA_FILE", "ca", "ca.crt"),
+            ("CLIENT_CERT", "client", "tls.crt"),
+            ("CLIENT_KEY", "client", "tls.key"),
+        ] {
+            let path = variable(&format!("PROMETHEUS_{flag}")).strip_prefix("/etc/sluice/secrets/");
+            let source = json!({"secret": {"name": name, "items": [{"key": key, "path": path}]}});
+            assert!(items(&pod["volumes"][0]["projected"]["sources"]).contains(&source), "{flag}");
+        }
+    }
 }
 
 #[test]
@@ -239,6 +273,7 @@ fn bad_values_are_refused_by_name() {
         ("--set replicaCount=two", "replicaCount"),
         ("--set rollout.featureGates=MinReady=true", "MinReadySecondsStrategy"),
         ("--set rollout.featureGates=RolloutHistory=true,Typo=true", "Typo"),
+        ("--set prometheus.tokenSecret=a,prometheus.basicAuthSecret=b", "only one"),
         ("--set api.enabled=true", "api.settings.access"),
         (&format!("{API} --set-json api.settings.access.tokens=[]"), "nobody could sign in"),
         (&format!("{API} --set api.replicaCount=2"), "api.postgres.existingSecret"),

@@ -67,6 +67,13 @@ clusterRules:
   verbs:
   - patch
 - apiGroups:
+  - sluice.dev
+  resources:
+  - rolloutchecks
+  verbs:
+  - list
+  - watch
+- apiGroups:
   - apps
   resources:
   - deployments
@@ -256,6 +263,15 @@ clusterRules:
   verbs:
   - list
   - patch
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - rolloutchecks.sluice.dev
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
   - watch
 - apiGroups:
   - apiextensions.k8s.io

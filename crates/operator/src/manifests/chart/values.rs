@@ -74,6 +74,38 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             "The key in that Secret. The one that consul-k8s creates has `tls.crt`.",
         ),
         (
+            "prometheus.url",
+            json!(""),
+            "Where checks send their queries, as in http://prometheus-operated.monitoring.svc:9090.",
+        ),
+        ("prometheus.tokenSecret", json!(""), "A Secret whose key `token` is a bearer token."),
+        (
+            "prometheus.basicAuthSecret",
+            json!(""),
+            "Instead, a Secret whose key `auth` is USER:PASSWORD.",
+        ),
+        (
+            "prometheus.headers",
+            json!({}),
+            "More headers, as in `X-Scope-OrgID: $namespace`. They show in the Deployment.",
+        ),
+        (
+            "prometheus.caSecret",
+            json!(""),
+            "A Secret with the CA that signed Prometheus's certificate.",
+        ),
+        ("prometheus.caSecretKey", json!("ca.crt"), "The key in that Secret."),
+        (
+            "prometheus.clientCertSecret",
+            json!(""),
+            "A Secret with a client certificate in `tls.crt` and its key in `tls.key`.",
+        ),
+        (
+            "checks.allow",
+            json!([]),
+            "The hosts that a check's `url` may name, as HOST or HOST:PORT.",
+        ),
+        (
             "callback.allow",
             json!([]),
             "The hosts that callbacks may go to. This chart's release API is added.",
