@@ -53,6 +53,15 @@ pub enum Error {
         /// What is missing.
         message: String,
     },
+    /// The server stored a status without its checks, so no verdict would outlast the reconcile.
+    #[error(
+        "the installed CRD drops status.check of {object}, so no step can pass; upgrade the CRDs, or remove \
+         the annotation sluice.dev/check"
+    )]
+    OutdatedDefinition {
+        /// Kind and key.
+        object: String,
+    },
 }
 
 impl Error {
@@ -79,6 +88,7 @@ impl Error {
             Self::Refused { .. } => "refused",
             Self::Unknown { .. } => "unknown",
             Self::Unreadable { .. } => "unreadable",
+            Self::OutdatedDefinition { .. } => "refused",
         }
     }
 }

@@ -153,6 +153,9 @@ where
         let message = "it has no metadata.resourceVersion".to_owned();
         return Err(Error::Unreadable { object, message });
     }
+    if body["status"]["check"].is_object() && written["status"]["check"].is_null() {
+        return Err(Error::OutdatedDefinition { object });
+    }
     caches.wrote::<T>(key, uid, &version, status);
     Ok(version)
 }

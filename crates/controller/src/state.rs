@@ -30,6 +30,8 @@ pub(crate) struct ReconcileState {
     pub(crate) notices: Notices,
     /// When the status was last written.
     pub(crate) wrote_at: Option<Timestamp>,
+    /// Until when nothing is written, because the CRD has dropped a part of the last status.
+    pub(crate) outdated_until: Option<Timestamp>,
     /// When the counts that are being gathered are written.
     pub(crate) counts_due: Option<Timestamp>,
     /// Paces the reconciles and the groups of Pods.
@@ -79,6 +81,7 @@ impl ReconcileState {
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },
             notices: Notices::default(),
             wrote_at: None,
+            outdated_until: None,
             counts_due: None,
             pace: Pace::default(),
             detached: Vec::new(),

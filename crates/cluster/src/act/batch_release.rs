@@ -323,7 +323,10 @@ impl Writer<'_> {
                 }
                 self.work.report.failed = Some(error);
             }
-            Error::Conflict { .. } | Error::Gone { .. } | Error::Unreadable { .. } => {
+            Error::Conflict { .. }
+            | Error::Gone { .. }
+            | Error::Unreadable { .. }
+            | Error::OutdatedDefinition { .. } => {
                 self.work.report.failed = Some(error);
             }
         }

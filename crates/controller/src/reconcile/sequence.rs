@@ -3,19 +3,22 @@
 //! The status holds the intent and the notices, and is written at the resourceVersion that was read. So a
 //! crash after that write loses nothing, and a second leader fails at it before it touches a Pod.
 
-use cluster::{ActReport, Error};
+use cluster::{ActReport, Error, Regarding};
+use engine::front::Notice;
 use engine::front::batch_release::Change;
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
 use super::detached::{self, Finished};
-use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role};
+use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role, to_event};
 use super::{Next, Scope, earlier};
 use crate::backoff::{Backoff, after};
 use crate::state::ReconcileState;
 
 /// How soon the status says that the API server has throttled an action.
 const THROTTLING_REPORT_DELAY: SignedDuration = SignedDuration::from_secs(1);
+/// How long a rollout rests after its CRD has dropped a part of its status. Each write would trigger the next.
+const OUTDATED_PAUSE: SignedDuration = SignedDuration::from_secs(10);
 
 /// Reconciles the subject once. `None` if it is gone.
 pub(super) async fn run<R: Resource>(
@@ -60,6 +63,9 @@ impl<R: Resource> Sequence<'_, R> {
     /// Makes the plan's writes, and returns when to reconcile next.
     async fn carry_out(mut self, plan: &Plan<R>) -> Option<Timestamp> {
         let (scope, now) = (self.scope, self.now);
+        if let Some(until) = self.state.outdated_until.filter(|until| *until > now) {
+            return Some(until);
+        }
         let action = plan.action.as_ref().map(|action| (action, self.resource.describe(action)));
         let backoff_until = action
             .as_ref()
@@ -86,6 +92,9 @@ impl<R: Resource> Sequence<'_, R> {
                     self.resource.write_status(scope, &plan.decision, &notices).await
                 {
                     let retry = self.failed(&error, "cannot write the status");
+                    if matches!(error, Error::OutdatedDefinition { .. }) {
+                        return self.report_outdated(&error);
+                    }
                     if let Some((hold, info)) = action.filter(|(_, it)| it.role == Role::LateHold) {
                         self.state.notices.send(outbox, scope.subject, &uid, &notices);
                         self.act(hold, &info).await;
@@ -109,6 +118,18 @@ impl<R: Resource> Sequence<'_, R> {
             Err(error) => wake = earlier(wake, self.failed(&error, "cannot write an annotation")),
         }
         wake
+    }
+
+    /// Says in an Event what the status cannot, and returns when to try again.
+    fn report_outdated(&mut self, error: &Error) -> Option<Timestamp> {
+        let (outbox, uid) = (self.scope.outbox(), self.resource.uid());
+        let notice =
+            Notice { reason: "OutdatedCRD".into(), warning: true, text: error.to_string() };
+        let about = Regarding::from(self.scope.subject);
+        let notice = outbox.prepare(&about, uid, to_event(notice, "Check"));
+        outbox.put(about, uid.clone(), notice);
+        self.state.outdated_until = Some(after(self.now, OUTDATED_PAUSE));
+        self.state.outdated_until
     }
 
     /// When the status is to be written; `None` if it says nothing new. Only a change of counts can wait.

@@ -4,6 +4,7 @@ mod callback;
 mod checks;
 mod consul;
 mod looks;
+mod gates;
 mod notices;
 mod outside;
 mod pace;

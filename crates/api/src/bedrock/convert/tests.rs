@@ -43,6 +43,7 @@ fn full_status() -> inner::Status {
         phase: Some(inner::Phase::InProgress),
         percent_requested: Some(0),
         reason: "moving web-3".into(),
+        check: None,
         reason_code: Some(Reason::Evicting),
         ready_replicas: 3,
         discovery_ready: Some(0),
