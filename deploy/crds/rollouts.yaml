@@ -310,7 +310,6 @@ spec:
                               at:
                                 description: The look's time.
                                 format: date-time
-                                nullable: true
                                 type: string
                               limit:
                                 description: The limit.
@@ -404,7 +403,6 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
-                    nullable: true
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -412,7 +410,6 @@ spec:
                   startedAt:
                     description: Until when only the stable version ran.
                     format: date-time
-                    nullable: true
                     type: string
                   state:
                     description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
@@ -926,7 +923,6 @@ spec:
                               at:
                                 description: The look's time.
                                 format: date-time
-                                nullable: true
                                 type: string
                               limit:
                                 description: The limit.
@@ -1020,7 +1016,6 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
-                    nullable: true
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -1028,7 +1023,6 @@ spec:
                   startedAt:
                     description: Until when only the stable version ran.
                     format: date-time
-                    nullable: true
                     type: string
                   state:
                     description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).

@@ -764,7 +764,6 @@ spec:
                               at:
                                 description: The look's time.
                                 format: date-time
-                                nullable: true
                                 type: string
                               limit:
                                 description: The limit.
@@ -858,7 +857,6 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
-                    nullable: true
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -866,7 +864,6 @@ spec:
                   startedAt:
                     description: Until when only the stable version ran.
                     format: date-time
-                    nullable: true
                     type: string
                   state:
                     description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).

@@ -35,10 +35,10 @@ pub struct CheckStatus {
     /// Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
     pub state: String,
     /// When this attempt began: with the step, a retry, or the end of a pause.
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "schema::known_time")]
     pub since: Timestamp,
     /// Until when only the stable version ran.
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "schema::known_time")]
     pub started_at: Timestamp,
     /// When the step's Pods were ready; null until then.
     #[schemars(schema_with = "schema::date_time")]
@@ -96,7 +96,7 @@ pub struct CheckRecord {
 #[schemars(transform = schema::status)]
 pub struct PastLook {
     /// The look's time.
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "schema::known_time")]
     pub at: Timestamp,
     /// The check's verdict.
     pub verdict: String,

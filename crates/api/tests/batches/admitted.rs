@@ -33,6 +33,7 @@ fn admitted(schema: &Value) -> BoxedStrategy<Value> {
         Some("integer") => {
             prop_oneof![Just(json!(i32::MIN)), Just(json!(i32::MAX)), Just(json!(0))].boxed()
         }
+        Some("number") => prop_oneof![Just(json!(0)), Just(json!(-1.5e300))].boxed(),
         Some("boolean") => any::<bool>().prop_map(Value::from).boxed(),
         _ => {
             let required = schema["required"].as_array().cloned().unwrap_or_default();

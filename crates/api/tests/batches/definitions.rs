@@ -138,14 +138,15 @@ fn walk(schema: &Value, path: &str, visit: &mut impl FnMut(&str, &Value)) {
 }
 
 #[test]
-fn every_field_is_described_and_typed_and_none_but_times_may_be_null() {
+fn every_field_is_described_and_typed_and_none_but_times_and_measurements_may_be_null() {
     for (name, version) in versions() {
         let schema = &version["schema"]["openAPIV3Schema"];
         let mut bare = Vec::new();
         walk(schema, "", &mut |path, schema| {
             let typed = schema["type"].is_string() || schema["x-kubernetes-int-or-string"] == true;
             let described = schema["description"].is_string() || path.ends_with("[]");
-            let null = schema["nullable"] == true && schema["format"] != "date-time";
+            let may_be_unknown = schema["format"] == "date-time" || schema["type"] == "number";
+            let null = schema["nullable"] == true && !may_be_unknown;
             let root = path.matches('.').count() < 2;
             if !typed || (!described && !root) || (null && !root) || schema["anyOf"].is_array() {
                 bare.push(path.to_owned());
@@ -302,7 +303,7 @@ fn full(schema: &Value) -> Value {
         Some("string") if schema["format"] == "date-time" => json!("2026-11-30T00:00:00Z"),
         Some("string") if schema["enum"].is_array() => schema["enum"][0].clone(),
         Some("string") => json!("x"),
-        Some("integer") => json!(1),
+        Some("integer" | "number") => json!(1),
         Some("boolean") => json!(true),
         _ => {
             let properties = schema["properties"].as_object().into_iter().flatten();

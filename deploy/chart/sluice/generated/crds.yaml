@@ -765,7 +765,6 @@ items:
                                 at:
                                   description: The look's time.
                                   format: date-time
-                                  nullable: true
                                   type: string
                                 limit:
                                   description: The limit.
@@ -859,7 +858,6 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
-                      nullable: true
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -867,7 +865,6 @@ items:
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time
-                      nullable: true
                       type: string
                     state:
                       description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
@@ -1567,7 +1564,6 @@ items:
                                 at:
                                   description: The look's time.
                                   format: date-time
-                                  nullable: true
                                   type: string
                                 limit:
                                   description: The limit.
@@ -1661,7 +1657,6 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
-                      nullable: true
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -1669,7 +1664,6 @@ items:
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time
-                      nullable: true
                       type: string
                     state:
                       description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
@@ -2183,7 +2177,6 @@ items:
                                 at:
                                   description: The look's time.
                                   format: date-time
-                                  nullable: true
                                   type: string
                                 limit:
                                   description: The limit.
@@ -2277,7 +2270,6 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
-                      nullable: true
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -2285,7 +2277,6 @@ items:
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time
-                      nullable: true
                       type: string
                     state:
                       description: Looking, Paused, Decided (the verdict is final) or Closed (the release is over).
