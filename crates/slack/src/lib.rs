@@ -20,5 +20,5 @@ pub use feed::Observation;
 pub use message::Message;
 pub use notifier::Notifier;
 pub use receipt::{Delivery, Problem, Receipt};
-pub use report::{MovingPod, Report, ReportState};
+pub use report::{CheckLine, MovingPod, Report, ReportState};
 pub use web_api::Workspace;

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use crate::message::{Block, Message};
-use crate::report::{MovingPod, Report, ReportState};
+use crate::report::{CheckLine, MovingPod, Report, ReportState};
 use crate::text::{clean, code, link, safe};
 
 const PAGE_PODS: usize = 50;
@@ -15,6 +15,8 @@ const TEXT_BYTES: usize = 3_600;
 const REASON_BYTES: usize = 1_500;
 /// For a name, version or branch.
 const NAME_BYTES: usize = 90;
+/// As many as a RolloutCheck has at most. Their lines fit into one section.
+const CHECKS: usize = 10;
 const BAR_CELLS: u32 = 20;
 
 /// The rollout's message in the channel.
@@ -32,6 +34,8 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
         Block::Fields(fields.map(|(label, value)| format!("*{label}*\n{value}")).collect()),
         Block::Section(format!("{}\n{}", bar(report), counts(report))),
     ];
+    let checks = join(report.checks.iter().take(CHECKS).map(check_line), "\n");
+    blocks.extend((!checks.is_empty()).then_some(Block::Section(checks)));
     let reason = safe(&report.reason, REASON_BYTES);
     blocks.extend((!reason.is_empty()).then_some(Block::Section(reason)));
     let link = link(&report.release_url).unwrap_or_default();
@@ -72,11 +76,14 @@ pub(crate) fn spare_page() -> Message {
 /// The whole message as sentences, not yet escaped.
 pub(crate) fn summary(report: &Report) -> String {
     let domain = clean(domain(report), NAME_BYTES);
+    let verdict = |it: &CheckLine| clean(&format!("{} {}", it.name, it.verdict), NAME_BYTES);
+    let checks = join(report.checks.iter().take(CHECKS).map(verdict), ", ");
     let sentences = [
         format!("{}: {}", subject(report), headline(report)),
         format!("Target {}", target(report)),
         counts(report),
         if domain.is_empty() { domain } else { format!("Updating {domain}") },
+        if checks.is_empty() { checks } else { format!("Checks: {checks}") },
         clean(&report.reason, REASON_BYTES),
         origin(report, clean),
     ];
@@ -111,10 +118,10 @@ fn symbol(state: ReportState) -> &'static str {
         ReportState::Running => "🚀",
         ReportState::Paused => "⏸️",
         ReportState::AwaitingApproval => "✋",
-        ReportState::Blocked => "🚧",
+        ReportState::Blocked | ReportState::CheckInconclusive => "🚧",
         ReportState::RollingBack | ReportState::RolledBack => "⏪",
         ReportState::Done => "✅",
-        ReportState::Failed => "❌",
+        ReportState::Failed | ReportState::CheckFailed => "❌",
         ReportState::Closed => "⏹️",
     }
 }
@@ -190,6 +197,11 @@ fn times(report: &Report, started: Timestamp) -> String {
         took if took.is_positive() => format!("Ended {} after {took:#}", date(report.at)),
         _ => format!("Ended {}", date(report.at)),
     }
+}
+
+fn check_line(check: &CheckLine) -> String {
+    let (name, verdict) = (code(&check.name, NAME_BYTES), safe(&check.verdict, 20));
+    join([format!("{name} *{verdict}*"), safe(&check.detail, 140)], " · ")
 }
 
 fn pod_line(pod: &MovingPod) -> String {

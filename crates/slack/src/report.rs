@@ -36,6 +36,10 @@ pub struct Report {
     pub updated: u32,
     /// Pods that are going, coming or in trouble.
     pub pods: Vec<MovingPod>,
+    /// The checks of the step.
+    pub checks: Vec<CheckLine>,
+    /// When the step's checks were last retried. People are alerted to each attempt.
+    pub retried_at: Option<Timestamp>,
     /// Who started the rollout.
     pub launched_by: String,
     /// Git branch.
@@ -61,6 +65,17 @@ pub struct MovingPod {
     pub node: String,
 }
 
+/// One check of a step.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CheckLine {
+    /// Name of the check.
+    pub name: String,
+    /// One word, such as `Passed`.
+    pub verdict: String,
+    /// Its numbers, or why it has none.
+    pub detail: String,
+}
+
 /// The state of a rollout, as a channel's readers care about it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReportState {
@@ -73,6 +88,10 @@ pub enum ReportState {
     AwaitingApproval,
     /// Somebody has to fix something.
     Blocked,
+    /// The step's checks have come to no conclusion for a while.
+    CheckInconclusive,
+    /// The step's checks have failed, and somebody has to decide.
+    CheckFailed,
     /// Pods are returning to the previous version.
     RollingBack,
     /// The target was reached.
@@ -93,6 +112,8 @@ impl ReportState {
             Self::Paused => "paused",
             Self::AwaitingApproval => "waiting for approval",
             Self::Blocked => "blocked",
+            Self::CheckInconclusive => "checks inconclusive",
+            Self::CheckFailed => "checks failed",
             Self::RollingBack => "rolling back",
             Self::Done => "done",
             Self::Failed => "failed",
@@ -107,14 +128,23 @@ impl ReportState {
     }
 
     pub(crate) fn needs_person(self) -> bool {
-        matches!(self, Self::AwaitingApproval | Self::Blocked | Self::Failed | Self::RolledBack)
+        matches!(
+            self,
+            Self::AwaitingApproval
+                | Self::Blocked
+                | Self::CheckInconclusive
+                | Self::CheckFailed
+                | Self::Failed
+                | Self::RolledBack
+        )
     }
 }
 
 impl Report {
-    /// The state and step, without progress.
+    /// The state, step and attempt, without progress.
     pub(crate) fn situation(&self) -> String {
         let step = self.step.map(|(step, _)| format!(" in step {step}"));
-        format!("{}{}", self.state.words(), step.unwrap_or_default())
+        let attempt = self.retried_at.map(|at| format!(" since {}", at.as_second()));
+        format!("{}{}{}", self.state.words(), step.unwrap_or_default(), attempt.unwrap_or_default())
     }
 }

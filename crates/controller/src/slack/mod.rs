@@ -1,6 +1,7 @@
 //! The background task for Slack. It describes each reconciled rollout to the notifier, and hands the
 //! notifier's receipts to the loop.
 
+mod checks;
 mod receipt;
 mod rollout;
 mod statefulset_rollout;

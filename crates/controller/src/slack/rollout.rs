@@ -14,7 +14,7 @@ use engine::world::Pod;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 
-use super::{Task, count, replaced_version};
+use super::{Task, checks, count, replaced_version};
 
 pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Option<Observation> {
     let caches = &task.context.triggers.caches;
@@ -34,8 +34,9 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let steps = rollout.steps.as_deref().ok()?;
     let step = steps.iter().zip(1..).find(|(_, it)| *it == number);
     let step = step.map(|(step, _)| step).or(steps.last())?;
-    let awaits_approval =
-        status.step_state() == Some(StepState::StepPaused) && step.pause == Pause::Approval;
+    let awaits_approval = status.step_state() == Some(StepState::StepPaused)
+        && step.pause == Pause::Approval
+        && !status.check.as_ref().is_some_and(|it| it.holds_step());
     let (state, reason) = state(&status, stage, awaits_approval, key)?;
     // A new template ends a rollback even if Pods have yet to go back.
     if state == ReportState::RolledBack && !workload.is_at(revision) {
@@ -77,6 +78,8 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
             .filter(|pod| !is_ready(pod))
             .map(|pod| moving(pod, is_updated(pod)))
             .collect(),
+        checks: checks::lines(status.check.as_ref(), revision, state),
+        retried_at: checks::retried_at(status.check.as_ref()),
         at: if state.is_final() { since } else { task.context.clock.now() },
         ..task.report(&observed.rollout.metadata, subscription)
     })))
@@ -93,20 +96,27 @@ fn state(
     let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
     let blocked =
         status.blocked().filter(|it| !it.known_reason().is_some_and(Reason::is_transient));
+    let blocked = blocked.or(status.stuck()).filter(|it| !checks::is_cause(it.known_reason()));
+    let checked = checks::alert(status.check.as_ref())
+        // The rollback that follows a failure has its own alert.
+        .filter(|_| holding(ConditionKind::RolledBack).is_none());
     let command =
         |verb| format!("To continue: `sluice {verb} rollout/{} -n {}`", key.name, key.namespace);
-    Some(match (stage, blocked.or(status.stuck())) {
+    Some(match (stage, blocked, checked) {
         // The status still describes the previous release.
-        (Reason::Initializing | Reason::Disabled, _) => return None,
-        (Reason::Completed, _) if holding(ConditionKind::Succeeded).is_some() => {
+        (Reason::Initializing | Reason::Disabled, ..) => return None,
+        (Reason::Completed, ..) if holding(ConditionKind::Succeeded).is_some() => {
             (ReportState::Done, String::new())
         }
-        (Reason::Completed, _) => (ReportState::RolledBack, message(ConditionKind::RolledBack)),
-        (_, Some(condition)) => (ReportState::Blocked, condition.message.clone()),
-        (Reason::Cancelling, _) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
-        (Reason::Paused, _) => (ReportState::Paused, command("resume")),
+        (Reason::Completed, ..) => (ReportState::RolledBack, message(ConditionKind::RolledBack)),
+        (_, _, Some(state)) => (state, message(ConditionKind::Blocked)),
+        (_, Some(condition), _) => (ReportState::Blocked, condition.message.clone()),
+        (Reason::Cancelling, ..) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
+        (Reason::Paused, ..) => (ReportState::Paused, command("resume")),
         _ if awaits_approval => (ReportState::AwaitingApproval, command("approve")),
-        _ if status.step_state() == Some(StepState::StepPaused) => {
+        _ if status.step_state() == Some(StepState::StepPaused)
+            && status.blocked().is_none_or(|it| !checks::is_cause(it.known_reason())) =>
+        {
             (ReportState::Running, status.message.clone())
         }
         _ => (ReportState::Running, message(ConditionKind::Blocked)),

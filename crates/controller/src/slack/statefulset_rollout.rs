@@ -5,13 +5,14 @@ use api::progress::{PodProgress, StatefulsetRolloutProgress};
 use api::slack::Subscription;
 use cluster::Key;
 use engine::account::PodState;
+use engine::analysis::Verdict;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 
-use super::{Task, count, replaced_version};
+use super::{Task, checks, count, replaced_version};
 
 /// A shorter block, such as a node's drain, is not worth an alert.
 const LASTING: SignedDuration = SignedDuration::from_mins(1);
@@ -50,7 +51,7 @@ pub(super) fn observe(
     };
     let to = status.version.clone().unwrap_or_default();
     Some(Observation::Report(Box::new(Report {
-        rollout: current.then(|| fingerprint(&identity)),
+        rollout: (current && !is_sent_back_by_check(&status)).then(|| fingerprint(&identity)),
         state,
         from: replaced_version(old.filter_map(|pod| pod.version.as_deref()), &to),
         domain: status.domain.clone().unwrap_or_default(),
@@ -58,6 +59,12 @@ pub(super) fn observe(
         replicas: status.counts?.replicas,
         updated: count(status.pods_in(PodState::Updated)),
         pods: status.pods.iter().filter_map(moving).collect(),
+        checks: checks::lines(
+            status.check.as_ref(),
+            status.update_revision.as_deref().unwrap_or_default(),
+            state,
+        ),
+        retried_at: checks::retried_at(status.check.as_ref()),
         at: at.or(status.last_updated)?,
         to,
         reason: if state == ReportState::Done { String::new() } else { status.message },
@@ -66,10 +73,14 @@ pub(super) fn observe(
 }
 
 fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportState> {
-    let blocked = status.blocked().and_then(|it| it.since);
+    let blocked = status.blocked().filter(|it| !checks::is_cause(it.known_reason()));
+    let blocked = blocked.and_then(|it| it.since);
     Some(match (status.known_phase()?, status.reason()) {
         (Phase::Done, _) => ReportState::Done,
         (Phase::Failed, Some(Reason::RolledBack)) => ReportState::RolledBack,
+        (Phase::Failed, Some(Reason::CheckFailed)) if is_sent_back_by_check(status) => {
+            ReportState::RollingBack
+        }
         (Phase::Failed, _) => ReportState::Failed,
         (Phase::Paused, Some(Reason::PauseRequested)) => ReportState::Paused,
         (Phase::Paused, _) => ReportState::Blocked,
@@ -79,8 +90,14 @@ fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportSt
         _ if status.conditions.if_true(ConditionKind::RolledBack).is_some() => {
             ReportState::RollingBack
         }
-        _ => ReportState::Running,
+        _ => checks::alert(status.check.as_ref()).unwrap_or(ReportState::Running),
     })
+}
+
+/// Such a rollback continues the message of the version that failed, so that people are alerted once.
+fn is_sent_back_by_check(status: &StatefulsetRolloutProgress) -> bool {
+    status.conditions.if_true(ConditionKind::RolledBack).is_some()
+        && status.check.as_ref().is_some_and(|it| it.verdict == Verdict::Failed)
 }
 
 fn moving(pod: &PodProgress) -> Option<MovingPod> {

@@ -6,7 +6,7 @@ use fakeservices::slack::check_message;
 use jiff::{SignedDuration, Timestamp};
 use proptest::prelude::*;
 use serde_json::Value;
-use slack::{MovingPod, Report, ReportState, render};
+use slack::{CheckLine, MovingPod, Report, ReportState, render};
 
 use crate::report;
 
@@ -99,7 +99,9 @@ proptest! {
     ) {
         let text = || piece.repeat(repeats);
         let pod = MovingPod { name: text(), state: text(), version: text(), node: text() };
+        let check = CheckLine { name: text(), verdict: text(), detail: text() };
         let messages = rendered(&Report {
+            checks: vec![check; pods % 12],
             name: text(), place: text(), reason: text(), from: text(), to: text(),
             launched_by: text(), branch: text(), commit: text(), release_url: text(),
             pods: vec![pod; pods], updated, replicas, ..report(ReportState::AwaitingApproval, 0)
