@@ -50,6 +50,11 @@ impl FoundRollout {
         self.commands.sluice(&self.namespace, &[verb, &self.argument()])
     }
 
+    /// The command that waives the checks of its current step, with a placeholder for the note.
+    pub(crate) fn skip_command(&self) -> String {
+        format!("{} --skip-checks --note REASON", self.command("approve"))
+    }
+
     /// A kubectl command in this rollout's namespace.
     pub(crate) fn kubectl(&self, arguments: &[&str]) -> String {
         self.commands.kubectl(&self.namespace, arguments)

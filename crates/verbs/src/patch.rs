@@ -11,6 +11,8 @@
 //!
 //! `kubectl kruise` refuses to undo a Deployment that a release has paused; Sluice does not.
 
+use std::collections::BTreeMap;
+
 use api::batches::names::PAUSED;
 use cluster::ownership::{self, COMMAND_MANAGER};
 use cluster::rollback;
@@ -79,6 +81,14 @@ impl PatchRequest {
 /// A merge patch of a rollout.
 pub fn merge(found: &FoundRollout, body: Value) -> PatchRequest {
     PatchRequest::of_rollout(found, PatchFormat::Merge, body)
+}
+
+/// Sets annotations of a rollout.
+pub(crate) fn annotate(
+    found: &FoundRollout,
+    annotations: &BTreeMap<String, String>,
+) -> PatchRequest {
+    merge(found, json!({"metadata": {"annotations": annotations}}))
 }
 
 /// A JSON patch of a rollout, guarded by the resourceVersion that was read.

@@ -7,6 +7,11 @@ pub fn word(front: Front) -> &'static str {
     front.plural().trim_end_matches('s')
 }
 
+/// The path of a namespace's RolloutChecks.
+pub fn rollout_checks(namespace: &str) -> String {
+    format!("/apis/{}/namespaces/{namespace}/{}", api::checks::API_VERSION, api::checks::PLURAL)
+}
+
 /// The path of the collection in one namespace, or in all.
 pub fn collection(front: Front, namespace: Option<&str>) -> String {
     let scope = namespace.map(|name| format!("namespaces/{name}/")).unwrap_or_default();

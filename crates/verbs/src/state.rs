@@ -28,6 +28,10 @@ pub enum RolloutState {
     Beginning,
     /// Pods of this step are updated.
     Updating(i64),
+    /// The Pods of this step are there, and its checks have not passed.
+    Checking(i64, AfterChecks),
+    /// The checks of this step have failed.
+    CheckFailed(i64),
     /// This step waits for an approval.
     Approval(i64),
     /// This step goes on at this time by itself.
@@ -44,6 +48,19 @@ pub enum RolloutState {
     Leaving,
     /// Disabled.
     Disabled,
+}
+
+/// What follows when the checks of a step pass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AfterChecks {
+    /// What is left of a timed pause, or nothing.
+    Pause,
+    /// The step needs an approval too.
+    Approval,
+    /// It has its approval.
+    Approved,
+    /// A jump to this step was asked for.
+    Jump(i64),
 }
 
 impl RolloutState {
@@ -80,6 +97,8 @@ impl RolloutState {
             Self::Held
                 | Self::Beginning
                 | Self::Updating(_)
+                | Self::Checking(..)
+                | Self::CheckFailed(_)
                 | Self::Approval(_)
                 | Self::TimedPause(..)
                 | Self::Approved(_)
@@ -97,6 +116,16 @@ impl RolloutState {
             Self::Held => "the operator: a change of the workload is held".to_owned(),
             Self::Beginning => "its first step".to_owned(),
             Self::Updating(step) => format!("the Pods of step {step}"),
+            Self::Checking(step, after) => {
+                let then = match after {
+                    AfterChecks::Pause => String::new(),
+                    AfterChecks::Approval => ", then an approval".to_owned(),
+                    AfterChecks::Approved => ", which is approved".to_owned(),
+                    AfterChecks::Jump(to) => format!(", before it goes to step {to}"),
+                };
+                format!("the checks of step {step}{then}")
+            }
+            Self::CheckFailed(step) => format!("a decision: step {step} has failed its checks"),
             Self::Approval(step) => format!("an approval of step {step}"),
             Self::TimedPause(step, None) => {
                 format!("the pause of step {step}, which starts when an updated Pod is ready")
@@ -125,7 +154,7 @@ impl RolloutState {
             Self::Unseen | Self::Held => {
                 Some("is `sluice operator` running, and does it serve this namespace?".to_owned())
             }
-            Self::Updating(_) => Some(format!("sluice get {name}")),
+            Self::Updating(_) | Self::Checking(..) | Self::CheckFailed(_) => Some(format!("sluice get {name}")),
             Self::NoWorkload => Some(
                 "create the workload, or fix spec.workloadRef (during a release, recreate the Rollout)"
                     .to_owned(),
@@ -154,23 +183,37 @@ fn progressing(rollout: &Rollout, status: &RolloutProgress) -> RolloutState {
         _ if rollout.spec.strategy.paused == Some(true) => return RolloutState::Paused(step),
         _ => {}
     }
+    let pause = || {
+        let index = usize::try_from(step - 1).ok()?;
+        plan(rollout).ok()?.steps.get(index).map(|step| step.pause)
+    };
+    let is_checking = status.check.as_ref().is_some_and(|it| it.holds_step());
     match status.step_state() {
-        Some(StepState::StepPaused) => {
-            let index = usize::try_from(step - 1).ok();
-            let plan = plan(rollout).ok();
-            let pause = index.and_then(|index| plan?.steps.get(index).map(|step| step.pause));
-            match pause {
-                Some(StepPause::Seconds(seconds)) => {
-                    let pause = SignedDuration::from_secs(i64::from(seconds));
-                    let since = canary.since;
-                    RolloutState::TimedPause(
-                        step,
-                        since.and_then(|since| since.checked_add(pause).ok()),
-                    )
-                }
-                _ => RolloutState::Approval(step),
-            }
+        _ if status.check.as_ref().is_some_and(|it| it.has_failed()) => {
+            RolloutState::CheckFailed(step)
         }
+        Some(
+            state @ (StepState::StepMetricsAnalysis | StepState::StepPaused | StepState::StepReady),
+        ) if is_checking => {
+            let after = match (canary.next_step, state, pause()) {
+                (Some(to), ..) if to > step + 1 => AfterChecks::Jump(to),
+                (_, StepState::StepReady, _) => AfterChecks::Approved,
+                (_, StepState::StepPaused, Some(StepPause::Approval)) => AfterChecks::Approval,
+                _ => AfterChecks::Pause,
+            };
+            RolloutState::Checking(step, after)
+        }
+        Some(StepState::StepPaused) => match pause() {
+            Some(StepPause::Seconds(seconds)) => {
+                let pause = SignedDuration::from_secs(i64::from(seconds));
+                let since = canary.since;
+                RolloutState::TimedPause(
+                    step,
+                    since.and_then(|since| since.checked_add(pause).ok()),
+                )
+            }
+            _ => RolloutState::Approval(step),
+        },
         Some(StepState::StepReady) => RolloutState::Approved(step),
         Some(StepState::Completed) => RolloutState::Ending,
         _ => RolloutState::Updating(step),

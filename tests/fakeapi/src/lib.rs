@@ -1,5 +1,6 @@
 //! A fake API server for the tests of `verbs` and `cli`: it serves fixed objects and records patches.
 
+pub mod checks;
 pub mod embedded;
 pub mod web;
 

@@ -140,6 +140,46 @@ mod tests {
         insta::assert_yaml_snapshot!(value);
     }
 
+    async fn checked(rollout: &serde_json::Value, arguments: &[&str]) -> String {
+        let buffer = OutputBuffer::default();
+        let path =
+            "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
+        let api = match rollout["kind"].as_str() {
+            Some("Rollout") => FakeApi::in_steps_with(rollout, &fakeapi::web::deployment("v2")),
+            _ => FakeApi::rolling_out().with(path, rollout),
+        };
+        let out = &mut Out::to(buffer.clone());
+        show(&api.session(), &flags(arguments), out, &noon()).await.unwrap();
+        buffer.text()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn checks_have_their_table_the_time_left_and_the_ways_out() {
+        use fakeapi::checks::{by_percent, by_steps};
+        let mut headers = String::new();
+        for (rollout, name, end) in [
+            (by_steps("Watching"), "web", "\nSTEP "),
+            (by_steps("Inconclusive"), "web", "\nSTEP "),
+            (by_steps("Failed"), "web", "\nSTEP "),
+            (by_percent("Failed"), "tester", "\nNAME "),
+        ] {
+            headers += checked(&rollout, &[name]).await.split_once(end).unwrap().0;
+            headers += "-----\n";
+        }
+        insta::assert_snapshot!(headers);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_document_has_the_checks_with_their_looks() {
+        use fakeapi::checks::{by_percent, by_steps};
+        for (rollout, name) in [(by_steps("Failed"), "web"), (by_percent("Failed"), "tester")] {
+            let json = checked(&rollout, &[name, "-o", "json"]).await;
+            let view: serde_json::Value = serde_json::from_str(&json).unwrap();
+            assert_eq!(view["check"]["checks"][0], rollout["status"]["check"]["checks"][0]);
+            assert_eq!(view["check"]["verdict"], "Failed");
+        }
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_batch_release_of_ones_own_is_shown_with_its_batches() {
         let buffer = OutputBuffer::default();

@@ -154,6 +154,20 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn checks_that_failed_or_are_inconclusive_are_stuck() {
+        use fakeapi::checks::{by_percent, by_steps};
+        let path = resource::collection(Front::StatefulsetRollout, Some("default"));
+        for (verdict, stuck) in [("Failed", 2), ("Inconclusive", 2), ("Watching", 0)] {
+            let api = FakeApi::in_steps_with(&by_steps(verdict), &fakeapi::web::deployment("v2"))
+                .with(&path, &json!({"items": [by_percent(verdict)]}));
+            let buffer = OutputBuffer::default();
+            let out = &mut Out::to(buffer.clone());
+            show(&api.session(), &flags(&["--stuck"]), out, &noon()).await.unwrap();
+            assert_eq!(buffer.text().matches('✖').count(), stuck, "{}", buffer.text());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn a_namespace_that_does_not_exist_is_no_empty_list() {
         let none = serde_json::json!({"items": []});
         let api = FakeApi::default()

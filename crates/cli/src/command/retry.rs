@@ -1,4 +1,4 @@
-//! `sluice retry`: a rollout starts again under a new identity.
+//! `sluice retry`: watches a failed step again, or starts a rollout again under a new identity.
 
 use std::hash::{BuildHasher, Hasher};
 
@@ -9,7 +9,10 @@ use super::change;
 use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Retry a StatefulsetRollout after a failure or a leak, with a new rolloutIdentity
+/// Retry after failed checks, or a StatefulsetRollout after any failure or a leak
+///
+/// A step whose checks failed is watched for a whole duration again. Otherwise a StatefulsetRollout gets a
+/// new rolloutIdentity.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RetryArgs {
     #[command(flatten)]
@@ -41,5 +44,19 @@ mod tests {
             assert!(failure.to_string().contains(says), "{failure}");
         }
         assert_eq!(api.patches().len(), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_checks_that_failed_are_retried() {
+        use fakeapi::checks::{SINCE, by_steps};
+        let patch =
+            serde_json::json!({"metadata": {"annotations": {"sluice.dev/retry-check": SINCE}}});
+        for (verdict, patches) in [("Failed", vec![patch]), ("Inconclusive", Vec::new())] {
+            let deployment = fakeapi::web::deployment("v2");
+            let api = fakeapi::FakeApi::in_steps_with(&by_steps(verdict), &deployment);
+            let flags = crate::testing::flags(&["web"]);
+            let outcome = super::retry(&api.session(), &flags, &mut Out::nowhere()).await;
+            assert_eq!((outcome.is_ok(), api.patches()), (verdict == "Failed", patches));
+        }
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use cluster::Front;
+use engine::analysis::Verdict;
 use jiff::Timestamp;
 use serde::Serialize;
 use server::http::printable;
@@ -27,14 +28,14 @@ use crate::show::row::RolloutRow;
 /// Wait for a rollout
 ///
 /// Ignores the status until the operator has seen the latest change of the rollout and its workload.
-/// Fails if a Rollout is rolled back during the wait.
+/// Fails if a check fails, or a Rollout is rolled back during the wait.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StatusArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
     name: RolloutName,
 
-    /// State to wait for: done, paused (includes waiting for an approval), percent=N (N percent of the
+    /// State to wait for: done, paused (includes waiting for only an approval), percent=N (N percent of the
     /// Pods updated and available), or step=N (that step's Pods updated and ready); if repeated, the
     /// first one reached. A release that has finished counts as paused, and as every step
     #[arg(long = "for", value_name = "STATE", default_value = "done")]
@@ -262,7 +263,9 @@ impl<'a> Waiter<'a> {
         let verdict = seen.verdict.clone();
         self.forward |= seen.direction == Direction::Forward;
         if self.is_rolled_back(seen) {
-            return Some((Exit::Failed, "the release was rolled back".to_owned()));
+            let failed = seen.summary.check().filter(|it| it.status.verdict == Verdict::Failed);
+            let why = failed.map(|it| format!(": {}", it.status.summary())).unwrap_or_default();
+            return Some((Exit::Failed, format!("the release was rolled back{why}")));
         }
         let blocked = matches!(verdict, WaitState::Blocked { .. });
         self.blocked_since = blocked.then(|| self.blocked_since.unwrap_or_else(Instant::now));

@@ -6,7 +6,6 @@ use verbs::resource;
 use verbs::state::RolloutState;
 use verbs::view::steps::{StepsSummary, StepsView};
 
-use super::diagnosis;
 use super::mark::{health, of_steps};
 use super::paint::{Paint, Tone};
 use super::steps::table;
@@ -14,6 +13,7 @@ use super::table::{Cell, pairs, toned};
 use super::tree::{
     Root, branches, describe_budget, last_lines, rule_lines, unless_restarted, versions,
 };
+use super::{diagnosis, gate};
 use crate::show::row::RolloutRow;
 
 /// A Rollout in a row.
@@ -107,6 +107,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),
+        gate::line(all.check.as_ref(), Front::Rollout, now),
         ("Pods", all.counts().into()),
         ("Versions", versions(&view.revisions).into()),
         ("Release", all.rollout_id.as_str().into()),
@@ -117,7 +118,9 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     lines.extend(rule_lines(&view.rules));
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(blocked, &all.warnings, all.created, now));
-    pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
+    pairs(paint, room, &lines)
+        + &gate::table(all.check.as_ref(), paint)
+        + &diagnosis::next(&view.diagnosis, paint)
 }
 
 /// Mark and tone.

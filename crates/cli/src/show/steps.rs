@@ -10,6 +10,7 @@ pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
     let row = |step: &StepView| -> Vec<Cell> {
         let tone = match step.state.as_str() {
             "done" => Tone::Good,
+            "failed its checks" => Tone::Bad,
             "" => Tone::Faint,
             _ => Tone::Busy,
         };

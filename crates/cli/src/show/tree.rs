@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use verbs::view::Blocked;
@@ -11,10 +12,10 @@ use verbs::view::rules::RulesView;
 use verbs::view::workload::{BudgetView, PodView, RevisionView};
 use verbs::warning::Warning;
 
-use super::diagnosis;
 use super::mark::{health, of_percent};
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, pairs, toned};
+use super::{diagnosis, gate};
 
 /// The tree of a larger workload is folded, so that the header stays on the screen.
 const ALL_PODS_UP_TO: usize = 12;
@@ -130,6 +131,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Reason", if repeated { "" } else { &all.reason }.into()),
         ("Percent", format!("{}%", all.percent).into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
+        gate::line(all.check.as_ref(), Front::StatefulsetRollout, now),
         ("Pods", counts(all).into()),
         ("Versions", versions(&view.revisions).into()),
         ("Identity", all.rollout_identity.as_str().into()),
@@ -141,7 +143,9 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     lines.extend(rule_lines(&view.rules));
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(all.blocked.as_ref(), &all.warnings, all.created, now));
-    pairs(paint, room, &lines) + &diagnosis::next(&view.diagnosis, paint)
+    pairs(paint, room, &lines)
+        + &gate::table(all.check.as_ref(), paint)
+        + &diagnosis::next(&view.diagnosis, paint)
 }
 
 /// The header lines `Pace`, `Order` and `Invalid`.

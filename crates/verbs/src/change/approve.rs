@@ -7,18 +7,26 @@ use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
 use serde_json::json;
 
-use super::Edit;
+use super::{Edit, checks};
 use crate::facts::decoded;
 use crate::facts::steps::plan;
 use crate::find::FoundRollout;
 use crate::observe::Observation;
 use crate::state::{RolloutState, held};
+use crate::view::check::CheckView;
 use crate::wait::{Goal, WaitState};
 use crate::{RefusalReason, Session, VerbError, patch};
 
-pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
+/// `check` is that of the current step, unless it is being waived.
+pub(super) fn decide(
+    found: &FoundRollout,
+    step: Option<i64>,
+    check: Option<&CheckView>,
+) -> Result<Edit, VerbError> {
+    let forward = check.filter(|it| step.is_none_or(|to| to > i64::from(it.status.watch.step)));
+    checks::refuse_failed(found, forward)?;
     match found.front {
-        Front::Rollout => steps(found, step),
+        Front::Rollout => steps(found, step, forward.is_some_and(CheckView::holds_step)),
         Front::BatchRelease => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
@@ -30,14 +38,23 @@ pub(super) fn decide(found: &FoundRollout, step: Option<i64>) -> Result<Edit, Ve
     }
 }
 
-fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
+/// Whether this is a Rollout whose step takes an approval now.
+pub(super) fn is_awaited(found: &FoundRollout) -> bool {
+    found.front == Front::Rollout && RolloutProgress::read(&found.raw).is_ok_and(|it| waits(&it))
+}
+
+fn waits(status: &RolloutProgress) -> bool {
+    status.step_state() == Some(StepState::StepPaused)
+        && status.known_phase() == Some(Phase::Progressing)
+}
+
+fn steps(found: &FoundRollout, step: Option<i64>, is_checking: bool) -> Result<Edit, VerbError> {
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
     let state = RolloutState::of(&rollout, None);
 
     let count = plan(&rollout).map_or(0, |plan| plan.steps.len());
     let status = RolloutProgress::of(&rollout);
-    let waits = status.step_state() == Some(StepState::StepPaused)
-        && status.known_phase() == Some(Phase::Progressing);
+    let waits = waits(&status);
     let current = status.step().unwrap_or(0);
     let next = status.canary.as_ref().and_then(|it| it.next_step);
     let later = match state {
@@ -46,6 +63,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         }
         _ => String::new(),
     };
+    let when = if is_checking { " once the checks have passed" } else { "" };
     if let Some(step) = step.filter(|step| !(waits && Some(*step) == next)) {
         let known = usize::try_from(step).is_ok_and(|step| step <= count);
         if !known {
@@ -82,7 +100,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         let back = if step <= current { "; Pods that were approved stay updated" } else { "" };
         return Ok(Edit::by(
             patch::jump(found, step),
-            format!("goes from step {current} of {count} to step {step}{back}{later}"),
+            format!("goes from step {current} of {count} to step {step}{when}{back}{later}"),
         ));
     }
     if !waits {
@@ -108,7 +126,7 @@ fn steps(found: &FoundRollout, step: Option<i64>) -> Result<Edit, VerbError> {
         let size = size.map(|size| format!(" ({size})")).unwrap_or_default();
         format!("step {}{size} comes next", current + 1)
     };
-    let message = format!("step {current} of {count} is approved: {then}{later}");
+    let message = format!("step {current} of {count} is approved: {then}{when}{later}");
     Ok(Edit::by(patch::approve(found), message))
 }
 
@@ -164,5 +182,5 @@ pub(super) async fn unless_idle(
     if found.front != Front::StatefulsetRollout && matches!(verdict, WaitState::Reached(_)) {
         return Ok(Edit::none("has nothing to approve: every Pod is up to date"));
     }
-    decide(found, None)
+    decide(found, None, checks::current(found)?.as_ref())
 }

@@ -6,6 +6,7 @@
 pub mod adopt;
 pub(crate) mod abort;
 mod approve;
+mod checks;
 mod pause;
 mod percent;
 mod restart;
@@ -30,7 +31,7 @@ use crate::{Session, VerbError};
 const ATTEMPTS: u32 = 5;
 
 /// A verb with its arguments. [`undo::undo`] is separate because its result says more.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RolloutVerb {
     /// Approves the waiting step, or jumps to `step` (from 1).
     Approve { step: Option<u32> },
@@ -38,6 +39,8 @@ pub enum RolloutVerb {
     ApproveUnlessIdle,
     /// Sets the percentage of a StatefulsetRollout.
     SetPercent(Percent),
+    /// Waives the checks of the current step, and approves it. `step` and `percent` say where to go then.
+    SkipChecks { note: String, step: Option<u32>, percent: Option<Percent> },
     /// Stops updating Pods.
     Pause,
     /// Ends a pause.
@@ -46,7 +49,8 @@ pub enum RolloutVerb {
     Abort,
     /// Recreates every Pod, paced like a release.
     Restart,
-    /// Starts a StatefulsetRollout again, under an identity made from the random `seed`.
+    /// Clears a failure of the checks. Without one, starts a StatefulsetRollout again, under an identity made
+    /// from the random `seed`.
     Retry { seed: u64 },
 }
 
@@ -70,10 +74,10 @@ pub struct VerbResult {
     pub warnings: Vec<Warning>,
 }
 
-/// The patch that a verb has decided on.
+/// The patches that a verb has decided on.
 struct Edit {
-    /// `None` if nothing has to change.
-    write: Option<PatchRequest>,
+    /// In order; empty if nothing has to change.
+    writes: Vec<PatchRequest>,
     /// Describes the result.
     message: String,
 }
@@ -81,12 +85,12 @@ struct Edit {
 impl Edit {
     /// One write.
     fn by(write: PatchRequest, message: impl Into<String>) -> Self {
-        Self { write: Some(write), message: message.into() }
+        Self { writes: vec![write], message: message.into() }
     }
 
     /// Nothing to write.
     fn none(message: impl Into<String>) -> Self {
-        Self { write: None, message: message.into() }
+        Self { writes: Vec::new(), message: message.into() }
     }
 }
 
@@ -97,10 +101,11 @@ pub async fn apply(
     verb: RolloutVerb,
 ) -> Result<VerbResult, VerbError> {
     let silence = operator_silence(session, &session.namespace).await;
+    let verb = &verb;
     let run = |operator_down| retry_conflicts(move || attempt(session, name, verb, operator_down));
     let result = match run(silence.is_some()).await {
         // The Lease has not expired yet, or this user may not read it.
-        Err(VerbError::WebhookDown { .. }) if verb == RolloutVerb::Abort => run(true).await,
+        Err(VerbError::WebhookDown { .. }) if *verb == RolloutVerb::Abort => run(true).await,
         result => result,
     };
     Ok(VerbResult { warnings: Vec::from_iter(silence), ..result? })
@@ -109,30 +114,38 @@ pub async fn apply(
 async fn attempt(
     session: &Session,
     name: &RolloutName,
-    verb: RolloutVerb,
+    verb: &RolloutVerb,
     operator_down: bool,
 ) -> Result<VerbResult, VerbError> {
     let found = find(session, name).await?;
-    let (action, change) = match verb {
-        RolloutVerb::Approve { step } => ("approve", approve::decide(&found, step.map(i64::from))?),
+    let (action, change) = match *verb {
+        RolloutVerb::Approve { step } => {
+            let check = checks::current(&found)?;
+            ("approve", approve::decide(&found, step.map(i64::from), check.as_ref())?)
+        }
+        RolloutVerb::SkipChecks { ref note, step, percent } => {
+            ("approve", checks::skip(&found, note, step.map(i64::from), percent)?)
+        }
         RolloutVerb::Pause => ("pause", pause::decide(&found)?),
         RolloutVerb::Resume => ("resume", resume::decide(&found)?),
         RolloutVerb::Abort => ("abort", abort::decide(session, &found, operator_down).await?),
         RolloutVerb::Restart => ("restart", restart::decide(session, &found, session.now()).await?),
         RolloutVerb::Retry { seed } => ("retry", retry::decide(&found, seed)?),
         RolloutVerb::ApproveUnlessIdle => ("approve", approve::unless_idle(session, &found).await?),
-        RolloutVerb::SetPercent(to) => ("approve", percent::decide(&found, to)?),
+        RolloutVerb::SetPercent(to) => {
+            ("approve", percent::decide(&found, to, checks::current(&found)?.as_ref())?)
+        }
     };
-    let written = match &change.write {
-        Some(request) => request.send(session).await?,
-        None => found.raw,
-    };
+    let mut written = found.raw;
+    for request in &change.writes {
+        written = request.send(session).await?;
+    }
     Ok(VerbResult {
         kind: found.front.kind(),
         namespace: found.namespace,
         name: found.name,
         action,
-        changed: change.write.is_some(),
+        changed: !change.writes.is_empty(),
         generation: written["metadata"]["generation"].as_i64().unwrap_or(0),
         message: change.message,
         warnings: Vec::new(),

@@ -7,24 +7,34 @@ use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use serde_json::json;
 
-use super::Edit;
+use super::{Edit, checks};
 use crate::facts::decoded;
 use crate::find::FoundRollout;
+use crate::view::check::CheckView;
 use crate::{RefusalReason, VerbError, patch};
 
-pub(super) fn decide(found: &FoundRollout, to: Percent) -> Result<Edit, VerbError> {
+/// `check` is that of the current step, unless it is being waived.
+pub(super) fn decide(
+    found: &FoundRollout,
+    to: Percent,
+    check: Option<&CheckView>,
+) -> Result<Edit, VerbError> {
     if found.front != Front::StatefulsetRollout {
         let message = "is released in steps: leave --percent out, or use --step NUMBER";
         return found.refuse(RefusalReason::Unsupported, message);
     }
     let rollout: StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
     let (from, to) = (rollout.spec.percent(), i64::from(to.get()));
+    let forward = check.filter(|it| to > i64::from(it.status.watch.step));
+    checks::refuse_failed(found, forward)?;
     if from == to {
         return Ok(Edit::none(format!("is at {to}% already")));
     }
     let status = StatefulsetRolloutProgress::of(&rollout);
     let failed = status.known_phase() == Some(Phase::Failed)
-        && status.observed_generation >= rollout.metadata.generation;
+        && status.observed_generation >= rollout.metadata.generation
+        // That failure is being waived or retried.
+        && !status.check.as_ref().is_some_and(|it| it.has_failed());
     // A new percentage restarts a failed rollout, which would spread the version that failed.
     if failed && to > from {
         let message = format!(
@@ -41,6 +51,9 @@ pub(super) fn decide(found: &FoundRollout, to: Percent) -> Result<Edit, VerbErro
     } else {
         ""
     };
+    let when = forward.filter(|it| it.holds_step()).map_or(String::new(), |check| {
+        format!(" once the checks of {} have passed", check.step(found.front))
+    });
     let write = patch::replace(found, &[("/spec/percent", json!(to))]);
-    Ok(Edit::by(write, format!("goes from {from}% to {to}%{note}")))
+    Ok(Edit::by(write, format!("goes from {from}% to {to}%{when}{note}")))
 }

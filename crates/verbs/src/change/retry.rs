@@ -1,20 +1,28 @@
-//! `retry`: a rollout starts again under a new identity.
+//! `retry`: a step whose checks failed is watched again, or a rollout starts again under a new identity.
 
 use cluster::Front;
 use serde_json::json;
 
-use super::{Edit, spec};
+use super::{Edit, checks, spec};
 use crate::find::FoundRollout;
 use crate::{RefusalReason, VerbError};
 
 pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError> {
     let get = found.command("get");
+    let check = checks::current(found)?;
+    if let Some(failed) = check.as_ref().filter(|it| it.status.has_failed()) {
+        return Ok(checks::retry(found, failed));
+    }
     match found.front {
         Front::StatefulsetRollout => {
             let identity = identity(seed);
             let message = format!("starts again with rolloutIdentity {identity}");
             Ok(spec(found, &json!({"rolloutIdentity": identity}), message))
         }
+        Front::Rollout if check.is_some() => found.refuse(RefusalReason::WrongState, &format!(
+            "has no failed check, so there is nothing to retry: it keeps looking by itself. To see why it \
+             waits, and the ways out:\n  {get}"
+        )),
         Front::Rollout => found.refuse(RefusalReason::Unsupported, &format!(
             "never gives up, so there is nothing to retry: it continues when its Pods are ready. To \
              see why it waits, and the ways out:\n  {get}"

@@ -17,7 +17,7 @@ use crate::change::abort::delete_unready;
 use crate::facts::PercentFacts;
 use crate::facts::steps::StepsFacts;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
+use crate::state::{AfterChecks, RolloutState};
 use crate::view::Blocked;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentView;
@@ -125,6 +125,7 @@ pub async fn percent(
     if remedy == Some(Remedy::RollBackOrRetry) {
         next.advance("try again once the cause is fixed", "retry");
     }
+    next.checks(all.check.as_ref());
     let rolling_back = status
         .conditions
         .get(ConditionKind::RolledBack)
@@ -168,6 +169,9 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         _ if all.blocked.is_some() => {}
         _ if all.paused => next.advance("resume", "resume"),
         RolloutState::Approval(step) => next.advance(&format!("approve step {step}"), "approve"),
+        RolloutState::Checking(step, AfterChecks::Approval) => {
+            next.advance(&format!("approve step {step} now, for when its checks pass"), "approve");
+        }
         RolloutState::TimedPause(..) => next.advance("skip the pause", "approve"),
         _ => {}
     }
@@ -194,6 +198,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         next.inspect(workload, &evidence);
         next.lift(&rollout, &reported, workload);
     }
+    next.checks(all.check.as_ref());
     if all.paused && all.blocked.is_some() {
         next.advance("resume", "resume");
     }
@@ -233,6 +238,11 @@ pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummar
 fn is_failure(reason: Option<Reason>) -> bool {
     matches!(
         reason.and_then(Reason::remedy),
-        Some(Remedy::RollBackOrRetry | Remedy::ReadCrashLog | Remedy::DescribePod)
+        Some(
+            Remedy::RollBackOrRetry
+                | Remedy::ReadCrashLog
+                | Remedy::DescribePod
+                | Remedy::RetrySkipOrAbort
+        )
     )
 }

@@ -2,6 +2,7 @@
 
 use api::update_rules::{ANNOTATIONS, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
+use engine::analysis::{self, Verdict};
 use engine::explain::Remedy;
 use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
@@ -17,6 +18,7 @@ use crate::facts::kind;
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
+use crate::view::check::CheckView;
 use crate::warning::Warning;
 
 /// Collects the commands for one rollout, in the order of the calls.
@@ -141,6 +143,38 @@ impl<'a> NextSteps<'a> {
                 self.patch("unpause the workload", &name, &json!({"updateStrategy": strategy}));
             }
             _ => {}
+        }
+    }
+
+    /// The ways past checks that have failed or come to no conclusion.
+    pub(super) fn checks(&mut self, check: Option<&CheckView>) {
+        use analysis::Reason::{BadQuery, NoData, NotConfigured};
+        let Some(check) = check.filter(|it| it.holds_step() && it.unseen.is_none()) else { return };
+        let why = match check.status.verdict {
+            Verdict::Failed => {
+                self.advance("watch the step again, if the version is not to blame", "retry");
+                "go on although the checks failed"
+            }
+            Verdict::Inconclusive => {
+                let object = format!("rolloutcheck/{}", check.status.watch.name);
+                match check.status.worst().map(|it| it.reason) {
+                    Some(BadQuery) => self.kubectl("correct the query", &["edit", &object]),
+                    Some(NotConfigured) => {
+                        self.kubectl("see what the checks need", &["get", &object, "-o", "yaml"]);
+                    }
+                    Some(NoData) => {
+                        let command =
+                            format!("{} --prometheus-url URL", self.found.command("check"));
+                        self.push("see the queries and what they return", command);
+                    }
+                    _ => {}
+                }
+                "go on without the checks, if you cannot wait for them"
+            }
+            Verdict::Watching | Verdict::Passed | Verdict::Skipped => return,
+        };
+        if !self.operator_down {
+            self.push(why, self.found.skip_command());
         }
     }
 

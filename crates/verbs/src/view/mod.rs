@@ -4,6 +4,7 @@
 
 pub mod age;
 pub mod batch;
+pub mod check;
 pub mod percent;
 pub mod plan;
 pub mod rules;
@@ -20,6 +21,7 @@ use engine::reason::Reason;
 use serde::{Serialize, Serializer};
 
 use self::batch::BatchSummary;
+use self::check::CheckView;
 use self::percent::{PercentSummary, PercentView};
 use self::steps::{StepsSummary, StepsView};
 use crate::facts::steps::StepsFacts;
@@ -44,6 +46,15 @@ impl RolloutSummary {
             Self::Percent(it) => &it.warnings,
             Self::Steps(it) => &it.warnings,
             Self::Batch(it) => &it.warnings,
+        }
+    }
+
+    /// The checks of the current or last step.
+    pub fn check(&self) -> Option<&CheckView> {
+        match self {
+            Self::Percent(it) => it.check.as_ref(),
+            Self::Steps(it) => it.check.as_ref(),
+            Self::Batch(_) => None,
         }
     }
 

@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 
 use super::Blocked;
+use super::check::CheckView;
 use super::rules::RulesView;
 use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
 use crate::diagnosis::Diagnosis;
@@ -49,6 +50,9 @@ pub struct PercentSummary {
     /// Why the rollout is blocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blocked: Option<Blocked>,
+    /// The checks of the current or last step, with their last looks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
     pub created: Option<Timestamp>,
     /// Problems that the phase does not show.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -115,6 +119,7 @@ impl PercentSummary {
             generation,
             observed_generation,
             blocked: status.blocked().map(Blocked::from),
+            check: status.check.clone().map(|it| CheckView::of(it, meta)),
             warnings: Vec::from_iter(warning::ungated(&status)),
             has_broken_pods: status.pods_in(PodState::Broken).next().is_some(),
             workload_name: spec

@@ -119,6 +119,8 @@ fn step_state(state: &RolloutState, index: usize) -> String {
     let own = i64::try_from(index + 1).unwrap_or(i64::MAX);
     let (current, word) = match state {
         RolloutState::Updating(step) => (*step, "updating"),
+        RolloutState::Checking(step, _) => (*step, "waits for checks"),
+        RolloutState::CheckFailed(step) => (*step, "failed its checks"),
         RolloutState::Approval(step) => (*step, "waits for approval"),
         RolloutState::TimedPause(step, _) => (*step, "pauses"),
         RolloutState::Approved(step) => (*step, "approved"),

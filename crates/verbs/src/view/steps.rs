@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::check::CheckView;
 use super::plan::{StepView, WorkloadSize, steps, targets};
 use super::rules::RulesView;
 use super::workload::{BudgetView, RevisionView, budgets, revisions};
@@ -75,6 +76,9 @@ pub struct StepsSummary {
     /// Why the rollout is blocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub blocked: Option<Blocked>,
+    /// The checks of the current or last step, with their last looks.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
     pub created: Option<Timestamp>,
     /// Problems that the phase does not show.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -161,6 +165,7 @@ impl StepsSummary {
             phase: status.phase,
             message: status.message,
             blocked,
+            check: status.check.map(|it| CheckView::of(it, meta)),
             warnings,
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
             name,
@@ -178,7 +183,15 @@ impl StepsSummary {
         let message =
             "the release was aborted without the operator, which records that when it is back"
                 .to_owned();
-        Self { message, current: true, domain: None, blocked: None, warnings: Vec::new(), ..self }
+        Self {
+            message,
+            current: true,
+            domain: None,
+            blocked: None,
+            check: None,
+            warnings: Vec::new(),
+            ..self
+        }
     }
 
     /// `step 2/3` during a release, otherwise `3 steps`.

@@ -12,6 +12,7 @@ use engine::quantity::Percent;
 use engine::reason::Reason;
 
 use crate::view::Blocked;
+use crate::view::check::CheckView;
 use crate::view::percent::{PercentSummary, counts};
 
 /// A state to wait for.
@@ -72,6 +73,16 @@ impl WaitState {
     pub(crate) fn is_reached(&self) -> bool {
         matches!(self, Self::Reached(_))
     }
+
+    /// What the checks say whatever the goal: a failed step reaches none, unless it is being waived or retried.
+    fn of_checks(check: Option<&CheckView>) -> Option<Self> {
+        let check = check?;
+        if let Some(request) = check.unseen {
+            return Some(Self::Waiting(request.unseen()));
+        }
+        let failure = || format!("{}: {}", Reason::CheckFailed.name(), check.status.summary());
+        check.has_failed().then(|| Self::Failed(failure()))
+    }
 }
 
 impl From<&Blocked> for WaitState {
@@ -97,6 +108,9 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
         status.conditions.get(ConditionKind::RolledBack).filter(|_| !is_before(&status))
     {
         return WaitState::Failed(format!("RolledBack: {}", rollback.message));
+    }
+    if let Some(state) = WaitState::of_checks(all.check.as_ref()) {
+        return state;
     }
     let where_it_is = format!("{}: {}", all.phase, counts(&all));
     let crashing =

@@ -66,6 +66,9 @@ pub fn check_goals(
     if let Some(unseen) = all.unseen() {
         return WaitState::Waiting(format!("the operator has not seen {unseen} yet"));
     }
+    if let Some(state) = WaitState::of_checks(all.check.as_ref()) {
+        return state;
+    }
     if goals.iter().any(|goal| reached(rollout, workload, all, *goal, unready)) {
         return WaitState::Reached(where_it_is);
     }
@@ -117,7 +120,8 @@ fn reached(
                 state,
                 Some(StepState::StepPaused | StepState::StepReady | StepState::Completed)
             );
-            let is_there = all.step > step || (all.step == step && ready);
+            let is_checking = matches!(all.state, RolloutState::Checking(..));
+            let is_there = all.step > step || (all.step == step && (ready || is_checking));
             (all.state.is_in_progress() && is_there && has_share(rollout, all, step, unready))
                 || all.state == RolloutState::Ending
         }

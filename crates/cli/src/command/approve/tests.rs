@@ -1,3 +1,5 @@
+mod checks;
+
 use fakeapi::FakeApi;
 use fakeapi::web::{deployment, healthy, rollout_at, standalone_release};
 use serde_json::{Value, json};

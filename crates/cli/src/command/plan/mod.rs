@@ -2,6 +2,7 @@
 //!
 //! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout, and [`objects`] a `bedrock.yaml`.
 
+mod checks;
 mod objects;
 mod pace;
 mod percent;
@@ -75,10 +76,12 @@ pub(crate) async fn run(flags: &PlanArgs, out: &mut Out) -> CommandResult {
 async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> CommandResult {
     let session = flags.connection.open().await?;
     let found = find(&session, name).await?;
+    let checks = checks::planned(&found.raw, &[], Some(&session)).await;
     match found.front {
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
-            print_percent(flags, &percent::planned(&session, &found.raw, &[]).await?, out)
+            let planned = percent::planned(&session, &found.raw, &[]).await?;
+            print_percent(flags, &planned.with_checks(checks), out)
         }
         Front::Rollout => {
             let facts = StepsFacts::fetch(&session, found.raw.clone()).await?;
@@ -92,7 +95,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
             };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
             let planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
-            print_steps(flags, &planned, out)
+            print_steps(flags, &planned.with_checks(checks), out)
         }
         Front::BatchRelease => Ok(found.refuse(
             RefusalReason::Unsupported,
@@ -186,11 +189,13 @@ async fn of_manifest(
         let stored = percent::as_stored(&session, manifest).await?;
         let planned =
             percent::planned(&session, &stored, &budgets::in_files(rollout, objects)).await?;
-        return print_percent(flags, &planned, out);
+        let checks = checks::planned(&stored, objects, Some(&session)).await;
+        return print_percent(flags, &planned.with_checks(checks), out);
     }
     let mut stored = api::batches::to_stored(&manifest)
         .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
     let mut objects = objects.to_vec();
+    let mut cluster = None;
     let workload = match cross::workload_of(&stored, &objects) {
         Some(workload) => Some(workload.clone()),
         None if flags.replicas.is_some() => None,
@@ -204,7 +209,7 @@ async fn of_manifest(
             let session = in_namespace(flags, rollout, session)?;
             default_namespace(&mut objects, &session.namespace);
             stored["metadata"]["namespace"] = session.namespace.as_str().into();
-            steps::in_cluster(&session, &stored).await?
+            steps::in_cluster(cluster.insert(session), &stored).await?
         }
     };
     let budgets = workload.as_ref().map(|it| budgets::in_files(it, &objects)).unwrap_or_default();
@@ -214,7 +219,9 @@ async fn of_manifest(
         release: None,
         labels: &[],
     };
-    print_steps(flags, &steps::planned(&stored, &source, None, &budgets)?, out)
+    let planned = steps::planned(&stored, &source, None, &budgets)?;
+    let checks = checks::planned(&stored, &objects, cluster.as_ref()).await;
+    print_steps(flags, &planned.with_checks(checks), out)
 }
 
 /// The session in the namespace of a manifest. `-n` must not name another.

@@ -22,6 +22,7 @@ use verbs::facts::{PercentFacts, require_namespace};
 use verbs::view::rules::RulesView;
 use verbs::{Session, resource};
 
+use super::checks::PlannedChecks;
 use super::revision::is_same;
 use crate::command::lint::budgets::block;
 use crate::exit::Failure;
@@ -62,6 +63,8 @@ pub(super) struct PercentPlan {
     #[serde(skip_serializing_if = "Option::is_none")]
     invalid_annotation: Option<String>,
     guard: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checks: Option<PlannedChecks>,
     paused: bool,
     /// The domain that is being updated, or comes first.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -108,6 +111,10 @@ impl From<&Hold> for Blocker {
 }
 
 impl PercentPlan {
+    pub(super) fn with_checks(self, checks: Option<PlannedChecks>) -> Self {
+        Self { checks, ..self }
+    }
+
     /// Whether waiting will not help.
     pub(super) fn is_blocked(&self) -> bool {
         self.hold.as_ref().is_some_and(|hold| hold.blocks)

@@ -18,6 +18,7 @@ use verbs::facts::{decoded, kind};
 use verbs::state::RolloutState;
 use verbs::view::plan::{StepView, WorkloadSize, steps};
 
+use super::checks::PlannedChecks;
 use super::pace::{bounds, order, tolerates};
 use crate::command::lint::{budgets, cross};
 use crate::exit::Failure;
@@ -53,6 +54,8 @@ pub(super) struct StepsPlan {
     bounds: String,
     /// How many updated Pods may be unready.
     tolerates: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checks: Option<PlannedChecks>,
     /// What comes after the last step.
     end: String,
     /// Where it stands now, in the cluster.
@@ -67,6 +70,12 @@ pub(super) struct StepsPlan {
     /// What may surprise.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notes: Vec<String>,
+}
+
+impl StepsPlan {
+    pub(super) fn with_checks(self, checks: Option<PlannedChecks>) -> Self {
+        Self { checks, ..self }
+    }
 }
 
 /// One step, and which Pods it updates.
@@ -158,6 +167,7 @@ pub(super) fn planned(
         order: order(kind, &rules, source.labels),
         bounds: bounds(kind, workload, replicas, budgets, &rules),
         tolerates: tolerates(&asked, kind, workload),
+        checks: None,
         end: end(&asked, replicas, kind),
         now: state.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
         notes: notes.chain(unread).collect(),
@@ -229,6 +239,7 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
         ("Order", plan.order.as_str().into()),
         ("Bounds", plan.bounds.as_str().into()),
         ("Tolerates", plan.tolerates.as_str().into()),
+        ("Checks", plan.checks.as_ref().map_or("", |it| &it.message).into()),
         ("Ends", plan.end.as_str().into()),
         ("Blocked", toned(Tone::Bad, plan.blocked.clone().unwrap_or_default())),
         ("Now", plan.now.as_str().into()),
@@ -243,11 +254,15 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
     let last = plan.steps.len().saturating_sub(1);
     let row = |(index, step): (usize, &PlannedStep)| -> Vec<Cell> {
         let number = |number: Option<u32>| number.map(|n| n.to_string()).unwrap_or_default();
-        let then = match step.view.pause.as_str() {
-            "approval" => "waits for an approval".to_owned(),
-            "none" if index == last => "ends".to_owned(),
-            "none" => "continues at once".to_owned(),
-            pause => format!("continues after {pause}"),
+        let then = match (step.view.pause.as_str(), plan.checks.is_some()) {
+            ("approval", false) => "waits for an approval".to_owned(),
+            ("approval", true) => "waits for its checks and an approval".to_owned(),
+            ("none", false) if index == last => "ends".to_owned(),
+            ("none", true) if index == last => "ends after its checks".to_owned(),
+            ("none", false) => "continues at once".to_owned(),
+            ("none", true) => "continues after its checks".to_owned(),
+            (pause, false) => format!("continues after {pause}"),
+            (pause, true) => format!("continues after {pause} or its checks, whichever ends later"),
         };
         let mut cells: Vec<Cell> = vec![
             step.view.step.to_string().into(),

@@ -89,7 +89,7 @@ impl Cluster {
     }
 
     async fn run(&self, verb: RolloutVerb) {
-        assert!(self.user.apply(verb).await.unwrap().changed, "{verb:?}");
+        assert!(self.user.apply(verb.clone()).await.unwrap().changed, "{verb:?}");
     }
 }
 

@@ -8,6 +8,7 @@ mod conversion;
 mod gone;
 mod held;
 mod min_ready;
+mod overriding;
 mod refused;
 mod restore;
 mod scaled_down;

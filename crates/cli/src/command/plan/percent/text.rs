@@ -63,6 +63,7 @@ pub(in crate::command::plan) fn render(plan: &PercentPlan, paint: Paint, room: u
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
         ("Budget", plan.pace.as_str().into()),
         ("Order", plan.ordering.as_deref().unwrap_or_default().into()),
+        ("Checks", plan.checks.as_ref().map_or("", |it| &it.message).into()),
         ("Invalid", toned(Tone::Bad, plan.invalid_annotation.clone().unwrap_or_default())),
         (
             "Right now",

@@ -226,3 +226,31 @@ async fn a_standalone_batch_is_reached_with_its_share() {
         assert_eq!(wait(&session, &flags, &mut Out::nowhere()).await.unwrap(), exit);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn checks_end_a_wait_when_they_fail_or_stay_inconclusive() {
+    use fakeapi::checks::{SINCE, by_percent, by_steps};
+    let asked = |mut rollout: Value, name: &str, value: &str| {
+        rollout["metadata"]["annotations"][name] = json!(value);
+        rollout
+    };
+    for (arguments, verdict, code) in [
+        (&[][..], "Failed", 1),
+        (&["--for=percent=25"], "Failed", 1),
+        (&["--keep-waiting"], "Failed", 1),
+        (&["--for=paused", "--timeout=3s"], "Watching", 4),
+        (&["--blocked-after=20s"], "Inconclusive", 3),
+    ] {
+        assert_eq!(waited(arguments, &[(by_steps(verdict), deployment("v2"))]).await.0, code);
+        assert_eq!(super::waited(arguments, &[by_percent(verdict)]).await.0, code, "{arguments:?}");
+    }
+    let retried = asked(by_steps("Failed"), "sluice.dev/retry-check", SINCE);
+    let waived = |step| asked(by_steps("Failed"), "sluice.dev/skip-check", step);
+    for (rollout, code) in [(retried, 4), (waived("bbb/2"), 4), (waived("bbb/1"), 1)] {
+        assert_eq!(waited(&["--timeout=3s"], &[(rollout, deployment("v2"))]).await.0, code);
+    }
+    // Ten seconds of a silent Prometheus end no wait.
+    let mut looks = vec![(by_steps("Inconclusive"), deployment("v2")); 20];
+    looks.push((by_steps("Passed"), deployment("v2")));
+    assert_eq!(waited(&["--for=paused"], &looks).await.0, 0);
+}
