@@ -160,3 +160,20 @@ fn the_demo_of_batches_ends_with_every_pod_at_the_second_version_and_nothing_hel
     assert_eq!([in_batch(1), in_batch(2), in_batch(3)], [1, 9, 10], "{text}");
     assert!(!folder.path().join("sluice.kubeconfig").exists(), "it leads nowhere any more");
 }
+
+#[test]
+fn the_demo_of_checks_ends_with_a_failed_check_and_every_pod_back_at_the_first_version() {
+    let folder = tempfile::tempdir().unwrap();
+    let ended = sluice(&["demo", "checks", "--once", "--start-up=100ms", "-o", "json"])
+        .current_dir(folder.path())
+        .output()
+        .unwrap();
+    let (text, errors) = (String::from_utf8(ended.stdout).unwrap(), ended.stderr);
+    assert_eq!(ended.status.code(), Some(0), "{text}{}", String::from_utf8_lossy(&errors));
+    let view: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let checks = view["check"]["checks"].as_array().unwrap().iter();
+    let failed =
+        Vec::from_iter(checks.filter(|it| it["verdict"] == "Failed").map(|it| &it["name"]));
+    assert_eq!(failed, ["latency"], "{text}");
+    assert_eq!((&view["version"], &view["updatedReplicas"]), (&"v1".into(), &10.into()), "{text}");
+}

@@ -11,7 +11,7 @@ use verbs::Session;
 use crate::connection::ConnectionArgs;
 use crate::demo::page::DemoPage;
 use crate::demo::slack::Transcript;
-use crate::demo::{batches, install, operator, percent};
+use crate::demo::{batches, checks, install, operator, percent};
 use crate::embedded;
 use crate::embedded::Embedded;
 use crate::exit::{CommandResult, Exit, Failure};
@@ -24,6 +24,8 @@ enum Demo {
     Percent,
     /// A Rollout of a Deployment, in steps of 1, 50% and 100%, each approved
     Batches,
+    /// A Rollout whose new version is ready but slow: its checks fail, and it is rolled back
+    Checks,
 }
 
 /// Show a rollout on an embedded cluster, and serve the release page
@@ -71,9 +73,11 @@ pub(crate) async fn run(flags: &DemoArgs, out: &mut Out) -> CommandResult {
         let session = connection.open().await?;
         install(&session).await?;
         let slack = flags.slack_channel.is_some().then(Transcript::new);
-        let operating = operator(&kubeconfig, slack.as_ref().map(|it| it.client.clone()), async {
-            let _ = stopped.await;
-        });
+        let metrics = checks::metrics::stand_in(&session);
+        let operating =
+            operator(&kubeconfig, slack.as_ref().map(|it| it.client.clone()), metrics, async {
+                let _ = stopped.await;
+            });
         let playing = async {
             let exit = play(flags, &session, slack, out).await;
             // The operator ends in order, as it would in a cluster.
@@ -108,6 +112,7 @@ async fn play(
     let exit = match flags.story {
         Demo::Percent => percent::play(session, printer, &clock, channel).await?,
         Demo::Batches => batches::play(session, printer, &clock, channel).await?,
+        Demo::Checks => checks::play(session, printer, &clock, channel).await?,
     };
     if let Some(mut slack) = slack {
         slack.print(out).await?;
@@ -115,7 +120,7 @@ async fn play(
     if !text {
         match flags.story {
             Demo::Percent => document(flags, out, &percent::view(session).await?)?,
-            Demo::Batches => document(flags, out, &batches::view(session).await?)?,
+            Demo::Batches | Demo::Checks => document(flags, out, &batches::view(session).await?)?,
         }
     }
     if exit == Exit::Done && text {
@@ -140,12 +145,14 @@ impl Demo {
         match self {
             Self::Percent => "every Pod runs v2",
             Self::Batches => "every Pod runs v2, and the Deployment is handed back to Kubernetes",
+            Self::Checks => "v2 reached 2 of 10 Pods, and every Pod runs v1 again",
         }
     }
 
     /// What may be tried then; `sluice` is how it was started.
     fn commands(self, sluice: &str) -> String {
         match self {
+            Self::Checks => checks::commands(sluice),
             Self::Percent => {
                 let name = percent::NAME;
                 format!(

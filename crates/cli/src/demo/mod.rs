@@ -3,6 +3,7 @@
 //! Each demo is a folder: `play` acts as the user, and `view` renders the rollout.
 
 pub(crate) mod batches;
+pub(crate) mod checks;
 pub(crate) mod page;
 mod setup;
 mod operator;

@@ -18,6 +18,7 @@ struct OperatorCommandLine {
 pub(crate) async fn operator(
     kubeconfig: &Path,
     slack: Option<outbound::Client>,
+    prometheus: outbound::Client,
     shutdown: impl Future<Output = ()>,
 ) -> Result<(), Failure> {
     let kubeconfig = format!("--kubeconfig={}", kubeconfig.display());
@@ -46,7 +47,7 @@ pub(crate) async fn operator(
     ];
     let mut line = OperatorCommandLine::try_parse_from(given)
         .map_err(|error| Failure::Failed(error.to_string()))?;
-    line.flags.checks = operator::flags::CheckFlags::isolated(None);
+    line.flags.checks = operator::flags::CheckFlags::isolated(Some(prometheus));
     line.flags.slack = operator::flags::SlackFlags::isolated(slack);
     operator::run(line.flags, shutdown)
         .await

@@ -11,7 +11,7 @@ use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::observe::Observation;
 use verbs::view::steps::StepsView;
-use verbs::wait::Goal;
+use verbs::wait::{Goal, WaitState};
 use verbs::{Session, resource};
 
 use super::printer::DemoPrinter;
@@ -40,14 +40,14 @@ pub(crate) async fn play(
     wait_for_webhook(session).await?;
     let mut printer = DemoPrinter::new(clock.now());
     printer.step(out, "1/4  a Deployment of 20 Pods at v1, and a Rollout that manages it")?;
-    apply(session, channel).await?;
+    apply(session, MANIFEST, channel).await?;
     let exit = watched(session, &mut printer, out, clock, Goal::Done).await?;
     if exit != Exit::Done {
         return Ok(exit);
     }
     printer.step(out, "2/4  the image becomes v2: the change is held, and step 1 is one Pod")?;
     printer.say(out, &format!("$ kubectl set image deployment/{NAME} web={IMAGE}"), clock.now())?;
-    change(session).await?;
+    change(session, IMAGE).await?;
     let exit = watched(session, &mut printer, out, clock, Goal::Paused).await?;
     if exit != Exit::Done {
         return Ok(exit);
@@ -79,13 +79,18 @@ fn name() -> RolloutName {
     RolloutName { kind: Some(NamedKind::Rollout), name: NAME.to_owned() }
 }
 
-async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {
-    let objects = api::parse(MANIFEST).map_err(|error| Failure::Failed(error.to_string()))?;
+pub(super) async fn apply(
+    session: &Session,
+    manifest: &str,
+    channel: Option<&str>,
+) -> Result<(), Failure> {
+    let objects = api::parse(manifest).map_err(|error| Failure::Failed(error.to_string()))?;
     let namespace = &session.namespace;
     for mut object in objects {
         super::slack::subscribe(&mut object, channel);
         let (path, kind) = match object["kind"].as_str() {
             Some("Deployment") => (deployments(namespace), "deployment"),
+            Some(api::checks::KIND) => (resource::rollout_checks(namespace), "rolloutcheck"),
             _ => (resource::collection(Front::Rollout, Some(namespace)), "rollout"),
         };
         session.create(&path, &object, &format!("{kind} {namespace}/{NAME}")).await?;
@@ -98,11 +103,11 @@ fn deployments(namespace: &str) -> String {
 }
 
 /// Another image. What the API server answers with is already held: it has asked the operator.
-async fn change(session: &Session) -> Result<(), Failure> {
+pub(super) async fn change(session: &Session, image: &str) -> Result<(), Failure> {
     let path = format!("{}/{NAME}", deployments(&session.namespace));
     let title = format!("deployment {}/{NAME}", session.namespace);
-    let image = "/spec/template/spec/containers/0/image";
-    let patch = json!([{"op": "replace", "path": image, "value": IMAGE}]);
+    let field = "/spec/template/spec/containers/0/image";
+    let patch = json!([{"op": "replace", "path": field, "value": image}]);
     let made = session.patch(&path, &patch, &title).await?;
     if is_held(&made) {
         return Ok(());
@@ -116,19 +121,24 @@ fn is_held(deployment: &Value) -> bool {
 }
 
 /// Shows the Rollout until it is where it is wanted, or cannot be.
-async fn watched(
+pub(super) async fn watched(
     session: &Session,
     printer: &mut DemoPrinter,
     out: &mut Out,
     clock: &Clock,
     goal: Goal,
 ) -> CommandResult {
-    let poll = async || {
-        let found = find(session, &name()).await?;
-        let poll = Observation::at(session, &found, &[goal]).await?;
-        Ok((poll.verdict, StepsView::of(&StepsFacts::fetch(session, found.raw).await?)))
-    };
-    printer.watch(out, clock, poll).await
+    printer.watch(out, clock, async || observe(session, goal).await).await
+}
+
+/// Whether the Rollout has reached a goal, and its view.
+pub(super) async fn observe(
+    session: &Session,
+    goal: Goal,
+) -> Result<(WaitState, StepsView), Failure> {
+    let found = find(session, &name()).await?;
+    let poll = Observation::at(session, &found, &[goal]).await?;
+    Ok((poll.verdict, StepsView::of(&StepsFacts::fetch(session, found.raw).await?)))
 }
 
 #[cfg(test)]
