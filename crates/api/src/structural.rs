@@ -70,6 +70,7 @@ fn walk(value: &Value, schema: &Value, path: &str, out: &mut Vec<Finding>) {
                 "array" => "a list",
                 "string" => "a string",
                 "integer" => "a whole number",
+                "number" => "a number",
                 "boolean" => "true or false",
                 other => other,
             };
@@ -154,6 +155,9 @@ fn wrong(wanted: &str, value: &Value) -> String {
             message.push_str("; begin each entry with a dash, as in `- name: …`");
         }
         ("a whole number", Value::String(text)) if text.parse::<i64>().is_ok() => {
+            message.push_str("; leave out the quotes");
+        }
+        ("a number", Value::String(text)) if text.parse().is_ok_and(f64::is_finite) => {
             message.push_str("; leave out the quotes");
         }
         ("true or false", Value::String(text)) if text.parse::<bool>().is_ok() => {

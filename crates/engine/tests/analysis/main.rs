@@ -1,0 +1,10 @@
+//! The method of `docs/reference/rolloutcheck.md`, rule by rule, on series that can be checked by hand.
+
+mod comparison;
+mod fixture;
+mod limits;
+mod messages;
+mod queries;
+mod replays;
+mod samples;
+mod verdicts;
