@@ -62,7 +62,8 @@ pub(crate) fn read(path: &Path) -> Result<String, Failure> {
     })
 }
 
-fn name(path: &Path) -> String {
+/// A file's name in messages.
+pub(crate) fn name(path: &Path) -> String {
     if path.as_os_str() == "-" { "<stdin>".to_owned() } else { path.display().to_string() }
 }
 

@@ -8,6 +8,7 @@
 //! | resolve `web` or `deployment/web` | [`name`], [`find`] |
 //! | read rollouts | [`list`], [`view`], [`history`] |
 //! | find the cause and the way out | [`diagnosis`], [`commands`] |
+//! | read the step that its checks judge | [`watched`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
 //!
@@ -32,6 +33,7 @@ pub mod state;
 pub mod view;
 pub mod wait;
 pub mod warning;
+pub mod watched;
 
 pub use error::{RefusalReason, VerbError};
 pub use session::Session;

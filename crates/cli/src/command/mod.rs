@@ -7,6 +7,7 @@ mod adopt;
 mod approve;
 mod build;
 mod change;
+mod check;
 mod cluster;
 mod completion;
 mod crds;
@@ -74,6 +75,7 @@ enum Command {
     History(history::HistoryArgs),
     Plan(plan::PlanArgs),
     Lint(lint::LintArgs),
+    Check(Box<check::CheckArgs>),
     Adopt(adopt::AdoptArgs),
     Register(Box<register::RegisterArgs>),
     Launch(Box<launch::LaunchArgs>),
@@ -110,6 +112,7 @@ impl CommandLine {
             Command::History(flags) => history::run(&flags, out).await,
             Command::Plan(flags) => plan::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
+            Command::Check(flags) => check::run(&flags, out).await,
             Command::Adopt(flags) => adopt::run(&flags, out).await,
             Command::Register(flags) => register::run(&flags, out).await,
             Command::Launch(flags) => launch::run(&flags, out).await,
@@ -224,6 +227,13 @@ mod tests {
         check("plan", Some(2));
         check("plan tester -f a.yaml", Some(2));
         check("lint", Some(2));
+        check("check web -f a.yaml --prometheus-url http://a --save b -n shop", None);
+        check("check -f a.yaml --pods b.json --answer a=a.json b=b.json --answer c=c.json", None);
+        check("check -f a.yaml", Some(2));
+        check("check --pods b.json", Some(2));
+        check("check web --answer a=a.json", Some(2));
+        check("check -f a.yaml --pods b.json --answer a.json", Some(2));
+        check("check -f a.yaml --pods b.json --save c", Some(2));
         check("cluster --listen 0.0.0.0:6443", Some(2));
         check("cluster --nodes 0", Some(2));
         check("demo canary", Some(2));

@@ -30,6 +30,15 @@ pub struct Wanted {
 /// that is a breach.
 pub type Calls = BTreeMap<String, Vec<(Timestamp, bool)>>;
 
+/// The calls that a status has recorded.
+pub fn calls(status: &CheckStatus) -> Calls {
+    let calls = |check: &CheckRecord| {
+        let looks = check.looks.iter().filter_map(|it| Some((it.at, it.updated?.get() > 0.0)));
+        (check.result.name.clone(), looks.collect())
+    };
+    status.checks.iter().map(calls).collect()
+}
+
 impl Caches {
     /// `None` if the rollout wants no looks, or the RolloutChecks have yet to be listed. This copies little, so
     /// it can follow every reconcile.
@@ -53,12 +62,7 @@ impl Caches {
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
     pub fn earlier_calls(&self, subject: &Subject) -> Calls {
-        let checks = self.lock().check_status(subject).map(|(_, _, status)| status.checks);
-        let calls = |check: CheckRecord| {
-            let looks = check.looks.iter().filter_map(|it| Some((it.at, it.updated?.get() > 0.0)));
-            (check.result.name.clone(), looks.collect())
-        };
-        checks.into_iter().flatten().map(calls).collect()
+        self.lock().check_status(subject).map(|(_, _, status)| calls(&status)).unwrap_or_default()
     }
 }
 

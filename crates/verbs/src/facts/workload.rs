@@ -27,6 +27,8 @@ pub struct WorkloadFacts {
     pub raw: Value,
     /// Its Pods, by ordinal and name.
     pub pods: Vec<Pod>,
+    /// By name: when the warm-up of each ready Pod began, for checks.
+    pub serving_since: BTreeMap<String, Timestamp>,
     /// The labels of each Pod, in no particular order.
     pub labels: Vec<BTreeMap<String, String>>,
     /// Its revisions, newest first.
@@ -118,6 +120,8 @@ impl WorkloadFacts {
             .filter(|seen| seen.pod.revision == update && seen.marks.no_need_update.is_empty());
         let batches =
             batches.filter_map(|seen| Some((seen.pod.uid.0.clone(), seen.marks.batch?))).collect();
+        let serving = pods.iter().filter_map(|it| Some((it.pod.name.clone(), it.serving_since()?)));
+        let serving_since = serving.collect();
         let labels = pods.iter().map(|seen| seen.labels.to_map()).collect();
         let mut pods: Vec<Pod> = pods.into_iter().map(|seen| seen.pod).collect();
         pods.sort_by(|a, b| a.ordinal.cmp(&b.ordinal).then_with(|| a.name.cmp(&b.name)));
@@ -130,6 +134,7 @@ impl WorkloadFacts {
             uid,
             raw,
             pods,
+            serving_since,
             labels,
             revisions,
             sets,

@@ -227,3 +227,43 @@ fn the_services_of_a_bedrock_yaml_are_counted_as_such() {
     let said = words(&lint_all(&files), Paint { on: false });
     assert!(said.contains("1 rollout and 2 services checked"), "{said}");
 }
+
+const CHECK: &str = "\
+apiVersion: sluice.dev/v1alpha1
+kind: RolloutCheck
+metadata: {name: web, namespace: shop}
+spec:
+  checks:
+  - name: up
+    query: up{$pods}
+    min: 1
+";
+
+#[test]
+fn a_rollout_check_is_checked_at_its_lines() {
+    assert_eq!(report(CHECK), "1 RolloutCheck checked: 0 errors, 0 warnings\n");
+    check(&format!("{CHECK}    max: 2\n"), &["a.yaml:8:5: error: spec.checks[0].min: cannot go"]);
+    check(&CHECK.replace("min: 1", ""), &["a.yaml:5:3: warning: spec.checks: has only"]);
+    check(&CHECK.replace("v1alpha1", "v1"), &["a.yaml:1:1: error: apiVersion"]);
+    check(&CHECK.replace("RolloutCheck", "Check"), &["a.yaml:2:1: error: kind"]);
+}
+
+#[test]
+fn an_annotation_and_a_rollout_check_that_miss_each_other_are_told() {
+    for head in [HEAD, "apiVersion: rollouts.kruise.io/v1beta1\nkind: Rollout\n"] {
+        for (namespace, annotations, others, misnamed, unused) in [
+            ("shop", "sluice.dev/check: web", CHECK, false, false),
+            ("shop", "sluice.dev/check: wbe", "", false, false),
+            ("shop", "sluice.dev/check: wbe", CHECK, true, false),
+            ("test", "sluice.dev/check: web", CHECK, true, false),
+            ("shop", "", CHECK, false, true),
+            ("test", "", CHECK, false, false),
+        ] {
+            let metadata =
+                format!("{{name: a, namespace: {namespace}, annotations: {{{annotations}}}}}");
+            let said = report(&format!("{head}metadata: {metadata}\n---\n{others}"));
+            let found = (said.contains("but \"shop/web\" is"), said.contains("released unchecked"));
+            assert_eq!(found, (misnamed, unused), "{said}");
+        }
+    }
+}

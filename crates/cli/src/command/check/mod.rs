@@ -1,0 +1,120 @@
+//! `sluice check`: judges a step as the operator does, live or from files. It changes nothing.
+
+mod files;
+mod live;
+mod offline;
+mod save;
+#[cfg(test)]
+mod tests;
+
+use std::path::PathBuf;
+
+use api::checks::LookReport;
+use engine::analysis::Verdict;
+use operator::flags::CheckFlags;
+use outbound::ExtraRoots;
+use verbs::name::RolloutName;
+
+use crate::connection::ConnectionArgs;
+use crate::exit::{CommandResult, Exit, Failure};
+use crate::out::{Out, PlainFormat};
+use crate::show::checks::{is_plain, table, tone};
+use crate::show::paint::Paint;
+
+const AFTER_HELP: &str = "\
+Live, and offline:
+  sluice check NAME [-f FILE] --prometheus-url URL [--save DIR]
+  sluice check -f FILE --pods FILE --answer CHECK=FILE...
+
+Exit codes:
+  0  Passed or Skipped
+  1  Failed
+  2  invalid flags or files, or no look in the period
+  3  Inconclusive, or the cluster cannot be read
+  4  Watching
+  5  not found or forbidden";
+
+/// Judge a rollout's metrics now, or replay saved answers offline
+///
+/// With NAME, it takes one look with the operator's own code. If no release is running, it pretends
+/// that the last Pod was updated, which reveals typos and noisy metrics. With --pods, it replays every
+/// look of a step from files. It changes nothing.
+#[derive(clap::Args, Debug)]
+#[command(after_help = AFTER_HELP)]
+pub(crate) struct CheckArgs {
+    /// The rollout, as NAME or TYPE/NAME
+    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    #[arg(required_unless_present = "pods", conflicts_with_all = ["pods", "answer"])]
+    name: Option<RolloutName>,
+
+    /// One RolloutCheck in YAML or JSON, instead of the one that the rollout names; - is standard input
+    #[arg(short, long, value_name = "FILE")]
+    filename: Option<PathBuf>,
+
+    /// Write check.yaml, pods.json and answers/CHECK.json here, for a replay
+    #[arg(long, value_name = "DIR", conflicts_with = "pods")]
+    save: Option<PathBuf>,
+
+    /// Offline: the step's times and Pods, in JSON
+    #[arg(long, value_name = "FILE", requires = "filename")]
+    pods: Option<PathBuf>,
+
+    /// Offline: the body of a query_range response; one for each check with a query
+    #[arg(long, value_name = "CHECK=FILE", value_parser = offline::answer, num_args = 1..)]
+    answer: Vec<(String, PathBuf)>,
+
+    /// Output format
+    #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
+    output: PlainFormat,
+
+    #[command(flatten, next_help_heading = "Prometheus and URLs")]
+    sources: CheckFlags,
+
+    #[command(flatten)]
+    connection: ConnectionArgs,
+}
+
+/// Runs the command.
+pub(crate) async fn run(flags: &CheckArgs, out: &mut Out) -> CommandResult {
+    let file = flags.filename.as_deref().map(files::rollout_check).transpose()?;
+    match (&flags.name, file, &flags.pods) {
+        (Some(name), file, _) => {
+            let sources = flags.sources.sources(&ExtraRoots::default());
+            let sources = sources.map_err(|error| Failure::Usage(error.to_string()))?;
+            let session = flags.connection.open().await.map_err(as_usage)?;
+            live::run(&session, &sources, name, file, flags, out).await
+        }
+        (None, Some(file), Some(pods)) => {
+            let look = offline::run(&file.spec, pods, &flags.answer)?;
+            let report = LookReport::from(&look);
+            out.document(flags.output.into(), &report, |paint| words(&report, paint))?;
+            Ok(exit(look.verdict()))
+        }
+        _ => Err(Failure::Usage("name a rollout, or give -f and --pods".to_owned())),
+    }
+}
+
+fn exit(verdict: Verdict) -> Exit {
+    match verdict {
+        Verdict::Passed | Verdict::Skipped => Exit::Done,
+        Verdict::Failed => Exit::Failed,
+        Verdict::Inconclusive => Exit::Blocked,
+        Verdict::Watching => Exit::TimedOut,
+    }
+}
+
+/// Here exit code 1 says that the version is bad, so no mistake in the input may end with it.
+fn as_usage(failure: Failure) -> Failure {
+    match failure {
+        Failure::Failed(message) => Failure::Usage(message),
+        other => other,
+    }
+}
+
+/// The verdict, the table, and every check's message.
+fn words(report: &LookReport, paint: Paint) -> String {
+    let verdict = paint.text(tone(&report.verdict), &report.verdict);
+    let plain = report.checks.iter().filter(|check| is_plain(check));
+    let others = crate::show::lines(plain.map(|check| &check.message));
+    format!("{verdict} at {}\n\n{}{others}", report.at, table(&report.checks, paint))
+}

@@ -1,0 +1,140 @@
+//! What a look at a rollout's metrics needs from the cluster: its RolloutCheck, and its step with the Pods.
+
+use api::checks::{API_VERSION, PLURAL};
+use cluster::Front;
+use cluster::observe::checks::{Calls, calls};
+use engine::analysis::{Pod, Spec, Step, Variables};
+use engine::gate::{CheckStatus, Watch};
+use jiff::Timestamp;
+use serde_json::Value;
+
+use crate::facts::PercentFacts;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::session::escaped;
+use crate::{Session, VerbError};
+
+/// Reads a RolloutCheck of the session's namespace.
+pub async fn rollout_check(session: &Session, name: &str) -> Result<Value, VerbError> {
+    let namespace = &session.namespace;
+    let path = format!("/apis/{API_VERSION}/namespaces/{namespace}/{PLURAL}/{}", escaped(name));
+    session.get(&path, &format!("rolloutcheck {namespace}/{name}")).await
+}
+
+/// A rollout's workload, and what the operator is watching of it.
+pub struct Watched {
+    workload: WorkloadFacts,
+    /// The revision that finished last, if it is known.
+    stable: Option<String>,
+    /// `status.check`, if it is about the current step.
+    status: Option<CheckStatus>,
+}
+
+/// Where a step's times come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Basis {
+    /// The operator's own record.
+    Status,
+    /// The Pods of a release that the operator does not check.
+    Pods,
+    /// There is no release, so one is made up.
+    Pretended {
+        /// The Pod that counts as updated.
+        pod: String,
+        /// Since when.
+        at: Timestamp,
+        /// How many Pods count as ready by then, although they were not.
+        younger: usize,
+    },
+}
+
+impl Watched {
+    /// `None` if there is no workload, and for a BatchRelease, which has no checks.
+    pub async fn read(session: &Session, found: &FoundRollout) -> Result<Option<Self>, VerbError> {
+        let raw = found.raw.clone();
+        let (stable, status, workload) = match found.front {
+            Front::StatefulsetRollout => {
+                let facts = PercentFacts::fetch(session, raw).await?;
+                let stable = facts.stable().map(|it| it.hash.clone());
+                (stable, facts.rollout.status.and_then(|it| it.check), facts.workload)
+            }
+            Front::Rollout => {
+                let facts = StepsFacts::fetch(session, raw).await?;
+                let stable = facts.stable().map(|it| it.hash.clone());
+                (stable, facts.rollout.status.and_then(|it| it.check), facts.workload)
+            }
+            Front::BatchRelease => return Ok(None),
+        };
+        let status = status.map(|it| it.to_engine()).filter(CheckStatus::is_open);
+        Ok(workload.map(|workload| Self { workload, stable, status }))
+    }
+
+    /// `deployment shop/web`.
+    pub fn title(&self) -> String {
+        self.workload.title()
+    }
+
+    /// The values for queries and URLs.
+    pub fn variables(&self) -> Variables<'_> {
+        let WorkloadFacts { namespace, name, update, .. } = &self.workload;
+        let revision = self.status.as_ref().map_or(update, |it| &it.watch.revision);
+        Variables { namespace, name, revision }
+    }
+
+    /// What the operator's calls to URLs were answered, by check.
+    pub fn calls(&self) -> Calls {
+        self.status.as_ref().map(calls).unwrap_or_default()
+    }
+
+    /// The step for the look `at`; `None` if there is neither a checked release nor a Pod.
+    pub fn step(&self, spec: &Spec, at: Timestamp) -> Option<(Step, Basis)> {
+        let Some(CheckStatus { watch, .. }) = &self.status else {
+            let running = self.unchecked_release(at).map(|step| (step, Basis::Pods));
+            return running.or_else(|| self.pretended_release(spec, at));
+        };
+        let (started_at, reached_at) = (watch.started_at, watch.reached_at);
+        Some((Step { started_at, reached_at, pods: self.pods_of(watch) }, Basis::Status))
+    }
+
+    /// The name, revision and start of warm-up of each Pod that is not being deleted.
+    fn pods(&self) -> impl Iterator<Item = (&str, &str, Option<Timestamp>)> {
+        self.workload.pods.iter().filter(|pod| pod.deletion.is_none()).map(|pod| {
+            let since = self.workload.serving_since.get(&pod.name).copied();
+            (pod.name.as_str(), pod.revision.as_str(), since)
+        })
+    }
+
+    fn pods_of(&self, watch: &Watch) -> Vec<Pod> {
+        self.pods().filter_map(|(name, revision, since)| watch.pod(name, revision, since)).collect()
+    }
+
+    /// `None` unless there are both updated and stable Pods.
+    fn unchecked_release(&self, at: Timestamp) -> Option<Step> {
+        let WorkloadFacts { update, revisions, .. } = &self.workload;
+        let before = revisions.iter().map(|it| &it.hash).find(|hash| *hash != update);
+        let stable_revision = self.stable.as_ref().or(before)?.clone();
+        let watch = Watch { pod_revision: update.clone(), stable_revision, ..Watch::default() };
+        let pods = self.pods_of(&watch);
+        let times: Vec<_> = pods.iter().filter(|it| it.updated).map(|it| it.ready_since).collect();
+        let ready = || times.iter().flatten().copied();
+        let started_at = ready().min().unwrap_or(at);
+        let reached_at = ready().max().filter(|_| !times.contains(&None));
+        (1..pods.len()).contains(&times.len()).then_some(Step { started_at, reached_at, pods })
+    }
+
+    /// The last Pod by name was updated just long enough ago for every check to have its window.
+    fn pretended_release(&self, spec: &Spec, look: Timestamp) -> Option<(Step, Basis)> {
+        let last = self.pods().map(|(name, ..)| name).max()?;
+        let at = look.saturating_sub(spec.earliest_pass(look).duration_since(look)).ok()?;
+        let pod = |(name, _, since): (&str, &str, Option<Timestamp>)| {
+            let updated = name == last;
+            let ready_since = if updated { Some(at) } else { since.map(|since| since.min(at)) };
+            Pod { name: name.to_owned(), updated, ready_since }
+        };
+        let step =
+            Step { started_at: at, reached_at: Some(at), pods: self.pods().map(pod).collect() };
+        let younger = self.pods().filter(|(.., since)| *since > Some(at)).count();
+        Some((step, Basis::Pretended { pod: last.to_owned(), at, younger }))
+    }
+}
