@@ -112,6 +112,7 @@ fn each_mistake_in_the_spec_is_told_once_at_its_field() {
         only(&format!("{{checks: [{checks}], {more}}}"), &format!("error: spec.{expect}"));
     }
     only("{checks: [null]}", "error: spec: cannot be read");
+    assert!(typed("{checks: [{name: a, query: '${pods}'}]}").to_engine().is_err());
     only("null", "error: spec: is missing");
     assert_eq!(typed("{checks: []}").to_engine().unwrap_err().path, "spec.checks");
 }

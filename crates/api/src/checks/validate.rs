@@ -221,7 +221,9 @@ impl Fields<'_> {
             self.error("tolerance", "cannot go with `tolerancePercent`; remove one of them");
         }
 
-        let has_error = self.findings.iter().any(|it| it.path == format!("{}.query", self.path));
+        let path = format!("{}.query", self.path);
+        let is_error = |it: &Finding| it.path == path && it.severity == Severity::Error;
+        let has_error = self.findings.iter().any(is_error);
         match (has_pods(query), check.divided_by.as_deref().map(has_pods)) {
             _ if has_error => {}
             (false, _) if limit.is_none() => self.error(
