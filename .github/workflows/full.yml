@@ -18,7 +18,7 @@ jobs:
   debian:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
-    # .ci/tools takes Chromium, PostgreSQL and promtool from Debian.
+    # .ci/tools takes Chromium, PostgreSQL and Prometheus from Debian.
     container:
       image: rust:1-bookworm
       options: --init --shm-size=1g

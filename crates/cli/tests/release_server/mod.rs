@@ -8,6 +8,7 @@ mod kubeconfigs;
 mod offline_plan;
 mod pod_security;
 mod pipeline;
+mod prometheus;
 mod roles;
 mod stack;
 mod tls;
