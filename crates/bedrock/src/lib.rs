@@ -3,6 +3,7 @@
 //! [`parse`] checks a file against its [`schema`], then against the rules that a schema cannot
 //! express. [`render`] builds the objects for one cluster. Nothing here does I/O.
 
+mod check;
 mod layer;
 pub mod limits;
 mod merge;
@@ -25,6 +26,7 @@ use serde_json::Value;
 
 use suggest::{nearest, suggest};
 
+pub use check::{OnFailure, Promotion, StageCheck};
 pub use origin::{clean_origins, without_credentials};
 pub use pod::PodSpecs;
 pub use render::{

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::bedrock::{GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, VersionLeakPolicy};
+use api::checks::{self, CHECK_ANNOTATION};
 use api::slack;
 use api::update_rules::{UPDATE_BY, UPDATE_LAST};
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,7 @@ pub const IDENTITY_ANNOTATION: &str = "sluice.dev/release-identity";
 pub const SURGE_ANNOTATION: &str = "sluice.dev/release-max-surge";
 
 /// Annotations that describe one version. One that the next version lacks has to be removed.
-pub const VERSION_ANNOTATIONS: [&str; 8] = [
+pub const VERSION_ANNOTATIONS: [&str; 9] = [
     GIT_BRANCH,
     GIT_COMMIT,
     GIT_ORIGIN,
@@ -33,6 +34,7 @@ pub const VERSION_ANNOTATIONS: [&str; 8] = [
     UPDATE_BY,
     UPDATE_LAST,
     SURGE_ANNOTATION,
+    CHECK_ANNOTATION,
 ];
 /// Those of them that change how Pods are updated. A launch treats them as part of the spec.
 pub const ORDER_ANNOTATIONS: [&str; 2] = [UPDATE_BY, UPDATE_LAST];
@@ -75,6 +77,9 @@ pub struct Objects {
     /// A StatefulsetRollout, or the Deployment's Rollout.
     pub rollout: Value,
     pub deployment: Option<Value>,
+    /// The RolloutCheck, if the stage has a `check`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<Value>,
 }
 
 /// What changes from one attempt to the next, and so stays out of a plan's hash.
@@ -92,7 +97,14 @@ pub struct Stamp<'a> {
 impl Objects {
     /// In the order in which a launch changes a running service.
     pub fn all(&self) -> impl Iterator<Item = &Value> {
-        [&self.budget, &self.rollout].into_iter().chain(&self.deployment)
+        self.check.iter().chain([&self.budget, &self.rollout]).chain(&self.deployment)
+    }
+
+    /// Leaves out the RolloutCheck and the annotation that names it.
+    pub fn drop_check(&mut self) {
+        self.check = None;
+        let annotations = self.rollout.pointer_mut("/metadata/annotations");
+        annotations.and_then(Value::as_object_mut).map(|it| it.remove(CHECK_ANNOTATION));
     }
 
     /// Writes an attempt into the objects. The Pod template stays as it is, so no Pod restarts.
@@ -187,11 +199,14 @@ pub fn render(bedrock: &Bedrock, input: &RenderInput<'_>) -> Result<Objects, Ren
     bedrock.check_images(input.service, input.images)?;
     let name = workload_name(input.service, input.stage);
     let renderer = Renderer { service, stage, input, name };
-    let (rollout, deployment) = match service.kind {
+    let (mut rollout, deployment) = match service.kind {
         ServiceKind::StatefulSet => (renderer.statefulset_rollout(), None),
         ServiceKind::Deployment => (renderer.rollout(), Some(renderer.deployment())),
     };
+    let check = renderer.check();
+    annotate(&mut rollout["metadata"], CHECK_ANNOTATION, check.as_ref().map(|_| &*renderer.name));
     Ok(Objects {
+        check,
         budget: without_nulls(renderer.budget()),
         rollout: without_nulls(rollout),
         deployment: deployment.map(without_nulls),
@@ -245,6 +260,14 @@ impl Renderer<'_> {
             "metadata": self.owned_metadata(),
             "spec": spec,
         })
+    }
+
+    fn check(&self) -> Option<Value> {
+        let spec = self.stage.orchestration.check.as_ref()?.manifest();
+        let (version, metadata) = (checks::API_VERSION, self.owned_metadata());
+        Some(
+            json!({"apiVersion": version, "kind": checks::KIND, "metadata": metadata, "spec": spec}),
+        )
     }
 
     fn template(&self) -> Value {

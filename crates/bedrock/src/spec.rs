@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::schema::PodSpecPatch;
+use super::{OnFailure, Promotion, StageCheck};
 
 /// The images and services of one repository.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]
@@ -198,6 +199,12 @@ pub struct Orchestration {
     pub(crate) update_by: Option<String>,
     /// A label selector, such as role=primary. A StatefulSet's matching Pods go last, one at a time.
     pub(crate) update_last: Option<String>,
+    /// The metrics that each phase must pass. Each cluster judges its own Pods.
+    pub check: Option<StageCheck>,
+    /// With RollBack, a failure in one cluster takes all of them back to the earlier version.
+    pub on_failure: OnFailure,
+    /// With Automatic, a release goes to its next phase once every cluster has passed its checks.
+    pub promote: Promotion,
 }
 
 impl Default for Orchestration {
@@ -210,6 +217,9 @@ impl Default for Orchestration {
             version_leak: None,
             update_by: None,
             update_last: None,
+            check: None,
+            on_failure: OnFailure::default(),
+            promote: Promotion::default(),
         }
     }
 }

@@ -119,6 +119,20 @@ impl Session {
         self.request(Method::PATCH, &path, Some(content), "patch", object).await
     }
 
+    /// Deletes an object, unless it has changed since it was `read`.
+    pub async fn delete(&self, path: &str, read: &Value, object: &str) -> Result<(), VerbError> {
+        let (uid, version) = (&read["metadata"]["uid"], &read["metadata"]["resourceVersion"]);
+        let options = serde_json::json!({
+            "apiVersion": "v1",
+            "kind": "DeleteOptions",
+            "preconditions": {"uid": uid, "resourceVersion": version},
+            // The API server ignores the query of a deletion that has a body.
+            "dryRun": self.is_dry_run.then_some(["All"]),
+        });
+        let content = (Content::Json, &options);
+        self.request(Method::DELETE, path, Some(content), "delete", object).await.map(drop)
+    }
+
     async fn request(
         &self,
         method: Method,

@@ -6,6 +6,7 @@ mod workload;
 
 use std::collections::BTreeSet;
 
+use api::Severity;
 use api::bedrock::VersionLeakPolicy;
 use api::update_rules::UpdateRules;
 use engine::quantity::IntOrPercent;
@@ -61,6 +62,8 @@ pub(crate) fn check(bedrock: &Bedrock, out: &mut Mistakes) {
             strategy(service.kind, stage, &path, out);
             consul_services(service.kind, stage.consul_services.as_ref(), &path, out);
             order(service.kind, stage, &format!("{path}.orchestration"), out);
+            let at = format!("{path}.orchestration");
+            super::check::report(&stage.orchestration, Severity::Error, &at, out);
             if let Err(message) = check_phases(&stage.orchestration.phases) {
                 let remedy = "Write rising percentages, such as [1, 50, 100].";
                 out.add(format!("{path}.orchestration.phases"), message, remedy);
@@ -75,6 +78,8 @@ pub(crate) fn warn(bedrock: &Bedrock, out: &mut Mistakes) {
     for (name, service) in &bedrock.services {
         pods.warn(service, &format!("services.{name}"), out);
         for (stage_name, stage) in &service.stages {
+            let at = format!("services.{name}.stages.{stage_name}.orchestration");
+            super::check::report(&stage.orchestration, Severity::Warning, &at, out);
             let mut counts = stage.clusters.iter().filter_map(|it| stage.replicas_in(it));
             if let Some(replicas) =
                 counts.find(|it| *it > 0 && service.allowed_disruptions(*it) == 0)

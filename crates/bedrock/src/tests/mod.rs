@@ -1,3 +1,4 @@
+mod check;
 mod like_kubectl;
 mod pod_spec;
 mod same_objects;

@@ -34,6 +34,10 @@ fn details(object: &Value, phases: &[u8]) -> String {
     match object["kind"].as_str().unwrap_or_default() {
         "StatefulsetRollout" => format!("{}; phases {phases}", pods(&spec["statefulset"]["spec"])),
         "Deployment" => pods(spec),
+        "RolloutCheck" => {
+            let checks = spec["checks"].as_array().into_iter().flatten();
+            format!("checks {}", Vec::from_iter(checks.map(|it| plain(&it["name"]))).join(", "))
+        }
         "Rollout" => format!("phases {phases}"),
         _ => match spec.get("minAvailable") {
             Some(least) => format!("at least {} available", plain(least)),

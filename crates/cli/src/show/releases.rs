@@ -79,6 +79,11 @@ pub(crate) fn details(release: &ReleaseView, server: &ReleaseServer) -> String {
             }
         }
     }
+    if offers.promote.skip_checks_to.is_some() {
+        let (id, phase) = (&release.id, release.phase);
+        let arguments = format!("promote {id} --from-phase {phase} --skip-checks --note REASON");
+        commands += &format!("  {}\n", server.command(&arguments));
+    }
     if commands.is_empty() { text } else { format!("{text}\nYou can:\n{commands}") }
 }
 
@@ -147,6 +152,7 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
         Some(format!("Launch:    {} {} in {}{production}", plan.service, plan.version, plan.stage)),
         plan.namespace.as_ref().map(|it| format!("Namespace: {it}")),
         Some(format!("Phases:    {phases}, {}", about(plan.seconds))),
+        plan.policy.as_ref().map(|it| format!("Checks:    {it}")),
         Some(format!("Rollback:  {}", rollback.as_deref().unwrap_or("no earlier version"))),
     ];
     let head = paragraph(head.into_iter().flatten());

@@ -60,7 +60,7 @@ fn the_production_example_is_accepted_in_every_cluster() {
     for (service, spec) in &file.services {
         for (stage, stage_spec) in &spec.stages {
             for cluster in &stage_spec.clusters {
-                let Objects { budget, rollout, deployment } =
+                let Objects { budget, rollout, deployment, .. } =
                     render(&file, service, stage, cluster);
                 let workload = deployment.unwrap_or_else(|| rollout["spec"]["statefulset"].clone());
                 all.extend([budget, rollout, first_pod(&workload), workload]);

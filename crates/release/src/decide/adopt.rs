@@ -49,6 +49,7 @@ pub(super) fn as_found(
     version: &str,
 ) -> Option<Objects> {
     let mut found = new.clone();
+    found.drop_check();
     let spec = live.source()?.metadata.manifest()["spec"].take();
     if let Some(budget) = budget {
         found.budget["spec"] = budget.metadata.manifest()["spec"].take();

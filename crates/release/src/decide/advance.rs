@@ -1,7 +1,7 @@
 //! Draws the conclusions from a release's record. Running it twice changes nothing more.
 
 use super::reasons::or_roll_back;
-use super::{clusters_of, freeze, operator, pods_at};
+use super::{checks, clusters_of, freeze, operator, pods_at};
 use crate::ids::{derived_uuid, sha256_hex};
 use crate::model::{
     Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
@@ -27,6 +27,7 @@ pub fn advance(before: &ReleaseRecord, release: &mut ReleaseRecord, now: Moment)
             finish(target, outcome, StateReason::new(code, label, now, message));
         }
     }
+    checks::stop_others(release);
     freeze::stop_writes(release, now);
     for index in 0..release.targets.len() {
         let target = &release.targets[index];
@@ -80,6 +81,7 @@ pub(super) fn start(
         result: None,
         callback: None,
     });
+    target.setup.checks.answer = None;
     let observed = &mut target.observed;
     observed.report = ClusterReport::Moving;
     (observed.refusal, observed.unseen_since, observed.was_cached) = (None, None, false);
@@ -118,7 +120,7 @@ fn due_phase(release: &ReleaseRecord, target: &TargetRecord) -> Option<u8> {
 }
 
 /// A failure counts until the target has reached its phase after all.
-fn is_failing(target: &TargetRecord) -> bool {
+pub(super) fn is_failing(target: &TargetRecord) -> bool {
     let mut results = target.attempts.iter().filter_map(|attempt| attempt.result);
     results.rfind(|result| *result != AttemptResult::Replaced) == Some(AttemptResult::Failed)
 }
@@ -237,6 +239,9 @@ fn status(
             StateReason::new(ReasonCode::NotSeenYet, "asked, not seen yet", now, message),
         );
     }
+    if let Some(reason) = checks::watching(target, now) {
+        return (Running, reason);
+    }
     let label = if target.rolling_back {
         "rolling back".to_owned()
     } else {
@@ -273,6 +278,9 @@ fn paused(
     {
         return held(reason);
     }
+    if let Some(reason) = checks::stopped(release, target, now) {
+        return held(reason);
+    }
     let percent = target.percent();
     let ask =
         release.asked.iter().rfind(|ask| target.paused && ask.verb == Some(ReleaseVerb::Pause));
@@ -300,7 +308,7 @@ fn news(
             None if attempt.rolling_back => ("target.started", "started to roll back".to_owned()),
             None => ("target.started", format!("started moving to {percent}%")),
             Some(old) if reached(attempt) && !reached(old) && !attempt.rolling_back => {
-                ("target.phaseReached", format!("{percent}% reached"))
+                ("target.phaseReached", format!("{percent}% reached{}", checks::summary(new)))
             }
             Some(_) => continue,
         };

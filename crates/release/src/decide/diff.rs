@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::bedrock::GIT_ORIGIN;
+use api::checks::CHECK_ANNOTATION;
 use bedrock::{clean_origins, without_credentials};
 use serde_json::Value;
 
@@ -56,7 +57,7 @@ impl Changes {
                 unlisted += &format!("{path} {before} {after}\n");
             }
         };
-        for (name, value) in live.order() {
+        for (name, value) in live.order().chain([(CHECK_ANNOTATION, live.check.as_deref())]) {
             let wanted = &desired["metadata"]["annotations"][name];
             compare(&pointer("/metadata/annotations", name), &value.into(), wanted, &mut add);
         }

@@ -7,6 +7,7 @@
 
 mod adopt;
 pub mod advance;
+pub mod checks;
 mod diff;
 mod foreign;
 pub mod freeze;

@@ -31,6 +31,7 @@ pub struct Answers {
     pub missing: NamespaceSet,
     /// The objects with a Pod template, or why the cluster has not said.
     pub found: BTreeMap<(String, String), Result<Vec<LiveMetadata>, String>>,
+    pub checks: super::plan::FoundChecks,
 }
 
 /// Where a launch wants a service's workload.
@@ -55,6 +56,15 @@ impl<'a> Destination<'a> {
     /// The namespaces that the plan needs caches of, besides the clusters' own.
     pub fn to_watch(self) -> NamespaceSet {
         self.open_clusters().filter_map(|cluster| self.named(cluster)).collect()
+    }
+
+    /// Where the launch would write, among the clusters that answer.
+    pub fn answering(self) -> NamespaceSet {
+        let place = |cluster: &'a str| {
+            let cache = self.site(cluster).cache(self.fleet).filter(|it| it.answers())?;
+            Some((cluster.to_owned(), cache.namespace.clone()))
+        };
+        self.open_clusters().filter_map(place).collect()
     }
 
     /// To be asked once those caches are filled.

@@ -4,7 +4,7 @@ use bedrock::ServiceKind;
 
 use super::reasons::ReasonScope;
 use super::status::report;
-use super::{foreign, operator, pods, total};
+use super::{checks, foreign, operator, pods, total};
 use crate::Claim;
 use crate::live::{
     AnyRollout, FleetCache, NamespaceCache, ObjectKind, Site, WorkloadObjects, cache_of,
@@ -109,6 +109,10 @@ pub fn callback(
     now: Moment,
 ) {
     let Some((scope, target)) = find(release, cluster) else { return };
+    // It tells no pass from a skip, and no failed check from a deadline. Only the status does.
+    if checks::is_judged(target) {
+        return;
+    }
     let Some(attempt) = target.attempts.last_mut().filter(|attempt| {
         attempt.id == id
             && attempt.identity == callback.rollout_identity
@@ -313,6 +317,7 @@ fn observe(
     let unseen_since = *observed.unseen_since.get_or_insert(now);
     let overdue = now.since(unseen_since) >= timings.no_operator_after;
 
+    let mut has_attempt = false;
     let report = match (receipt, live.rollout.map(AnyRollout::common).zip(live.source())) {
         (Some(_), None) if observed.was_cached || overdue => {
             let what = if live.rollout.is_some() { "the Deployment of " } else { "" };
@@ -335,6 +340,7 @@ fn observe(
                 ServiceKind::Deployment => true,
             };
             if ours && keeps_percent {
+                has_attempt = true;
                 attempt.seen.get_or_insert(now);
                 (observed.seen, observed.was_cached, observed.unseen_since) = (true, true, None);
                 (observed.updated, observed.leaked) =
@@ -363,6 +369,10 @@ fn observe(
     // A callback can be ahead of the watch.
     let failure_reported =
         attempt.callback.is_some() && attempt.result == Some(AttemptResult::Failed);
+    if has_attempt {
+        checks::note(target, live);
+    }
+    let report = checks::answered(target, report);
     if !(failure_reported
         && matches!(report, ClusterReport::Moving | ClusterReport::PodsInTrouble(_)))
     {

@@ -201,10 +201,22 @@ impl ReasonScope {
             NoProgress => pair("no progress", &format!("{leave}, or fix the cause{retry}.")),
             WorkloadDeleted => pair("deleted", "Retry to create it again."),
             InvalidManifest => pair("refused as invalid", "Correct bedrock.yaml and launch again."),
-            Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters | StoppedByFailure
-            | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded | Cancelled | Other => {
-                pair("see details", &or_roll_back("Fix the cause", back))
-            }
+            CheckFailed => pair(
+                "a check failed",
+                &format!("{leave}, retry to watch it again, or promote and skip the checks."),
+            ),
+            CheckInconclusive => pair(
+                "a check is inconclusive",
+                "It goes on by itself once the check can tell. Or promote and skip the checks.",
+            ),
+            ChecksUnavailable => pair(
+                "can't write the check",
+                "Install the RolloutCheck definition there and let the server get, create and patch \
+                 rolloutchecks, or remove check from bedrock.yaml.",
+            ),
+            Checking | Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters
+            | StoppedByFailure | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded
+            | Cancelled | Other => pair("see details", &or_roll_back("Fix the cause", back)),
         }
     }
 
@@ -218,7 +230,10 @@ impl ReasonScope {
             (WorkloadDeleted, _) => vec!["get", "events"],
             (WorkloadPaused, _) => vec!["rollout", "resume", &object],
             (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
-            (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _) | (_, []) => {
+            (ChecksUnavailable, _) => vec!["get", api::checks::PLURAL],
+            (CheckFailed | CheckInconclusive, _)
+            | (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _)
+            | (_, []) => {
                 vec!["describe", &object]
             }
             _ => ["describe", "pod"].into_iter().chain(pods.iter().copied().take(3)).collect(),

@@ -1,4 +1,4 @@
-//! Takes a service, or one of its stages, off the server. No cluster is written to.
+//! Takes a service, or one of its stages, off the server. Its workloads stay as they are.
 
 use std::collections::BTreeSet;
 

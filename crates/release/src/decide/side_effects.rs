@@ -2,7 +2,7 @@
 
 use super::advance::destination;
 use super::foreign::doubts;
-use super::freeze;
+use super::{checks, freeze};
 use crate::live::ObjectKind;
 use crate::model::{ReleaseState, ReleaseVerb, SideEffect, SideEffectKind};
 use crate::record::{ReleaseRecord, TargetRecord};
@@ -50,6 +50,14 @@ pub(super) fn of(
         } else if frees && after.known_state() == ReleaseState::Held && !freeze::is_held(after) {
             add(Starts, format!("{cluster} moves to {version} as soon as nothing holds it."));
         }
+    }
+    if verb == ReleaseVerb::Promote
+        && checks::is_waivable(before)
+        && before.setup.checks.answer != after.setup.checks.answer
+        && let Some(check) = &before.observed.check
+    {
+        let message = format!("The checks in {cluster} are skipped. They say {}.", check.verdict);
+        add(SideEffectKind::SkipsChecks, message);
     }
     if let Some(held) = before.held_successor.as_ref().filter(|_| after.latest) {
         let message =

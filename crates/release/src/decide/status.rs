@@ -3,8 +3,8 @@
 use engine::front::rollout::{self, StepState};
 use engine::front::statefulset_rollout;
 
-use super::pods;
 use super::reasons::ReasonScope;
+use super::{checks, pods};
 use crate::live::{
     AnyRollout, LiveCondition, LiveRollout, LiveStatefulsetRollout, LiveWorkload, WorkloadObjects,
 };
@@ -46,7 +46,9 @@ impl<'a> Standing<'a> {
         let reached = match rollout.phase {
             Some(Healthy) => unheld.is_some_and(LiveWorkload::is_rolled_out),
             Some(Progressing) => {
-                rollout.step_state == Some(StepState::StepPaused) && wanted.is_none_or(far_enough)
+                rollout.step_state == Some(StepState::StepPaused)
+                    && wanted.is_none_or(far_enough)
+                    && !rollout.common.check.as_ref().is_some_and(|it| it.holds_step())
             }
             Some(Initial | Terminating | Disabling | Disabled) | None => false,
         };
@@ -70,12 +72,13 @@ pub(super) fn report(
     let condition = rollout.common().blocked.as_ref().or(problem);
     let pod_trouble = pods::trouble(scope, live, condition.map(|it| &*it.message), now);
     if let Some(condition) = condition {
-        let reason = explain(scope, live, condition, pod_trouble, now);
+        let reason = checks::worded(explain(scope, live, condition, pod_trouble, now), live);
         return match reason.code {
             ReasonCode::Paused => ClusterReport::Paused,
             ReasonCode::InvalidManifest | ReasonCode::WorkloadDeleted | ReasonCode::NoProgress => {
                 ClusterReport::Failed(reason)
             }
+            ReasonCode::CheckFailed => ClusterReport::Failed(reason),
             code if failed || (overdue && code.is_pod_trouble()) => ClusterReport::Failed(reason),
             _ => ClusterReport::Blocked(reason),
         };

@@ -3,7 +3,7 @@
 use super::advance::{destination, runs_on};
 use super::ownership::Ownership;
 use super::reasons::silence;
-use super::{clusters_of, earlier_version, estimate, freeze, narrow, pods_at, total, verb};
+use super::{checks, clusters_of, earlier_version, estimate, freeze, narrow, pods_at, total, verb};
 use crate::live::{FleetCache, ObjectKind};
 use crate::model::{
     AccessRole, GitLinks, LastRequest, LaunchInfo, Moment, PhaseView, ReasonCode, ReleaseState,
@@ -61,6 +61,8 @@ impl Viewer<'_> {
                 seen_by: narrow(release.targets.iter().filter(|it| has_seen(it)).count()),
                 of: narrow(release.targets.len()),
             },
+            policy: None,
+            why_manual: checks::why_manual(release, self.now),
             phases: Vec::new(),
             targets: Vec::new(),
             verbs: None,
@@ -90,11 +92,13 @@ impl Viewer<'_> {
     ) -> ReleaseView {
         let ownership = Ownership::of(release, claims, fleet, self, AccessRole::Release);
         let offer = |verb| self.offer(release, ownership, verb);
+        let skip_checks_to = self.after_skip(release, ownership);
         ReleaseView {
+            policy: release.details.policy.clone(),
             phases: release.phases.iter().map(|percent| phase(release, *percent)).collect(),
             targets: release.targets.iter().map(|it| target(release, it)).collect(),
             verbs: Some(VerbOffers {
-                promote: offer(ReleaseVerb::Promote),
+                promote: VerbOffer { skip_checks_to, ..offer(ReleaseVerb::Promote) },
                 pause: offer(ReleaseVerb::Pause),
                 resume: offer(ReleaseVerb::Resume),
                 rollback: offer(ReleaseVerb::Rollback),
@@ -103,6 +107,17 @@ impl Viewer<'_> {
             }),
             ..self.summary(release)
         }
+    }
+
+    /// The phase after a promotion that skips checks, if there are any that the caller may skip.
+    fn after_skip(self, release: &ReleaseRecord, ownership: Ownership<'_>) -> Option<u8> {
+        release.targets.iter().find(|it| checks::is_waivable(it))?;
+        self.caller.permissions.may_release(&release.service, Some(&release.stage)).ok()?;
+        let (verb, from_phase) = (ReleaseVerb::Promote, Some(release.phase()));
+        let note = Some("trial".to_owned());
+        let request = VerbRequest { from_phase, skip_checks: true, note, ..VerbRequest::default() };
+        let effect = verb::apply(release, verb, &request, self.caller, self.now).ok()?;
+        ownership.check_verb(verb, &effect.results).ok().map(|()| effect.release.phase())
     }
 
     fn offer(
@@ -317,6 +332,7 @@ fn target(release: &ReleaseRecord, target: &TargetRecord) -> TargetView {
         leaked_replicas: observed.leaked,
         restarts: observed.restarts,
         domain: observed.domain.clone().filter(|_| target.outcome.is_none()),
+        check: observed.check.clone(),
         missing: missing
             .iter()
             .flatten()

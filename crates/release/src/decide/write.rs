@@ -4,7 +4,7 @@ use bedrock::ServiceKind;
 
 use super::foreign;
 use crate::live::{AnyRollout, WorkloadObjects};
-use crate::model::ReasonCode;
+use crate::model::{ReasonCode, ReleaseOutcome};
 use crate::record::{Attempt, ReleaseRecord, Sighting, TargetRecord};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -31,6 +31,10 @@ pub fn next<'a>(
     target: &'a TargetRecord,
     live: WorkloadObjects<'_>,
 ) -> NextWrite<'a> {
+    // Only the removal of its check is left.
+    if target.outcome.is_some_and(|it| it != ReleaseOutcome::Cancelled) {
+        return NextWrite::Nothing;
+    }
     let objection = foreign::objection(&release.id, target, live);
     let metadata = live.source().map(|it| it.metadata);
     let has_spec =

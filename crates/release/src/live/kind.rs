@@ -11,6 +11,7 @@ pub enum ObjectKind {
     StatefulSet,
     Deployment,
     PodDisruptionBudget,
+    RolloutCheck,
 }
 
 impl ObjectKind {
@@ -38,6 +39,7 @@ impl ObjectKind {
             Self::StatefulSet => "statefulsets",
             Self::Deployment => "deployments",
             Self::PodDisruptionBudget => "poddisruptionbudgets",
+            Self::RolloutCheck => api::checks::PLURAL,
         }
     }
 }

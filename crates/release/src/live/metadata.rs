@@ -1,6 +1,7 @@
 //! What objects of all kinds have.
 
 use api::batches::names::{ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE};
+use api::checks::CHECK_ANNOTATION;
 use api::slack::RELEASE_URL;
 use bedrock::{IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, SERVICE_LABEL};
 use serde::Deserialize;
@@ -41,6 +42,8 @@ pub struct LiveMetadata {
     manifest: Box<str>,
     /// The values of [`ORDER_ANNOTATIONS`].
     order: [Option<Box<str>>; 2],
+    /// The RolloutCheck that a rollout names.
+    pub(crate) check: Option<Box<str>>,
 }
 
 impl LiveMetadata {
@@ -69,6 +72,7 @@ impl LiveMetadata {
             surge: LiveSurge::read(object).map(Box::new),
             manifest: own_manifest(object).to_string().as_str().into(),
             order: ORDER_ANNOTATIONS.map(|name| text(&annotations[name])),
+            check: text(&annotations[CHECK_ANNOTATION]),
         }
     }
 
@@ -86,6 +90,11 @@ impl LiveMetadata {
     /// Each annotation that orders a rollout's Pods, with its value if the object has it.
     pub(crate) fn order(&self) -> impl Iterator<Item = (&'static str, Option<&str>)> {
         ORDER_ANNOTATIONS.into_iter().zip(self.order.iter().map(Option::as_deref))
+    }
+
+    /// Whether it names the RolloutCheck that a launch would have written for it.
+    pub fn names_own_check(&self) -> bool {
+        self.check.as_ref() == Some(&self.name)
     }
 
     /// The object with only its spec.

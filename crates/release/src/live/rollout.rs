@@ -6,12 +6,13 @@ use engine::Named;
 use engine::account::PodState;
 use engine::front::rollout::{self, StepState};
 use engine::front::statefulset_rollout::{self, ConditionKind};
+use engine::gate::CheckStatus;
 use engine::reason::Reason;
 use serde_json::Value;
 
 use super::metadata::time;
 use super::{LiveCondition, LiveMetadata, LiveObject, ObjectKind, PodSet, items, number, text};
-use crate::model::{Moment, ReasonCode};
+use crate::model::{CheckView, Moment, ReasonCode};
 
 /// What both resources have.
 #[derive(Clone, Debug)]
@@ -32,6 +33,7 @@ pub struct RolloutCommon {
     pub slack_url: Option<Box<str>>,
     /// The revision that finished last: a ControllerRevision's name, or a ReplicaSet's hash.
     pub stable_revision: Option<Box<str>>,
+    pub check: Option<Box<CheckStatus>>,
 }
 
 #[derive(Clone, Debug)]
@@ -102,6 +104,17 @@ impl<'a> AnyRollout<'a> {
         }
     }
 
+    /// Its `status.check`.
+    pub fn check(self) -> Option<CheckView> {
+        let status = self.common().check.as_ref()?;
+        let step = status.watch.step;
+        let phase = match self {
+            Self::ByPercent(_) => step.try_into().ok(),
+            Self::BySteps(it) => (1..).zip(&it.steps).find(|it| it.0 == step).and_then(|it| *it.1),
+        };
+        Some(CheckView::new(status, phase))
+    }
+
     /// Whether no release is under way.
     pub(crate) fn is_idle(self) -> bool {
         match self {
@@ -142,6 +155,7 @@ impl LiveObject for LiveStatefulsetRollout {
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
+                check: progress.check.clone().map(Box::new),
             },
             phase: progress.known_phase(),
             stopped: stopped.filter(|it| it.known_reason() != Some(Reason::Completed)).map(problem),
@@ -178,6 +192,7 @@ impl LiveObject for LiveRollout {
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
+                check: progress.check.clone().map(Box::new),
             },
             phase: progress.known_phase(),
             stage: progress.stage(),

@@ -49,6 +49,12 @@ impl ReleaseEvent {
     pub const TARGET_FAILED: &str = "target.failed";
     /// The type of the event with which a request passes freezes.
     pub const FREEZE_PASSED: &str = "release.passedFreeze";
+    /// The type of the event with which a promotion waives checks.
+    pub const CHECKS_SKIPPED: &str = "release.skippedChecks";
+    /// The type of the event with which a release goes to a later phase.
+    pub const PROMOTED: &str = "release.promoted";
+    /// The type of the event with which a rollback begins.
+    pub const ROLLING_BACK: &str = "release.rollingBack";
 }
 
 named_enum! {

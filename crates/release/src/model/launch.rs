@@ -143,6 +143,9 @@ pub struct LaunchPlan {
     pub phases: Vec<u8>,
     /// The estimated duration, without the time spent waiting for people.
     pub seconds: u32,
+    /// Left out if it has no checks and does nothing by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<super::ReleasePolicy>,
     pub in_the_way: Vec<ReleaseView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rollback: Option<PlannedRollback>,

@@ -1,6 +1,7 @@
 //! The requests and responses of `/v1`. A field without a value is left out, never null.
 
 mod access;
+mod check;
 mod error;
 mod event;
 mod freeze;
@@ -16,6 +17,7 @@ mod retire;
 mod verb;
 
 pub use access::*;
+pub use check::*;
 pub use error::*;
 pub use event::*;
 pub use freeze::*;

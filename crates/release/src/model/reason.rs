@@ -73,6 +73,10 @@ pub enum ReasonCode {
     NoProgress,
     WorkloadDeleted,
     InvalidManifest,
+    Checking,
+    CheckFailed,
+    CheckInconclusive,
+    ChecksUnavailable,
     Succeeded,
     RolledBack,
     Superseded,
@@ -146,6 +150,7 @@ impl ReasonCode {
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
             | Frozen | FreezeEnded | NamespaceUnavailable
+            | Checking | CheckFailed | CheckInconclusive | ChecksUnavailable
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
     }
@@ -174,6 +179,8 @@ impl From<Reason> for ReasonCode {
             ServiceVanished => Self::ServiceVanished,
             ServiceUnmatched => Self::ServiceUnmatched,
             PodsNotReady => Self::PodsNotReady,
+            CheckFailed => Self::CheckFailed,
+            CheckInconclusive => Self::CheckInconclusive,
             Paused | PauseRequested => Self::Paused,
             PodsRestarting => Self::PodsCrash,
             EvictionRefused | CannotWriteStatefulSet | CannotWriteWorkload => Self::WriteRefused,
@@ -194,7 +201,7 @@ impl From<Reason> for ReasonCode {
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | CheckFailed | CheckInconclusive | Reason::None
+            | Reason::None
             => Self::Other,
         }
     }

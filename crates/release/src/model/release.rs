@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::{CheckView, ReleasePolicy};
 use super::{Moment, ReleaseOutcome, ReleaseState, Repeat, StateReason, VerbOffers, named_enum};
 
 named_enum! {
@@ -47,6 +48,12 @@ pub struct ReleaseView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub also: Option<StateReason>,
     pub asked: LastRequest,
+    /// Left out if it has no checks and does nothing by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<ReleasePolicy>,
+    /// Why it waits for a person, although it has `promote: Automatic`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why_manual: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phases: Vec<PhaseView>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -146,6 +153,9 @@ pub struct TargetView {
     /// The kinds of its objects that somebody has deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,
+    /// Its checks as last seen. After a rollback, those from before it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
 }
 
 /// Where a release is announced.

@@ -48,6 +48,10 @@ pub struct VerbRequest {
     /// force. It needs a note.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pass_freeze: bool,
+    /// For promote: first waives the checks that hold clusters now, even failed ones. If there is no
+    /// next phase, or no cluster is at the present one, it does only that. It needs a note.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub skip_checks: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Says what would happen and changes nothing.
@@ -109,6 +113,7 @@ pub enum SideEffectKind {
     Creates,
     Overwrites,
     Supersedes,
+    SkipsChecks,
     #[serde(other)]
     Other,
 }
@@ -151,6 +156,9 @@ pub struct VerbOffer {
     /// Without `passFreeze`, a freeze holds the verb or refuses it. `message` names the freeze.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub frozen: bool,
+    /// For promote, if `skipChecks` would be accepted and waive checks: the phase afterwards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub skip_checks_to: Option<u8>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to_phase: Option<u8>,
     #[serde(skip_serializing_if = "Option::is_none")]

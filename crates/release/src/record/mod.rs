@@ -2,6 +2,7 @@
 //! new field needs a default.
 
 mod baseline;
+mod check;
 mod freeze;
 mod release;
 mod target;
@@ -11,6 +12,7 @@ use std::collections::BTreeMap;
 use crate::model::{GitSource, Moment};
 
 pub use baseline::{Baseline, ForeignChange, Sighting, TemplateId};
+pub use check::{CheckAnswer, CheckStanding};
 pub use freeze::{Freeze, FreezeStanding};
 pub use release::{AcceptedRequest, ReleaseDetails, ReleaseRecord};
 pub use target::{

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Freeze, TargetRecord};
 use crate::model::{
-    GitLinks, Moment, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, Through,
+    GitLinks, Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, Through,
 };
 
 #[derive(Clone, Debug, PartialEq)]
@@ -50,6 +50,8 @@ pub struct ReleaseDetails {
     pub run: Option<String>,
     pub channel: Option<String>,
     pub git: GitLinks,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<crate::model::ReleasePolicy>,
 }
 
 /// The database has a flag for the kind.
@@ -136,8 +138,14 @@ impl ReleaseRecord {
     pub fn state(&self) -> ReleaseState {
         use ReleaseState::{Blocked, Done, Failed, Held, Paused, Running, Silent, Waiting};
         let any = |state| self.targets.iter().any(|target| target.state() == state);
+        // Nobody is asked to promote while checks can't tell. They go on by themselves.
+        let is_unjudged = self.targets.iter().any(|target| {
+            target.state() == Blocked
+                && target.known_reason().is_some_and(|it| it.code == ReasonCode::CheckInconclusive)
+        });
         [Failed, Waiting, Paused, Blocked, Running, Silent, Held]
             .into_iter()
+            .filter(|state| !(*state == Waiting && is_unjudged))
             .find(|state| any(*state) && !(matches!(state, Waiting | Paused) && any(Running)))
             .unwrap_or(Done)
     }

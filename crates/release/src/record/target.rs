@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Baseline, ForeignChange, FreezeStanding, TemplateId};
-use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason};
+use super::{Baseline, CheckStanding, ForeignChange, FreezeStanding, TemplateId};
+use crate::model::{CheckView, Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TargetRecord {
@@ -72,6 +72,8 @@ pub struct TargetSetup {
     pub scales_back: bool,
     #[serde(skip_serializing_if = "FreezeStanding::is_empty")]
     pub freeze: FreezeStanding,
+    #[serde(skip_serializing_if = "CheckStanding::is_empty")]
+    pub checks: CheckStanding,
 }
 
 impl TargetSetup {
@@ -121,6 +123,8 @@ pub struct TargetProgress {
     pub rolled_back_for: Option<String>,
     pub slack_url: Option<String>,
     pub domain: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
 }
 
 /// What the cluster says about the current attempt.
@@ -292,13 +296,19 @@ impl TargetRecord {
     }
 
     pub(crate) fn is_paused_by_person(&self) -> bool {
-        self.paused && !self.setup.freeze.paused
+        self.paused && !self.setup.freeze.paused && !self.setup.checks.paused
+    }
+
+    /// Whether the cluster may have a RolloutCheck from this release, or one that it was to remove.
+    pub(crate) fn may_have_check(&self) -> bool {
+        self.setup.checks.applies || (self.setup.checks.dropped && self.observed.receipt.is_none())
     }
 
     pub fn needs_write(&self) -> bool {
         self.latest
             && self.written < self.wanted
-            && matches!(self.outcome, None | Some(ReleaseOutcome::Cancelled))
+            && (matches!(self.outcome, None | Some(ReleaseOutcome::Cancelled))
+                || self.setup.checks.retired)
     }
 
     /// Whether the write was refused for a reason that repeating it won't change.

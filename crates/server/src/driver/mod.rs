@@ -14,6 +14,7 @@ use cluster::chain;
 use futures::FutureExt;
 use release::Claim;
 use release::decide::advance::advance;
+use release::decide::checks;
 use release::decide::observe::{self, WriteResult};
 use release::decide::overview::Catalog;
 use release::decide::view::needs_person;
@@ -287,7 +288,7 @@ impl ReleaseDriver {
                 now,
             );
             advance(before, &mut release, now);
-            release
+            checks::act(release, now)
         };
         if step(cached) == *cached {
             return Ok(());

@@ -24,6 +24,7 @@ impl Fleet {
         Answers {
             missing: missing.into_iter().flatten().collect(),
             found: found.into_iter().collect(),
+            ..Answers::default()
         }
     }
 

@@ -1,5 +1,6 @@
 //! The clusters: a client and watch caches for each.
 
+mod checks;
 mod connect;
 mod demand;
 mod leases;
@@ -22,6 +23,7 @@ use release::model::Moment;
 use release::settings::{ClusterSettings, ReleaseTimings};
 use verbs::Session;
 
+pub(crate) use checks::check_refusal;
 pub use connect::ConnectError;
 use demand::Demand;
 use link::ClusterLink;

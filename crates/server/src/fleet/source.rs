@@ -17,6 +17,7 @@ pub(super) fn source(kind: ObjectKind) -> Source {
             Source::of(kind.plural(), &["/apis/apps/v1"])
         }
         ObjectKind::PodDisruptionBudget => CachedBudget::SOURCE,
+        ObjectKind::RolloutCheck => Source::of(kind.plural(), &["/apis/sluice.dev/v1alpha1"]),
     }
 }
 

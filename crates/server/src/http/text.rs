@@ -1,6 +1,6 @@
 //! Bodies as JSON, and as plain text for chat and terminals.
 
-use release::model::{ReleaseState, ReleaseView, StateReason};
+use release::model::{CheckView, ReleaseState, ReleaseView, StateReason};
 use serde::Serialize;
 
 pub(super) fn json(value: &impl Serialize) -> String {
@@ -20,6 +20,8 @@ pub fn summary(release: &ReleaseView) -> String {
     let state = release.outcome.map_or(state.name(), |outcome| outcome.name());
     let mut lines = vec![format!("{service} in {stage}, {from}{version}: {state}")];
     lines.extend(explain(reason, ""));
+    lines.extend(release.why_manual.clone());
+    lines.extend(release.policy.iter().map(|policy| format!("Checks: {policy}.")));
     let mut has_freeze = reason.code.is_freeze();
     for target in &release.targets {
         let domain =
@@ -35,6 +37,7 @@ pub fn summary(release: &ReleaseView) -> String {
         lines.extend(
             target.missing.iter().map(|kind| format!("    {kind} {} is missing.", target.name)),
         );
+        lines.extend(target.check.iter().flat_map(checks));
         let is_news = match target.reason.code.is_freeze() {
             true => !std::mem::replace(&mut has_freeze, true),
             false => target.state <= ReleaseState::Silent && target.reason != *reason,
@@ -47,6 +50,15 @@ pub fn summary(release: &ReleaseView) -> String {
     lines.push(format!("Launched by {} at {}{note}", launched.by, launched.at));
     lines.push(release.url.clone());
     lines.iter().map(|line| printable(line) + "\n").collect()
+}
+
+/// A line for each check of a cluster.
+fn checks(check: &CheckView) -> impl Iterator<Item = String> {
+    let phase = check.phase.map(|it| format!(" at {it}%")).unwrap_or_default();
+    check
+        .checks
+        .iter()
+        .map(move |it| format!("    {}{phase}: {}. {}", it.name, it.verdict, it.message))
 }
 
 fn explain(reason: &StateReason, indent: &str) -> impl Iterator<Item = String> {

@@ -58,6 +58,13 @@ impl ReleaseButtons for ReleaseView {
 
     fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
         match (verb, request.to_version.as_ref().or(self.from.as_ref())) {
+            (Promote, _) if request.skip_checks => {
+                let to = request.to_phase.or(self.offer(verb).and_then(|it| it.skip_checks_to));
+                let on =
+                    to.filter(|it| *it > self.phase).map(|it| format!(" and promote to {it}%"));
+                let pass = if request.pass_freeze { "Pass the freeze, skip" } else { "Skip" };
+                format!("{pass} the checks{}", on.unwrap_or_default())
+            }
             (Promote, _) if request.pass_freeze => {
                 let phase = request.to_phase.or(self.next_phase()).unwrap_or(100);
                 format!("Pass the freeze and promote to {phase}%")

@@ -6,6 +6,7 @@
 mod assets;
 mod audit;
 mod buttons;
+mod checks;
 mod choice;
 mod fields;
 mod frame;

@@ -7,6 +7,7 @@ use release::ErrorCode;
 use release::model::{ListQuery, Listing, ReleaseEvent, ReleaseVerb, ReleaseView, TargetView};
 
 use super::buttons::VerbButton;
+use super::checks::{self, ReleaseChecks};
 use super::fields::PageUrl;
 use super::frame::{Frame, render};
 use super::freezes::FreezeBands;
@@ -65,6 +66,10 @@ impl ReleaseScreen<'_> {
             self.buttons.iter().filter_map(|it| it.refusal.as_deref()).collect();
         refusals.dedup();
         refusals.join(" ")
+    }
+
+    fn checks(&self) -> ReleaseChecks<'_> {
+        ReleaseChecks::new(self.release, &self.frame.url)
     }
 
     fn any_goes_back(&self) -> bool {

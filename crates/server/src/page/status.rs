@@ -121,6 +121,7 @@ impl ReleaseText for ReleaseView {
             (ReleaseState::Paused, _) => {}
             _ => sentences.extend(self.reason.remedy.clone()),
         }
+        sentences.extend(self.why_manual.clone());
         for target in &self.targets {
             let (name, cluster) = (&target.name, &target.cluster);
             let missing = target.missing.iter();

@@ -68,6 +68,7 @@ fn read(verb: &str, fields: &FormFields) -> Result<(ReleaseVerb, VerbRequest), P
         overwrites: fields.filled("overwrites"),
         clusters: fields.all("clusters"),
         pass_freeze: fields.get("passFreeze") == "true",
+        skip_checks: fields.get("skipChecks") == "true",
         note: fields.filled("note"),
         validate_only: fields.get("validateOnly") == "true",
     };
@@ -88,6 +89,7 @@ impl VerbForm for VerbRequest {
             .and("overwrites", &self.overwrites)
             .and("clusters", &self.clusters)
             .and("passFreeze", self.pass_freeze.then_some(true))
+            .and("skipChecks", self.skip_checks.then_some(true))
     }
 }
 
@@ -107,6 +109,8 @@ impl ConfirmScreen {
     /// The question that the note must answer, if one is needed.
     fn why(&self) -> Option<&'static str> {
         let skips = self.skips().then_some("Why skip a phase?");
+        let waives = "Why may it go on without its checks? This goes into the audit trail.";
+        let skips = self.request.skip_checks.then_some(waives).or(skips);
         self.request
             .pass_freeze
             .then_some("Why can’t it wait? This goes into the audit trail.")
@@ -172,6 +176,7 @@ impl ConfirmScreen {
             .and("--note", self.why().map(|_| "REASON"));
         let mut words = vec!["releases", self.verb.name(), &self.release.id];
         words.extend(self.request.pass_freeze.then_some("--pass-freeze"));
+        words.extend(self.request.skip_checks.then_some("--skip-checks"));
         self.frame.command(&words, flags)
     }
 }

@@ -42,7 +42,7 @@ impl Releases {
     }
 }
 
-/// Saves a changed release, and audits its end or failure.
+/// Saves a changed release, and audits its end, its failure, and the verbs that the server asked for.
 pub(crate) async fn save(
     tx: &mut Tx,
     before: &ReleaseRecord,
@@ -53,16 +53,20 @@ pub(crate) async fn save(
     }
     tx.save_release(Some(before), release).await?;
     for event in &release.new_events {
+        let is_automatic = event.through == Some(Through::System);
         let (verb, outcome) = match event.kind.as_str() {
             ReleaseEvent::RELEASE_FINISHED => ("finish", AuditOutcome::Done),
             ReleaseEvent::TARGET_FAILED => ("fail", AuditOutcome::Failed),
+            ReleaseEvent::PROMOTED if is_automatic => ("promote", AuditOutcome::Done),
+            ReleaseEvent::ROLLING_BACK if is_automatic => ("rollback", AuditOutcome::Done),
             _ => continue,
         };
         let system = Call::new(
             Caller::unrestricted("sluice", event.through.unwrap_or(Through::System)),
             uuid_v7(event.time),
         );
-        let ReleaseEvent { service, stage, cluster, release: id, message, .. } = event.clone();
+        let ReleaseEvent { service, stage, cluster, release: id, message, note, .. } =
+            event.clone();
         let message = Some(format!("{}: {message}", release.version));
         tx.audit(&AuditEntry {
             service,
@@ -70,6 +74,7 @@ pub(crate) async fn save(
             cluster,
             release: id,
             message,
+            note,
             outcome,
             ..system.audit_entry(verb, event.time)
         })
@@ -78,10 +83,11 @@ pub(crate) async fn save(
     Ok(())
 }
 
-/// What the audit entry of a request says about the freezes that it has passed.
-pub(super) fn passed_freezes(release: &ReleaseRecord) -> Option<String> {
-    let event = release.new_events.iter().find(|it| it.kind == ReleaseEvent::FREEZE_PASSED)?;
-    Some(event.message.clone())
+/// What the audit entry of a request says about the checks and freezes that it has passed over.
+pub(super) fn overrides(release: &ReleaseRecord) -> Option<String> {
+    let kinds = [ReleaseEvent::CHECKS_SKIPPED, ReleaseEvent::FREEZE_PASSED];
+    let events = release.new_events.iter().filter(|it| kinds.contains(&it.kind.as_str()));
+    events.map(|it| it.message.clone()).reduce(|first, second| format!("{first}; {second}"))
 }
 
 pub(super) fn joined(clusters: &[String]) -> Option<String> {

@@ -10,7 +10,7 @@ use release::model::{
 use release::record::{Freeze, ReleaseRecord};
 use release::{Call, Caller, Claim, ErrorCode, Evidence, Refusal};
 
-use super::change::{joined, passed_freezes, save};
+use super::change::{joined, overrides, save};
 use super::turns::Turn;
 use super::versions::{ResolvedVersion, store_version};
 use super::{Releases, ServiceError, not_found};
@@ -140,7 +140,7 @@ impl Releases {
             tx.save_claim(&claim).await?;
         }
         entry.release = Some(release.id.clone());
-        entry.message = passed_freezes(&release);
+        entry.message = overrides(&release);
         tx.audit(entry).await?;
         let claims = tx.claims_on(&release.workload()).await?;
         let view = self.viewer(&call.caller).release(&release, &claims, &self.fleet().caches());

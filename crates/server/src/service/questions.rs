@@ -1,7 +1,7 @@
 //! Gets a plan what the caches don't have yet.
 
 use bedrock::{Bedrock, workload_name};
-use futures::future::join;
+use futures::future::join3;
 use release::Claim;
 use release::decide::namespace::{Answers, Destination};
 use release::decide::plan::StableTemplates;
@@ -35,6 +35,14 @@ impl Releases {
         fleet.watch_planned(to_watch).await;
         let questions = Destination { fleet: &fleet.caches(), ..destination }.questions();
         let workload = workload_name(&request.service, &request.stage);
-        join(fleet.stable_templates(request, namespace), fleet.answer(questions, &workload)).await
+        let answering = Destination { fleet: &fleet.caches(), ..destination }.answering();
+        let checks = async {
+            let Some(check) = &stage.orchestration.check else { return Default::default() };
+            fleet.try_check(answering, &workload, &check.manifest()).await
+        };
+        let stable = fleet.stable_templates(request, namespace);
+        let (stable, answers, checks) =
+            join3(stable, fleet.answer(questions, &workload), checks).await;
+        (stable, Answers { checks, ..answers })
     }
 }

@@ -1,10 +1,11 @@
 //! Retires a service.
 
 use release::Call;
+use release::decide::checks;
 use release::decide::retire::{RetireInput, retire};
 use release::model::{AccessRole, AuditEntry, RetireRequest, Retirement};
 
-use super::{Releases, ServiceError};
+use super::{Releases, ServiceError, save};
 
 impl Releases {
     /// Takes a service off the overview and frees its workloads, or with `validateOnly` says what
@@ -58,6 +59,11 @@ impl Releases {
         tx.save_service(service, &effect.stages).await?;
         for claim in &effect.claims {
             tx.save_claim(claim).await?;
+        }
+        for stage in &effect.retirement.stages {
+            for release in tx.latest_releases(service, stage).await? {
+                save(&mut tx, &release, &checks::retire(&release)).await?;
+            }
         }
         tx.append_event(effect.event).await?;
         entry.before = Some(effect.retirement.stages.join(", "));

@@ -6,7 +6,7 @@ use release::model::{AccessRole, AuditEntry, ReleaseVerb, ReleaseView, VerbReque
 use release::record::ReleaseRecord;
 use release::{Call, ErrorCode, Evidence, Refusal};
 
-use super::change::{joined, passed_freezes, save};
+use super::change::{joined, overrides, save};
 use super::{Releases, ServiceError, not_found};
 
 type Precondition<'a> = &'a (dyn Fn(&ReleaseView) -> bool + Sync);
@@ -101,7 +101,7 @@ impl Releases {
             return Ok(VerbResponse { release: view, results: effect.results });
         }
         entry.after = effect.to_version.or_else(|| Some(standing(&effect.release)));
-        entry.message = passed_freezes(&effect.release);
+        entry.message = overrides(&effect.release);
         tx.audit(entry).await?;
         if before.targets.iter().any(|it| it.held_successor.is_some()) {
             for held in tx.latest_releases(&before.service, &before.stage).await? {

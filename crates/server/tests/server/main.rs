@@ -3,6 +3,7 @@
 
 mod harness;
 
+mod checks;
 mod clusters;
 mod crash;
 mod database;

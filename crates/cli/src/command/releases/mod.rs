@@ -45,6 +45,9 @@ enum ReleaseCommand {
         /// Skip to this phase
         #[arg(long, value_name = "PERCENT")]
         to_phase: Option<u8>,
+        /// First waive the checks that hold clusters now, even failed ones; needs --note
+        #[arg(long, requires = "note")]
+        skip_checks: bool,
         #[command(flatten)]
         pass: Pass,
     },
@@ -67,7 +70,7 @@ enum ReleaseCommand {
         #[command(flatten)]
         seen: SeenChanges,
     },
-    /// Try the phase again where it failed
+    /// Try the phase again where it failed, or watch a failed check afresh
     #[command(mut_arg("from_phase", |flag| flag.required(true)))]
     Retry {
         #[command(flatten)]
@@ -145,7 +148,8 @@ pub(crate) async fn run(args: &ReleasesArgs, out: &mut Out) -> CommandResult {
             return chosen.wait.finish(server, release, &Goal::default(), *output, out).await;
         }
         ReleaseCommand::Retire(flags) => return flags.run(&client, *output, out).await,
-        ReleaseCommand::Promote { flags, to_phase, pass } => {
+        ReleaseCommand::Promote { flags, to_phase, skip_checks, pass } => {
+            request.skip_checks = *skip_checks;
             request.pass_freeze = pass.pass_freeze;
             request.to_phase = *to_phase;
             (ReleaseVerb::Promote, flags)

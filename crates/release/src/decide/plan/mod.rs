@@ -1,5 +1,6 @@
 //! Works out what a launch would do, and the records that carry it out.
 
+mod check;
 mod obstacle;
 mod pod_security;
 mod service_name;
@@ -29,6 +30,7 @@ use crate::model::{
     LaunchPlan, LaunchRequest, PlanWarning, PlannedRollback, PlannedTarget, ReasonCode, passes,
 };
 use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetRecord, VersionRecord};
+pub use check::FoundChecks;
 use obstacle::evicts;
 use repeat::{Place, Presence};
 use way_back::Origin;
@@ -95,6 +97,7 @@ pub fn plan(input: &PlanInput<'_>) -> Result<LaunchDraft, Refusal> {
             title: version.title.clone(),
             run: caller.run.clone(),
             channel: service.channel().map(str::to_owned),
+            policy: crate::model::ReleasePolicy::of(&stage.orchestration),
             ..ReleaseDetails::default()
         },
         targets: Vec::new(),
@@ -189,6 +192,7 @@ impl Planner<'_> {
             self.set_way_back(place, origin, &mut target);
         }
         self.note_presence(place, &mut target);
+        let refused_check = self.compare_check(cluster, &objects);
         if cache.is_listed() {
             self.compare(cluster, cache, live, &objects);
         }
@@ -206,18 +210,20 @@ impl Planner<'_> {
             true => self
                 .obstacle(cache, live, &objects, &target, at_once)
                 .into_iter()
+                .chain(refused_check)
                 .chain(operator::absence(entry, &scope.namespace, timings, viewer.now))
                 .chain(no_way_back(cluster, origin))
                 .reduce(|(code, first), (_, second)| (code, format!("{first}. {second}")))
                 .map(|(code, words)| scope.trouble(code, viewer.now, &words, &[])),
             false => Some(scope.silent(cache.last_answer, entry.fault_of(cache))),
         };
+        let moving = if target.setup.already_runs { 0 } else { estimate(&target, replicas) };
         self.targets.push(PlannedTarget {
             cluster: cluster.to_owned(),
             from: target.from_version.clone(),
             replicas,
             at_once,
-            seconds: if target.setup.already_runs { 0 } else { estimate(&target, replicas) },
+            seconds: moving.saturating_add(self.check_seconds(&target)),
             already_runs: target.setup.already_runs,
             goes_first: target.setup.goes_first,
             reason,
@@ -338,8 +344,10 @@ impl Planner<'_> {
         let replaced: Vec<_> =
             changes.iter().filter(|change| !change.path.ends_with("/spec/replicas")).collect();
         let superseded: Vec<_> = in_the_way.iter().map(|old| &old.id).collect();
-        let hash =
-            short_hash(&json!([release.phases, covered.collect::<Value>(), replaced, superseded]));
+        // A policy comes last, so that a plan without one has the hash that older replicas give it.
+        let policy = release.details.policy.clone();
+        let covered: Value = covered.chain(policy.iter().map(|it| json!(it))).collect();
+        let hash = short_hash(&json!([release.phases, covered, replaced, superseded]));
 
         let longest = |first| {
             targets
@@ -366,6 +374,7 @@ impl Planner<'_> {
             version: release.version.clone(),
             phases: release.phases.clone(),
             seconds: longest(true).saturating_add(longest(false)),
+            policy,
             in_the_way,
             rollback,
             targets,

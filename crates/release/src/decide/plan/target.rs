@@ -60,6 +60,7 @@ impl Planner<'_> {
                 first_install,
                 inherits_rollout,
                 baseline,
+                checks: self.check_standing(live, previous),
                 replicas: fixed,
                 earlier_replicas,
                 at_once,

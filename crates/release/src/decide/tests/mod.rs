@@ -1,6 +1,7 @@
 //! The decisions, without clusters or a store.
 
 mod advance;
+mod checks;
 mod fixtures;
 mod foreign;
 mod freeze_requests;

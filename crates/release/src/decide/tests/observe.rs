@@ -20,7 +20,7 @@ use crate::record::{ReleaseRecord, WriteReceipt};
 use crate::settings::{ReleaseSettings, ReleaseTimings};
 
 /// A release at 1% whose first write has gone through.
-fn written(kind: ServiceKind) -> ReleaseRecord {
+pub(super) fn written(kind: ServiceKind) -> ReleaseRecord {
     let mut release = launched(&["a"], "");
     release.details.kind = kind;
     let receipt = WriteReceipt {
@@ -37,14 +37,14 @@ fn written(kind: ServiceKind) -> ReleaseRecord {
 }
 
 /// Adds the annotations of the release's attempt.
-fn stamped(object: Value, release: &ReleaseRecord) -> Value {
-    let attempt = &release.targets[0].attempts[0];
+pub(super) fn stamped(object: Value, release: &ReleaseRecord) -> Value {
+    let attempt = release.targets[0].attempt().unwrap();
     let annotations =
         json!({ATTEMPT_ANNOTATION: attempt.id, IDENTITY_ANNOTATION: attempt.identity});
     patched(object, &json!({"metadata": {"annotations": annotations}}))
 }
 
-fn statefulset_rollout(release: &ReleaseRecord, patch: &Value) -> Value {
+pub(super) fn statefulset_rollout(release: &ReleaseRecord, patch: &Value) -> Value {
     let object = json!({
         "kind": "StatefulsetRollout",
         "metadata": {"name": NAME, "generation": 1},

@@ -1,9 +1,9 @@
 //! What an accepted verb changes in the targets.
 
 use crate::decide::advance::{finish, holds_others, start};
-use crate::decide::{clusters_of, foreign, listed};
+use crate::decide::{checks, clusters_of, foreign, listed};
 use crate::model::{ReasonCode, ReleaseOutcome, ReleaseVerb, StateReason};
-use crate::record::{AcceptedRequest, ClusterReport, ReleaseRecord, TargetRecord};
+use crate::record::{AcceptedRequest, CheckAnswer, ClusterReport, ReleaseRecord, TargetRecord};
 
 pub(super) fn change(
     release: &str,
@@ -16,6 +16,7 @@ pub(super) fn change(
         ReleaseVerb::Promote => {}
         ReleaseVerb::Pause | ReleaseVerb::Resume => {
             (target.paused, target.setup.freeze.paused) = (verb == ReleaseVerb::Pause, false);
+            target.setup.checks.paused = false;
             if target.observed.report == ClusterReport::Paused {
                 target.observed.report = ClusterReport::Moving;
             }
@@ -25,7 +26,11 @@ pub(super) fn change(
         }
         ReleaseVerb::Retry => {
             accept_foreign_change(target);
-            start(release, target, target.percent(), None, ask.at);
+            let answer = checks::failure(target).map(|it| CheckAnswer::Retry { since: it.since });
+            // Nothing is wrong with the objects then, so their specs stay.
+            let identity = answer.as_ref().and(target.attempt()).map(|it| it.identity.clone());
+            start(release, target, target.percent(), identity, ask.at);
+            target.setup.checks.answer = answer;
         }
         ReleaseVerb::Rollback if !target.is_touched() => {
             let reason = StateReason::new(
@@ -46,6 +51,7 @@ pub(super) fn change(
             (target.outcome, target.finished, target.paused) = (None, None, false);
             (target.latest, target.held_successor, target.setup.freeze.paused) =
                 (true, None, false);
+            target.setup.checks.paused = false;
             // What the database lacks takes a `retry`, by somebody who has read why it blocks.
             if !target.is_ahead() {
                 accept_foreign_change(target);
@@ -103,7 +109,9 @@ pub(super) fn pause_followers(
     pause_where(release, &AcceptedRequest { note, ..ask.clone() }, |it| {
         let mut doubts = foreign::doubts(before, it);
         !is_withdrawn(&it.cluster)
-            && (it.percent() < ask.phase || doubts.any(|(cluster, _)| is_withdrawn(cluster)))
+            && (it.percent() < ask.phase
+                || it.setup.checks.paused
+                || doubts.any(|(cluster, _)| is_withdrawn(cluster)))
     });
 }
 

@@ -4,7 +4,7 @@ use bedrock::ServiceKind;
 
 use super::may_overwrite;
 use crate::decide::view::{has_pod_trouble, target_reason};
-use crate::decide::{clusters_of, freeze};
+use crate::decide::{checks, clusters_of, freeze};
 use crate::model::{Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, VerbRequest};
 use crate::record::{ReleaseRecord, TargetRecord};
 use crate::{ErrorCode, Refusal};
@@ -20,6 +20,7 @@ pub(super) fn check_request(
         ("toVersion", request.to_version.is_some() && verb != ReleaseVerb::Rollback),
         ("overwrites", request.overwrites.is_some() && !may_overwrite(verb)),
         ("passFreeze", request.pass_freeze && !verb.goes_on()),
+        ("skipChecks", request.skip_checks && verb != ReleaseVerb::Promote),
     ] {
         if misplaced {
             return Err(Refusal::invalid(
@@ -29,6 +30,7 @@ pub(super) fn check_request(
             .with_remedy("Leave it out."));
         }
     }
+    checks::check_skip(release, request)?;
     freeze::check_note(request.pass_freeze, request.note.as_deref())?;
     if let Some(unknown) = request.clusters.iter().find(|name| release.target(name).is_none()) {
         return Err(Refusal::invalid(
@@ -107,7 +109,9 @@ pub(super) fn objection(
 }
 
 fn can_resume(target: &TargetRecord) -> bool {
-    target.paused || target.known_state() == ReleaseState::Paused || freeze::is_held(target)
+    target.is_paused_by_person()
+        || target.known_state() == ReleaseState::Paused
+        || freeze::is_held(target)
 }
 
 fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
@@ -115,7 +119,7 @@ fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
     match target.known_reason().map(|reason| reason.code) {
         _ if target.attempts.is_empty() => false,
         _ if target.observed.foreign.is_some() => true,
-        Some(ReasonCode::UnknownRelease) => true,
+        Some(ReasonCode::UnknownRelease | ReasonCode::CheckFailed) => true,
         Some(LeakFound | HoldLost | ChangedSincePlan | WorkloadDeleted | InvalidManifest) => true,
         // A Rollout never gives up on its Pods.
         _ => {
@@ -131,10 +135,21 @@ pub(super) fn promotion(
     request: &VerbRequest,
     has_note: bool,
 ) -> Result<u8, Refusal> {
-    if release.state() == ReleaseState::Failed {
+    let is_waived = |it: &TargetRecord| request.skip_checks && checks::is_waivable(it);
+    let stays_failed = |it: &TargetRecord| {
+        it.state() == ReleaseState::Failed && !(is_waived(it) && checks::failure(it).is_some())
+    };
+    if release.targets.iter().any(stays_failed) {
         return Err(refusal(release, ErrorCode::ClusterFailed));
     }
-    let waits = release.targets.iter().any(|target| target.known_state() == ReleaseState::Waiting);
+    let waits = release.targets.iter().any(|it| {
+        it.known_state() == ReleaseState::Waiting
+            || (is_waived(it) && it.percent() >= release.phase())
+    });
+    let goes_nowhere = !waits || release.next_phase().is_none();
+    if goes_nowhere && request.to_phase.is_none() && release.targets.iter().any(is_waived) {
+        return Ok(release.phase());
+    }
     let next = release
         .next_phase()
         .filter(|_| waits)
@@ -174,7 +189,11 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         (ErrorCode::ClusterFailed, _) => {
             let failed =
                 clusters_of(release.targets.iter().filter(|it| it.state() == ReleaseState::Failed));
-            refuse(&format!("It failed in {failed}."), "Retry, roll back or cancel there first.")
+            let remedy = match release.targets.iter().find_map(checks::failure) {
+                Some(_) => "Retry, roll back, or promote and skip the checks.",
+                None => "Retry, roll back or cancel there first.",
+            };
+            refuse(&format!("It failed in {failed}."), remedy)
         }
         (ErrorCode::NothingReached, ReleaseState::Paused) => {
             refuse("It is paused.", "Resume it first.")
@@ -185,6 +204,10 @@ pub(super) fn refusal(release: &ReleaseRecord, code: ErrorCode) -> Refusal {
         (ErrorCode::NothingReached, _) if release.next_phase().is_none() => {
             wait("It is in its last phase.", "Wait until it is done.")
         }
+        (ErrorCode::NothingReached, _) if release.targets.iter().any(checks::is_waivable) => wait(
+            &format!("No cluster has passed its checks at {}% yet.", release.phase()),
+            "Wait until one has, or skip the checks.",
+        ),
         (ErrorCode::NothingReached, _) => wait(
             &format!("No cluster has reached {}% yet.", release.phase()),
             "Wait until one has.",

@@ -6,8 +6,8 @@ mod check;
 mod result;
 
 use super::advance::advance;
-use super::{clusters_of, earlier_version, foreign, freeze, overwrites, side_effects};
-use crate::model::{ClusterResult, Moment, ReleaseVerb, VerbRequest, passes};
+use super::{checks, clusters_of, earlier_version, foreign, freeze, overwrites, side_effects};
+use crate::model::{ClusterResult, Moment, ReleaseEvent, ReleaseVerb, VerbRequest, passes};
 use crate::record::{AcceptedRequest, ReleaseRecord, TargetRecord};
 use crate::{Caller, ErrorCode, Refusal};
 
@@ -50,7 +50,7 @@ pub fn apply(
     let (event, mut message) = match verb {
         ReleaseVerb::Promote => {
             phase = promotion(before, request, note.is_some())?;
-            ("release.promoted", format!("promoted {}% → {phase}%", before.phase()))
+            (ReleaseEvent::PROMOTED, format!("promoted {}% → {phase}%", before.phase()))
         }
         ReleaseVerb::Rollback => {
             let to = earlier_version(accepted().map(|index| &before.targets[index]))
@@ -63,7 +63,7 @@ pub fn apply(
                 ));
             }
             to_version = Some(to.to_owned());
-            ("release.rollingBack", format!("asked to roll back to {to}"))
+            (ReleaseEvent::ROLLING_BACK, format!("asked to roll back to {to}"))
         }
         ReleaseVerb::Pause => ("release.paused", format!("paused at {phase}%")),
         ReleaseVerb::Resume => ("release.resumed", format!("resumed at {phase}%")),
@@ -88,8 +88,14 @@ pub fn apply(
         let is_withdrawn = |name: &str| accepted().any(|it| before.targets[it].cluster == name);
         pause_followers(before, &mut release, is_withdrawn, &ask);
     }
+    if request.skip_checks {
+        checks::waive(&mut release, &ask);
+    }
     release.asked.push(ask.clone());
-    release.emit_ask(event, &ask, message);
+    // Skipping the checks of the last phase promotes nothing.
+    if verb != ReleaseVerb::Promote || phase > before.phase() {
+        release.emit_ask(event, &ask, message);
+    }
     for index in accepted() {
         change(&before.id, &mut release.targets[index], verb, &ask);
         if verb == ReleaseVerb::Pause {

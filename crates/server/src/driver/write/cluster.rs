@@ -121,6 +121,12 @@ impl<'a> TargetCluster<'a> {
         Ok(())
     }
 
+    /// Deletes an object that is still as it was read.
+    pub(super) async fn delete(&self, kind: ObjectKind, live: &Value) -> Result<(), WriteFailure> {
+        self.check_lease()?;
+        Ok(self.session.delete(&self.path(kind), live, &self.title(kind)).await?)
+    }
+
     /// Pauses a rollout that is still asked to do what was read.
     pub(super) async fn pause(
         &self,

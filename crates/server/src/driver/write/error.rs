@@ -29,6 +29,8 @@ pub(crate) enum WriteFailure {
     Unmanaged(LiveCondition),
     #[error("The cluster has no namespace {0}")]
     NoNamespace(String),
+    #[error("{0}")]
+    ChecksUnavailable(String),
     #[error(transparent)]
     Cluster(#[from] VerbError),
     #[error("The release server can't load the objects to write")]
@@ -52,6 +54,7 @@ impl WriteFailure {
             | Self::Doubt(_)
             | Self::Unmanaged(_)
             | Self::NoNamespace(_)
+            | Self::ChecksUnavailable(_)
             | Self::Cluster(_) => false,
         }
     }
@@ -65,6 +68,7 @@ impl WriteFailure {
             Self::Foreign(code, found) => return WriteError::Foreign(*code, found.clone()),
             Self::Doubt(_) => ReasonCode::UnknownRelease,
             Self::NoNamespace(_) => ReasonCode::NamespaceUnavailable,
+            Self::ChecksUnavailable(_) => ReasonCode::ChecksUnavailable,
             Self::Unmanaged(condition) => condition.code,
             Self::Store(_) | Self::NoDeployment | Self::NoGeneration | Self::Panicked(_) => {
                 ReasonCode::Other

@@ -4,6 +4,7 @@
 //! Each step reads first and writes on condition that what it read still holds. So the sequence can
 //! be cut off anywhere and repeated, and a request that arrives late can't undo a newer one.
 
+mod check;
 mod cluster;
 mod error;
 mod rollout;
@@ -12,6 +13,7 @@ mod statefulset_rollout;
 use std::sync::Arc;
 
 use bedrock::{Objects, ServiceKind, Stamp};
+use release::decide::checks;
 use release::decide::write::{self, NextWrite};
 use release::live::{
     AnyRollout, CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveMetadata, LiveObject, LiveWorkload,
@@ -87,6 +89,9 @@ impl Job<'_> {
             workload: cluster.get(ObjectKind::workload(W::SERVICE)).await?,
         };
         let (attempt, has_spec, replicas) = match self.decide::<W>(&found) {
+            NextWrite::Nothing if target.setup.checks.retired => {
+                return self.retire_check(found.rollout.as_ref()).await.map(|()| None);
+            }
             NextWrite::Nothing => return Ok(None),
             NextWrite::Pause => {
                 if let Some(rollout) = &found.rollout {
@@ -104,6 +109,9 @@ impl Job<'_> {
             NextWrite::Spec(attempt, replicas) => (attempt, false, replicas),
         };
         let mut desired = self.desired(attempt).await?;
+        let rollout = found.rollout.as_ref().map(W::Rollout::read);
+        checks::stamp(&mut desired, target, rollout.as_ref().map(W::any));
+        self.write_check(&desired).await?;
         let holder = desired.deployment.as_mut().unwrap_or(&mut desired.rollout);
         if let Some(spec) = holder.pointer_mut(W::WORKLOAD_SPEC) {
             // Without a number, an autoscaler owns it.

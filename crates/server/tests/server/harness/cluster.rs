@@ -6,6 +6,7 @@ use axum::extract::Request;
 use axum::middleware::{Next, from_fn, map_response};
 use axum::response::{IntoResponse, Response};
 use cluster::Clock;
+use fakeservices::Services;
 use http::StatusCode;
 use jiff::SignedDuration;
 use kube::Client;
@@ -38,6 +39,8 @@ pub(crate) struct TestCluster {
     /// An admin's client, never disturbed.
     pub client: Client,
     pub harness: Harness,
+    /// Its operator uses only their Prometheus.
+    pub services: Services,
     rule: Arc<Mutex<Rule>>,
     operator_gate: Arc<RwLock<()>>,
 }
@@ -62,8 +65,12 @@ impl TestCluster {
                 next.run(request).await
             }
         });
-        let operator =
-            cluster.harness.operator(cluster.harness.router().layer(layer), "operator", settings);
+        let checks = simulation::services::integrations(&cluster.services).checks;
+        let integrations = controller::Integrations { checks, ..Default::default() };
+        let router = cluster.harness.router().layer(layer);
+        let operator = cluster
+            .harness
+            .operator_with(router, "operator", settings, |it| integrations.spawn(it));
         cluster.harness.admit_by(operator.admission.clone()).await;
         cluster
     }
@@ -78,6 +85,7 @@ impl TestCluster {
         Self {
             client: harness.client(),
             harness,
+            services: Services::default(),
             rule: Arc::new(Mutex::new(Box::new(|_| None))),
             operator_gate: Arc::default(),
         }
@@ -144,6 +152,7 @@ impl TestCluster {
             "statefulsetrollouts" => "apis/bedrock.operator.slack.com/v1",
             "rollouts" => "apis/rollouts.kruise.io/v1beta1",
             "poddisruptionbudgets" => "apis/policy/v1",
+            "rolloutchecks" => "apis/sluice.dev/v1alpha1",
             "pods" => "api/v1",
             _ => "apis/apps/v1",
         };

@@ -1,6 +1,7 @@
 //! The release page: its forms over plain HTTP, and its screens in Chromium.
 
 mod browser;
+mod checks;
 mod forms;
 mod freezes;
 mod journey;
@@ -37,6 +38,7 @@ async fn the_page_works_in_chromium() {
         states::not_allowed_and_server_error(&browser, site).await;
         states::silent_cluster(&browser).await;
         freezes::freeze_hold_pass_and_lift(&browser).await;
+        checks::failure_and_skip(&browser).await;
     };
     let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
     browser.quit().await;

@@ -29,6 +29,7 @@ rules:
 - {apiGroups: [rollouts.kruise.io], resources: [rollouts/status], verbs: [patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, patch]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, patch]}
+- {apiGroups: [sluice.dev], resources: [rolloutchecks], verbs: [get, create, patch, delete]}
 - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [apps], resources: [controllerrevisions, replicasets], verbs: [get]}
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}

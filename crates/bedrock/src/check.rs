@@ -1,0 +1,125 @@
+//! A stage's `check`, and what a release does with its verdicts. Doc comments on fields become the
+//! descriptions in the JSON Schema.
+
+use api::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse};
+use api::{Finding, Severity};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Number, Value, json};
+
+use super::render::without_nulls;
+use super::{Mistakes, Orchestration};
+
+/// The spec of a RolloutCheck, in snake_case.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all(serialize = "camelCase"))]
+pub struct StageCheck {
+    /// From 1 to 10 checks. A phase passes when all of them do.
+    checks: Vec<Check>,
+    /// How long a phase is watched, a multiple of ten. The default is 600.
+    duration_seconds: Option<u32>,
+    /// How long a Pod is ignored after it becomes ready. The default is 60.
+    warm_up_seconds: Option<u32>,
+    /// The metrics' label with a Pod's name. The default is pod.
+    pod_label: Option<String>,
+    /// The metrics' label with a Pod's namespace. The default is namespace.
+    namespace_label: Option<String>,
+}
+
+// Numbers stay as written, so that a plan finds no change between 10 and 10.0.
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all(serialize = "camelCase"))]
+struct Check {
+    /// A DNS label that no other check of the stage has.
+    name: String,
+    /// PromQL with one series for each Pod; $pods stands for their matchers. Without $pods: one series
+    /// altogether, and max or min.
+    query: Option<String>,
+    /// A second query, by which the first is divided.
+    divided_by: Option<String>,
+    /// Which direction is bad. The default is Higher.
+    #[schemars(with = "Option<String>", extend("enum" = [Worse::Higher, Worse::Lower]))]
+    worse: Option<Worse>,
+    /// How much worse than the stable Pods the updated ones may be. The default is 20.
+    tolerance_percent: Option<Number>,
+    /// The same in the metric's unit, which error ratios need.
+    tolerance: Option<Number>,
+    /// A fixed upper limit instead of the comparison.
+    max: Option<Number>,
+    /// A fixed lower limit instead of the comparison.
+    min: Option<Number>,
+    /// Whether a query without data holds the phase. The default is Hold.
+    #[schemars(with = "Option<String>", extend("enum" = [OnNoData::Hold, OnNoData::Skip]))]
+    on_no_data: Option<OnNoData>,
+    /// Instead of a query: an address that must answer a GET with 2xx.
+    url: Option<String>,
+}
+
+/// What a release does when it fails in a cluster.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum OnFailure {
+    #[default]
+    Hold,
+    RollBack,
+}
+
+/// Who takes a release to its next phase.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Promotion {
+    #[default]
+    Manual,
+    Automatic,
+}
+
+impl StageCheck {
+    /// As a RolloutCheck has it.
+    pub fn manifest(&self) -> Value {
+        without_nulls(json!(self))
+    }
+
+    pub fn spec(&self) -> RolloutCheckSpec {
+        serde_json::from_value(self.manifest()).expect("both have the same fields")
+    }
+}
+
+/// Reports the errors or the warnings of the `orchestration` at `path`.
+pub(crate) fn report(of: &Orchestration, severity: Severity, path: &str, out: &mut Mistakes) {
+    let Some(check) = &of.check else {
+        if of.promote == Promotion::Automatic && severity == Severity::Error {
+            out.add(
+                format!("{path}.promote"),
+                "promote: Automatic waits for checks to pass, and the stage has none",
+                "Add \"check\", or remove \"promote\".",
+            );
+        }
+        return;
+    };
+    for finding in check.spec().findings().iter().filter(|it| it.severity == severity) {
+        add(finding, path, out);
+    }
+}
+
+/// Words a finding about the RolloutCheck with the keys of this file.
+fn add(finding: &Finding, path: &str, out: &mut Mistakes) {
+    let (mut place, mut text) = (finding.path.clone(), finding.message.clone());
+    for field in FIELDS {
+        place = place.replace(field, &snake_case(field));
+        text = text.replace(&format!("`{field}`"), &format!("\"{}\"", snake_case(field)));
+    }
+    let (problem, mut remedy) = match (text.rsplit_once("; "), text.split_once(", but ")) {
+        (Some((problem, remedy)), _) => (problem, format!("{remedy}.")),
+        (None, Some((problem, rule))) => (problem, format!("It {rule}.")),
+        (None, None) => (text.as_str(), "Correct it.".to_owned()),
+    };
+    let key = place.rsplit('.').next().unwrap_or_default();
+    if let Some(first) = remedy.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    let inside = place.strip_prefix("spec").unwrap_or_default();
+    out.add(format!("{path}.check{inside}"), format!("{key} {problem}"), remedy);
+}
+
+fn snake_case(field: &str) -> String {
+    let word = |it: char| it.is_ascii_uppercase().then_some('_').into_iter().chain([it]);
+    field.chars().flat_map(word).collect::<String>().to_ascii_lowercase()
+}

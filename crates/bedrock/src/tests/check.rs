@@ -1,0 +1,116 @@
+//! `check`, `on_failure` and `promote`.
+
+use api::checks::CHECK_ANNOTATION;
+
+use super::*;
+
+const GUIDE: &str = include_str!("../../../../docs/releases/checks.md");
+
+const CHECKED: &str = "\
+services:
+  web:
+    kind: Deployment
+    containers: [{image: web:1, readiness_probe: {tcpSocket: {port: 80}}}]
+    stages:
+      prod:
+        clusters: [east]
+        orchestration:
+          promote: Automatic
+          on_failure: RollBack
+          check:
+            duration_seconds: 300
+            checks:
+              - name: errors
+                query: sum by (pod) (rate(errors_total{$pods}[2m]))
+                divided_by: sum by (pod) (rate(requests_total{$pods}[2m]))
+                tolerance: 0.005
+              - name: backlog
+                query: sum(queue_length)
+                max: 100
+                on_no_data: Skip
+";
+
+#[test]
+fn a_check_becomes_a_resource_that_the_rollout_names() {
+    for kind in ["Deployment", "StatefulSet"] {
+        let objects = all_objects(&CHECKED.replace("Deployment", kind))["web prod east"].take();
+        assert_eq!(objects["rollout"]["metadata"]["annotations"][CHECK_ANNOTATION], "web-prod");
+        let check = &objects["check"];
+        assert_eq!(api::checks::validate(check), []);
+        assert_eq!(check["metadata"]["name"], "web-prod");
+        assert_eq!(check["metadata"]["labels"][SERVICE_LABEL], "web");
+        assert_eq!(check["spec"]["durationSeconds"], 300);
+        assert!(check["spec"]["checks"][0]["dividedBy"].is_string());
+        assert_eq!(
+            check["spec"]["checks"][1],
+            json!({"name": "backlog", "query": "sum(queue_length)", "max": 100, "onNoData": "Skip"})
+        );
+    }
+}
+
+#[test]
+fn a_file_has_every_field_of_the_resource() {
+    let keys = |schema: &Value| {
+        let keys =
+            |it: &Value| Vec::from_iter(it["properties"].as_object().unwrap().keys().cloned());
+        let all = [keys(schema), keys(&schema["properties"]["checks"]["items"])].concat();
+        std::collections::BTreeSet::from_iter(all.iter().map(|it| suggest::fold(it)))
+    };
+    let stage = &schema()["properties"]["services"]["additionalProperties"]["properties"]["stages"];
+    let ours = &stage["additionalProperties"]["properties"]["orchestration"]["properties"]["check"];
+    let inline =
+        schemars::generate::SchemaSettings::draft07().with(|it| it.inline_subschemas = true);
+    let theirs = inline.into_generator().into_root_schema_for::<api::checks::RolloutCheckSpec>();
+    assert_eq!(keys(ours), keys(&theirs.to_value()));
+}
+
+#[test]
+fn a_mistake_in_a_check_has_its_line_and_the_keys_of_the_file() {
+    for (from, to, line, words) in [
+        ("divided_by", "dividedBy", 16, "Write \"divided_by\"."),
+        ("Automatic", "automatic", 9, "Write \"Automatic\"."),
+        ("RollBack", "Rollback", 10, "Write \"RollBack\"."),
+        ("Skip", "Pass", 21, "Hold"),
+        ("300", "305", 12, "duration_seconds"),
+        ("0.005", "0.5%", 17, "must be a number"),
+        ("errors_total{$pods}", "errors_total{$pods,$pod}", 15, "$pod"),
+        ("name: backlog", "name: errors", 18, "errors"),
+        (
+            "tolerance: 0.005",
+            "tolerance: 1\n                tolerance_percent: 5",
+            17,
+            "tolerance_percent",
+        ),
+    ] {
+        let errors = parse(&CHECKED.replace(from, to)).unwrap_err();
+        let text = format!("{} {}", errors[0], errors[0].remedy);
+        assert!((line..=line + 1).contains(&errors[0].line), "{to}: {text}");
+        assert!(text.contains(words) && text.ends_with('.'), "{to}: {text}");
+        assert_ne!(errors[0].remedy, "Correct it.", "{to}: {text}");
+    }
+}
+
+#[test]
+fn automatic_promotion_needs_a_check_and_a_rollback_does_not() {
+    let (unchecked, _) = CHECKED.split_once("          check:").unwrap();
+    let errors = parse(unchecked).unwrap_err();
+    assert_eq!((errors.len(), errors[0].line), (1, 9));
+    let objects = all_objects(&unchecked.replace("Automatic", "Manual"));
+    let (plain, _) = CHECKED.split_once("        orchestration:").unwrap();
+    assert_eq!(objects, all_objects(plain));
+}
+
+#[test]
+fn comparisons_alone_are_a_warning() {
+    let (compared, _) = CHECKED.split_once("              - name: backlog").unwrap();
+    for (text, lines) in [(CHECKED, 0), (compared, 1)] {
+        let warnings = warnings(&parse(text).unwrap(), text);
+        assert_eq!(warnings.iter().filter(|it| it.path.contains(".check")).count(), lines);
+    }
+}
+
+#[test]
+fn the_file_in_the_guide_is_valid() {
+    let text = GUIDE.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    assert_eq!(warnings(&parse(text).unwrap(), text), []);
+}

@@ -1,0 +1,91 @@
+//! `promote: Automatic` and `on_failure: RollBack`: the verbs that the server asks for itself. They
+//! go through the same function as a person's, with the same refusals and events.
+
+use crate::Caller;
+use crate::decide::{clusters_of, freeze, verb};
+use crate::model::{
+    CheckVerdict, Moment, ReasonCode, ReleaseOutcome, ReleasePolicy, ReleaseState, ReleaseVerb,
+    Through, VerbRequest,
+};
+use crate::record::{ReleaseRecord, TargetRecord};
+
+/// Promotes or rolls back a release that has just been advanced, if its policy says so.
+pub fn act(release: ReleaseRecord, now: Moment) -> ReleaseRecord {
+    // The requests that the database has lost may have said otherwise.
+    if release.targets.iter().any(TargetRecord::is_ahead) {
+        return release;
+    }
+    let Some((verb, request)) = rollback(&release).or_else(|| promotion(&release, now)) else {
+        return release;
+    };
+    let server = Caller::unrestricted("sluice", Through::System);
+    // Without a way back in any cluster, the failure stays for a person.
+    verb::apply(&release, verb, &request, &server, now).map_or(release, |it| it.release)
+}
+
+fn rollback(release: &ReleaseRecord) -> Option<(ReleaseVerb, VerbRequest)> {
+    release.details.policy.as_ref().filter(|it| it.rolls_back())?;
+    let failed = release.unfinished().find(|it| is_bad_version(it))?;
+    // What a person has changed or kept in a cluster takes a person's rollback.
+    let is_left = |it: &TargetRecord| {
+        it.observed.foreign.is_some() || it.outcome == Some(ReleaseOutcome::Cancelled)
+    };
+    let chosen = release.targets.iter().filter(|it| !is_left(it) && !release.spares(it));
+    let clusters = match release.targets.iter().any(is_left) {
+        true => {
+            Some(Vec::from_iter(chosen.map(|it| it.cluster.clone()))).filter(|it| !it.is_empty())?
+        }
+        false => Vec::new(),
+    };
+    let note = Some(format!("on_failure: RollBack, after the failure in {}", failed.cluster));
+    Some((ReleaseVerb::Rollback, VerbRequest { clusters, note, ..VerbRequest::default() }))
+}
+
+/// A refused manifest or a deleted workload says nothing against the version's Pods.
+fn is_bad_version(target: &TargetRecord) -> bool {
+    let blames_pods = |code: ReasonCode| {
+        code.is_pod_trouble() || matches!(code, ReasonCode::CheckFailed | ReasonCode::NoProgress)
+    };
+    target.known_state() == ReleaseState::Failed
+        && target.known_reason().is_some_and(|it| blames_pods(it.code))
+        && !target.rolling_back
+        && !target.is_paused_by_person()
+}
+
+fn promotion(release: &ReleaseRecord, now: Moment) -> Option<(ReleaseVerb, VerbRequest)> {
+    release.next_phase().filter(|_| promotes(release))?;
+    let waits = |it: &TargetRecord| it.state() == ReleaseState::Waiting;
+    (release.unfinished().all(waits) && why_manual(release, now).is_none()).then(|| {
+        let note = Some("every cluster has passed its checks".to_owned());
+        let from_phase = Some(release.phase());
+        (ReleaseVerb::Promote, VerbRequest { from_phase, note, ..VerbRequest::default() })
+    })
+}
+
+fn promotes(release: &ReleaseRecord) -> bool {
+    release.details.policy.as_ref().is_some_and(ReleasePolicy::promotes)
+}
+
+/// Why a release that promotes itself won't do so at this phase, however long it waits.
+pub(in crate::decide) fn why_manual(release: &ReleaseRecord, now: Moment) -> Option<String> {
+    let waiting = || release.unfinished().filter(|it| it.known_state() == ReleaseState::Waiting);
+    let next = release.next_phase().filter(|_| promotes(release) && waiting().next().is_some())?;
+    let withdrawn = clusters_of(release.targets.iter().filter(|it| {
+        it.rolling_back || it.outcome.is_some_and(|it| it != ReleaseOutcome::Succeeded)
+    }));
+    let unproven = clusters_of(waiting().filter(|it| !has_passed(it, release.phase())));
+    let cause = if !withdrawn.is_empty() {
+        format!("{} was withdrawn in {withdrawn}.", release.version)
+    } else if !unproven.is_empty() {
+        format!("{}% was reached without a pass in {unproven}.", release.phase())
+    } else {
+        // A promotion would clear a freeze that is over, and only a person may.
+        release.unfinished().find_map(|it| freeze::hold(release, it, next, now))?.message
+    };
+    Some(format!("It is not promoted automatically. {cause}"))
+}
+
+fn has_passed(target: &TargetRecord, phase: u8) -> bool {
+    let check = target.observed.check.as_ref();
+    check.is_some_and(|it| it.verdict == CheckVerdict::Passed && it.phase >= Some(phase))
+}

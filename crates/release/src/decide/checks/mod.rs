@@ -1,0 +1,15 @@
+//! Checks in a release. Each cluster's operator judges its own Pods and holds its own step. The
+//! server draws the conclusions for the whole release, so it never sets the operator's `onFailure`.
+
+mod automatic;
+mod hold;
+mod objects;
+mod verdict;
+
+pub use automatic::act;
+pub(super) use automatic::why_manual;
+pub(super) use hold::{stop_others, stopped};
+pub use objects::{CheckWrite, next_write, retire, stamp};
+pub(super) use verdict::{
+    answered, check_skip, failure, is_judged, is_waivable, note, summary, waive, watching, worded,
+};

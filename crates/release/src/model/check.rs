@@ -1,0 +1,212 @@
+//! The checks of a release, and what a cluster's operator has made of them.
+
+use bedrock::{OnFailure, Orchestration, Promotion};
+use engine::analysis::{Number, Verdict};
+use engine::gate::{CheckRecord, CheckStatus, PastLook};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{Moment, named_enum};
+
+/// What a release does without being asked, from its stage's `orchestration`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReleasePolicy {
+    pub promote: Promotion,
+    pub on_failure: OnFailure,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<CheckDefinition>,
+}
+
+/// What a check asks, as it was launched.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CheckDefinition {
+    pub name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub query: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub divided_by: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+}
+
+named_enum! {
+    /// What checks say about a step. Ordered from worst to best.
+    CheckVerdict {
+        Failed = "Failed",
+        Inconclusive = "Inconclusive",
+        Watching = "Watching",
+        Passed = "Passed",
+        Skipped = "Skipped",
+    }
+}
+
+/// The checks of a rollout's current or last step.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CheckView {
+    /// The worst of its checks'.
+    pub verdict: CheckVerdict,
+    pub revision: String,
+    /// A Rollout's step from 1, or a StatefulsetRollout's percentage.
+    pub step: u32,
+    /// The percentage of Pods at that step.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phase: Option<u8>,
+    /// When the step began, or was last retried or resumed.
+    pub since: Moment,
+    /// The time of the last look.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at: Option<Moment>,
+    /// Known once the step's Pods are ready.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earliest_pass: Option<Moment>,
+    /// In the order of the spec. Empty before the first look.
+    pub checks: Vec<CheckRow>,
+}
+
+/// One check at its last look. A number that is unknown is left out.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CheckRow {
+    pub name: String,
+    pub verdict: CheckVerdict,
+    /// Such as `WorseThanStable` or `NoData`. More may be added.
+    pub reason: String,
+    pub message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub updated: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stable: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<f64>,
+    /// The last ten, oldest first.
+    pub looks: Vec<CheckLook>,
+}
+
+/// The numbers of one look.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CheckLook {
+    pub at: Moment,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub updated: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stable: Option<f64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<f64>,
+}
+
+impl ReleasePolicy {
+    /// `None` if the stage leaves everything to people.
+    pub(crate) fn of(orchestration: &Orchestration) -> Option<Self> {
+        let Orchestration { check, on_failure, promote, .. } = orchestration;
+        let checks = check.iter().flat_map(|it| it.spec().checks).map(CheckDefinition::from);
+        (check.is_some() || *on_failure != OnFailure::Hold).then(|| Self {
+            promote: *promote,
+            on_failure: *on_failure,
+            checks: checks.collect(),
+        })
+    }
+
+    pub fn promotes(&self) -> bool {
+        self.promote == Promotion::Automatic
+    }
+
+    pub fn rolls_back(&self) -> bool {
+        self.on_failure == OnFailure::RollBack
+    }
+}
+
+/// Such as `errors, cpu; a pass promotes; a failure rolls back`.
+impl std::fmt::Display for ReleasePolicy {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let names = Vec::from_iter(self.checks.iter().map(|it| it.name.as_str())).join(", ");
+        let names = if names.is_empty() { "none" } else { &names };
+        let pass = if self.promotes() { "; a pass promotes" } else { "" };
+        let failure = if self.rolls_back() { "rolls back" } else { "holds" };
+        write!(f, "{names}{pass}; a failure {failure}")
+    }
+}
+
+impl super::LaunchPlan {
+    /// Whether the release will wait for a person at a phase.
+    pub fn is_promoted_by_hand(&self) -> bool {
+        self.phases.len() > 1 && !self.policy.as_ref().is_some_and(ReleasePolicy::promotes)
+    }
+}
+
+impl From<api::checks::CheckSpec> for CheckDefinition {
+    fn from(
+        api::checks::CheckSpec { name, query, divided_by, url, .. }: api::checks::CheckSpec,
+    ) -> Self {
+        Self { name, query, divided_by, url }
+    }
+}
+
+impl CheckVerdict {
+    /// Whether the step may not end.
+    pub fn holds(self) -> bool {
+        self < Self::Passed
+    }
+}
+
+impl From<Verdict> for CheckVerdict {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Failed => Self::Failed,
+            Verdict::Inconclusive => Self::Inconclusive,
+            Verdict::Watching => Self::Watching,
+            Verdict::Passed => Self::Passed,
+            Verdict::Skipped => Self::Skipped,
+        }
+    }
+}
+
+impl CheckView {
+    /// From a `status.check`, as [`api::progress`] reads it.
+    pub fn new(status: &CheckStatus, phase: Option<u8>) -> Self {
+        Self {
+            verdict: status.verdict.into(),
+            revision: status.watch.revision.clone(),
+            step: status.watch.step,
+            phase,
+            since: status.watch.since.into(),
+            at: status.at.map(Moment::from),
+            earliest_pass: status.earliest_pass.map(Moment::from),
+            checks: status.checks.iter().map(CheckRow::from).collect(),
+        }
+    }
+
+    /// The first check with the step's verdict.
+    pub fn worst(&self) -> Option<&CheckRow> {
+        self.checks.iter().find(|it| it.verdict == self.verdict)
+    }
+}
+
+impl From<&CheckRecord> for CheckRow {
+    fn from(CheckRecord { result, looks }: &CheckRecord) -> Self {
+        let look = |it: &PastLook| CheckLook {
+            at: it.at.into(),
+            updated: stored(it.updated),
+            stable: stored(it.stable),
+            limit: stored(it.limit),
+        };
+        Self {
+            name: result.name.clone(),
+            verdict: result.verdict.into(),
+            reason: result.reason.name().to_owned(),
+            message: result.message.clone(),
+            updated: stored(result.updated),
+            stable: stored(result.stable),
+            limit: stored(result.limit),
+            looks: looks.iter().map(look).collect(),
+        }
+    }
+}
+
+/// Six digits survive JSON unchanged. With more, a stored release could differ from its cluster forever.
+fn stored(number: Option<Number>) -> Option<f64> {
+    format!("{:.5e}", number?.get()).parse().ok()
+}

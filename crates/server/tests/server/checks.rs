@@ -1,0 +1,197 @@
+//! Releases with checks, judged by each cluster's operator against its own fake Prometheus.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use api::checks::CHECK_ANNOTATION;
+use http::StatusCode;
+use release::ErrorCode;
+use release::model::ReasonCode::{
+    CheckFailed, CheckInconclusive, Checking, ChecksUnavailable, PhaseReached, RolledBack,
+    Succeeded,
+};
+use release::model::ReleaseVerb::{Promote, Retry, Rollback};
+use release::model::{
+    CheckVerdict, LaunchRequest, ReleaseState, ReleaseView, RetireRequest, VerbRequest,
+};
+use serde_json::Value;
+
+use crate::harness::{Interference, Rig, TestCluster, call, caller, edited, eventually, request};
+use crate::phases::on_both_kinds;
+
+on_both_kinds!(
+    a_good_version_needs_nobody_and_its_way_back_is_not_checked,
+    a_failure_in_one_cluster_rolls_back_all,
+    a_failure_holds_until_a_person_retries_or_skips,
+);
+
+const BY_ITSELF: &str = "promote: Automatic, on_failure: RollBack,";
+
+/// Two phases, in each of which `errors` must stay under 5 for ten seconds.
+fn checked(kind: &str, version: &str, clusters: &[&str], keys: &str) -> LaunchRequest {
+    let check = "{duration_seconds: 10, warm_up_seconds: 0, \
+                 checks: [{name: errors, query: 'sum(errors)', max: 5}]}";
+    let orchestration = format!("phases: [25, 100], {keys} check: {check}");
+    edited(plain(kind, version, clusters), "phases: [1, 50, 100]", &orchestration)
+}
+
+fn plain(kind: &str, version: &str, clusters: &[&str]) -> LaunchRequest {
+    edited(request("web", version, clusters), "StatefulSet", kind)
+}
+
+fn set_errors(cluster: &TestCluster, value: f64) {
+    cluster.services.prometheus.set("errors", move |_| Some(value));
+}
+
+async fn annotation(cluster: &TestCluster, kind: &str) -> Value {
+    let plural = if kind == "Deployment" { "rollouts" } else { "statefulsetrollouts" };
+    cluster.get(&format!("{plural}/web-dev")).await["metadata"]["annotations"][CHECK_ANNOTATION]
+        .clone()
+}
+
+async fn has_check(cluster: &TestCluster) -> bool {
+    cluster.get("rolloutchecks").await["items"][0]["metadata"]["name"] == "web-dev"
+}
+
+/// Who, the message and the note of each entry for a verb that was carried out, newest first.
+async fn audited(rig: &Rig, id: &str, verb: &str) -> Vec<String> {
+    let sql = format!(
+        "SELECT actor || '|' || message || '|' || note FROM audit
+         WHERE release_id = '{id}' AND verb = '{verb}' AND outcome = 'done' ORDER BY number DESC"
+    );
+    rig.database.sql(&sql).await.unwrap()
+}
+
+fn verdicts(release: &ReleaseView) -> Vec<Option<CheckVerdict>> {
+    release.targets.iter().map(|it| Some(it.check.as_ref()?.verdict)).collect()
+}
+
+async fn a_good_version_needs_nobody_and_its_way_back_is_not_checked(kind: &str) {
+    let (names, mut rig) = (["a", "b"], Rig::start(&["a", "b"]).await);
+    // There is no data yet, which would hold a first deployment if that were checked.
+    rig.install(checked(kind, "v1", &names, BY_ITSELF)).await;
+    names.iter().for_each(|it| set_errors(rig.cluster(it), 1.0));
+    let id = rig.launch(checked(kind, "v2", &names, BY_ITSELF)).await.id;
+    assert!(!rig.until_all(&id, Checking).await.needs_you);
+    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::NothingReached);
+    rig.restart().await;
+
+    let done = rig.until_all(&id, Succeeded).await;
+    assert_eq!(verdicts(&done), [Some(CheckVerdict::Passed); 2]);
+    assert_eq!(
+        audited(&rig, &id, "promote").await,
+        ["sluice|v2: promoted 25% → 100%|every cluster has passed its checks"]
+    );
+
+    names.iter().for_each(|it| set_errors(rig.cluster(it), 9.0));
+    rig.verb(&id, Rollback).await;
+    rig.until_all(&id, RolledBack).await;
+    let cluster = rig.cluster("a");
+    assert_eq!((cluster.pods_at("v1").await, annotation(cluster, kind).await), (4, Value::Null));
+    assert!(has_check(cluster).await);
+    rig.install(plain(kind, "v3", &names)).await;
+    assert!(!has_check(cluster).await);
+}
+
+async fn a_failure_in_one_cluster_rolls_back_all(kind: &str) {
+    let (names, rig) = (["a", "b"], Rig::start(&["a", "b"]).await);
+    rig.install(plain(kind, "v1", &names)).await;
+    set_errors(rig.cluster("a"), 1.0);
+    set_errors(rig.cluster("b"), 9.0);
+    let id = rig.launch(checked(kind, "v2", &names, BY_ITSELF)).await.id;
+
+    let back = rig.until_all(&id, RolledBack).await;
+    let errors = &back.targets[1].check.as_ref().unwrap().checks[0];
+    assert_eq!((errors.verdict, errors.limit), (CheckVerdict::Failed, Some(5.0)));
+    for name in names {
+        assert_eq!(rig.cluster(name).pods_at("v1").await, 4);
+    }
+    assert_eq!(
+        audited(&rig, &id, "rollback").await,
+        ["sluice|v2: asked to roll back to v1|on_failure: RollBack, after the failure in b"]
+    );
+    let again = rig.releases.plan(&caller(), &checked(kind, "v2", &names, BY_ITSELF)).await;
+    assert!(again.unwrap().warnings[0].message.contains("check errors failed"));
+}
+
+async fn a_failure_holds_until_a_person_retries_or_skips(kind: &str) {
+    let rig = Rig::start(&["a"]).await;
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    set_errors(cluster, 9.0);
+    let id = rig.launch(checked(kind, "v2", &["a"], "promote: Automatic,")).await.id;
+    let failed = rig.until_all(&id, CheckFailed).await;
+    assert_eq!(
+        (failed.state, &*failed.reason.label),
+        (ReleaseState::Failed, "check errors failed")
+    );
+    assert_eq!(rig.try_verb(&id, Promote).await.unwrap_err().code(), ErrorCode::ClusterFailed);
+
+    rig.verb(&id, Retry).await;
+    let since = |it: &ReleaseView| it.targets[0].check.as_ref().unwrap().since;
+    assert!(since(&rig.until_all(&id, CheckFailed).await) > since(&failed));
+    assert_eq!(cluster.pods_at("v2").await, 1);
+
+    // The second phase does not inherit the waiver of the first.
+    for (phase, end) in [(25, CheckFailed), (100, Succeeded)] {
+        let (from_phase, note) = (Some(phase), Some("known".to_owned()));
+        let skip = VerbRequest { from_phase, skip_checks: true, note, ..VerbRequest::default() };
+        rig.releases.verb(&call(), &id, Promote, &skip).await.unwrap();
+        rig.until(&id, |it| it.reason.code == end && it.targets[0].phase == 100).await;
+    }
+    assert_eq!(
+        audited(&rig, &id, "promote").await,
+        [100, 25].map(|it| format!("oncall|skipped the checks at {it}% in a|known"))
+    );
+
+    assert_eq!(annotation(cluster, kind).await, "web-dev");
+    rig.releases.retire(&call(), "web", &RetireRequest::default()).await.unwrap();
+    eventually("the removal", async || (!has_check(cluster).await).then_some(())).await;
+    assert_eq!((cluster.pods_at("v2").await, annotation(cluster, kind).await), (4, Value::Null));
+}
+
+#[tokio::test]
+async fn a_cluster_that_is_not_set_up_for_checks_stops_only_releases_that_have_them() {
+    let (kind, rig) = ("StatefulSet", Rig::start(&["a"]).await);
+    let (cluster, requests) = (rig.cluster("a"), Arc::new(AtomicUsize::new(0)));
+    let refuse = |code| {
+        let requests = Arc::clone(&requests);
+        cluster.interfere(move |request| {
+            request.uri().path().contains("rolloutchecks").then(|| {
+                requests.fetch_add(1, Ordering::SeqCst);
+                Interference::Refuse(code)
+            })
+        });
+    };
+    refuse(StatusCode::FORBIDDEN);
+    rig.install(plain(kind, "v1", &["a"])).await;
+    assert_eq!(requests.load(Ordering::SeqCst), 0);
+
+    let launch = checked(kind, "v2", &["a"], BY_ITSELF);
+    for (code, words) in [
+        (StatusCode::NOT_FOUND, "a has no definition of RolloutCheck"),
+        (StatusCode::FORBIDDEN, "The server may not write RolloutChecks in a"),
+    ] {
+        refuse(code);
+        let mut plan = rig.releases.plan(&caller(), &launch).await.unwrap();
+        let reason = plan.targets.remove(0).reason.unwrap();
+        assert!(
+            reason.code == ChecksUnavailable && reason.message.starts_with(words),
+            "{reason:?}"
+        );
+    }
+    let id = rig.launch(launch).await.id;
+    assert_eq!(rig.until_all(&id, ChecksUnavailable).await.state, ReleaseState::Blocked);
+    assert_eq!(cluster.pods_at("v2").await, 0);
+
+    // Missing data neither promotes nor rolls back.
+    cluster.interfere(|_| None);
+    assert_eq!(rig.until_all(&id, CheckInconclusive).await.state, ReleaseState::Blocked);
+
+    // The way back asks nothing about checks, and one that can't be removed stops no launch.
+    refuse(StatusCode::FORBIDDEN);
+    rig.verb(&id, Rollback).await;
+    rig.until_all(&id, RolledBack).await;
+    let next = rig.launch(plain(kind, "v3", &["a"])).await.id;
+    rig.until_all(&next, PhaseReached).await;
+}
