@@ -157,6 +157,8 @@ fn the_server_is_told_of_the_operators_lease_and_may_get_only_that() {
 #[ignore = "needs helm"]
 fn each_flag_for_checks_has_a_value_and_credentials_are_files() {
     let shell = Shell::new();
+    // The values of 0.4.0, as --reuse-values keeps them.
+    render(&shell, "--set prometheus=null,checks=null");
     let common = "--set prometheus.url=https://mimir.example,prometheus.caSecret=ca \
         --set prometheus.clientCertSecret=client,'checks.allow={a.example,b.example:81}' \
         --set-json 'prometheus.headers={\"A\": \"$namespace\", \"B\": 12345678}'";

@@ -2,11 +2,13 @@
 {{- if .Values.api.enabled }}
 {{- $allow = append $allow (include "sluice.callbackUrl" . | urlParse).host }}
 {{- end }}
-{{- if and .Values.prometheus.tokenSecret .Values.prometheus.basicAuthSecret }}
+{{- /* With --reuse-values, the values that an older chart lacked are missing. */}}
+{{- $prometheus := .Values.prometheus | default dict }}
+{{- if and $prometheus.tokenSecret $prometheus.basicAuthSecret }}
 {{- fail "set only one of prometheus.tokenSecret and prometheus.basicAuthSecret" }}
 {{- end }}
 {{- $headers := list }}
-{{- range $name, $value := .Values.prometheus.headers }}
+{{- range $name, $value := $prometheus.headers }}
 {{- /* Helm reads numbers as floats, and would print a tenant's long ID with an exponent. */}}
 {{- $headers = append $headers (print $name "=" (kindIs "string" $value | ternary $value (toJson $value))) }}
 {{- end }}
@@ -18,9 +20,9 @@
   "SLUICE_CLUSTER_NAME" .Values.clusterName
   "SLUICE_SLACK_EDITS_PER_MINUTE" (and .Values.slack.existingSecret .Values.slack.editsPerMinute)
   "SLUICE_CONSUL_HTTP_ADDR" .Values.consul.address
-  "SLUICE_PROMETHEUS_URL" .Values.prometheus.url
+  "SLUICE_PROMETHEUS_URL" $prometheus.url
   "SLUICE_PROMETHEUS_HEADER" (join "\n" $headers)
-  "SLUICE_CHECK_ALLOW" (join "," .Values.checks.allow)
+  "SLUICE_CHECK_ALLOW" (join "," (.Values.checks | default dict).allow)
   "SLUICE_BAPI_ALLOW" (join "," $allow)
 }}
 {{- /* Secrets are files, so that the operator sees them change. */}}
@@ -29,11 +31,11 @@
   (dict "secret" .Values.slack.existingSecret "key" "token" "path" "slack-token" "env" "SLUICE_SLACK_TOKEN_FILE")
   (dict "secret" .Values.consul.existingSecret "key" "token" "path" "consul-token" "env" "SLUICE_CONSUL_TOKEN_FILE")
   (dict "secret" .Values.consul.caSecret "key" (.Values.consul.caSecretKey | default "ca.crt") "path" "consul-ca.crt" "env" "SLUICE_CONSUL_CA_FILE")
-  (dict "secret" .Values.prometheus.tokenSecret "key" "token" "path" "prometheus-token" "env" "SLUICE_PROMETHEUS_TOKEN_FILE")
-  (dict "secret" .Values.prometheus.basicAuthSecret "key" "auth" "path" "prometheus-auth" "env" "SLUICE_PROMETHEUS_BASIC_AUTH_FILE")
-  (dict "secret" .Values.prometheus.caSecret "key" (.Values.prometheus.caSecretKey | default "ca.crt") "path" "prometheus-ca.crt" "env" "SLUICE_PROMETHEUS_CA_FILE")
-  (dict "secret" .Values.prometheus.clientCertSecret "key" "tls.crt" "path" "prometheus-client.crt" "env" "SLUICE_PROMETHEUS_CLIENT_CERT")
-  (dict "secret" .Values.prometheus.clientCertSecret "key" "tls.key" "path" "prometheus-client.key" "env" "SLUICE_PROMETHEUS_CLIENT_KEY")
+  (dict "secret" $prometheus.tokenSecret "key" "token" "path" "prometheus-token" "env" "SLUICE_PROMETHEUS_TOKEN_FILE")
+  (dict "secret" $prometheus.basicAuthSecret "key" "auth" "path" "prometheus-auth" "env" "SLUICE_PROMETHEUS_BASIC_AUTH_FILE")
+  (dict "secret" $prometheus.caSecret "key" ($prometheus.caSecretKey | default "ca.crt") "path" "prometheus-ca.crt" "env" "SLUICE_PROMETHEUS_CA_FILE")
+  (dict "secret" $prometheus.clientCertSecret "key" "tls.crt" "path" "prometheus-client.crt" "env" "SLUICE_PROMETHEUS_CLIENT_CERT")
+  (dict "secret" $prometheus.clientCertSecret "key" "tls.key" "path" "prometheus-client.key" "env" "SLUICE_PROMETHEUS_CLIENT_KEY")
   (dict "secret" .Values.caSecret "key" (.Values.caSecretKey | default "ca.crt") "path" "ca.crt" "env" "SLUICE_CA_FILE")
   (dict "secret" .Values.callback.existingSecret "key" "secret" "path" "callback-secret" "env" "SLUICE_BEDROCK_SECRET_FILE")
 }}
