@@ -11,8 +11,12 @@ pub(crate) fn table<'a>(checks: impl IntoIterator<Item = &'a CheckReport>, paint
     let checks: Vec<&CheckReport> = checks.into_iter().collect();
     let rows: Vec<Vec<Cell>> = checks.iter().map(|check| row(check)).collect();
     let mut text = columns(paint, &["CHECK", "VERDICT", "UPDATED", "STABLE", "LIMIT"], &rows);
-    for check in checks.into_iter().filter(|check| !is_plain(check)) {
-        text.push_str(&paint.text(Tone::Plain, &check.message));
+    let mut messages =
+        Vec::from_iter(checks.iter().filter(|it| !is_plain(it)).map(|it| &it.message));
+    // A waiver or an outage gives every check the same one.
+    messages.dedup();
+    for message in messages {
+        text.push_str(&paint.text(Tone::Plain, message));
         text.push('\n');
     }
     text
