@@ -77,6 +77,7 @@ impl<const ANNOUNCES: bool> Resource for Fake<ANNOUNCES> {
             change,
             gathers_counts,
             new_receipts: false,
+            verdict: None,
             events: Vec::new(),
             action,
             wake: None,
