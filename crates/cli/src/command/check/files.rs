@@ -6,7 +6,8 @@ use std::path::Path;
 use api::checks::{API_VERSION, KIND, RolloutCheck};
 use engine::analysis::{Pod, Spec, Step};
 use jiff::{SignedDuration, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 use super::as_usage;
@@ -59,7 +60,8 @@ pub(super) struct PodsFile {
     started_at: Timestamp,
     reached_at: Option<Timestamp>,
     pub(super) end_at: Timestamp,
-    pause_seconds: Option<u32>,
+    #[serde(default, deserialize_with = "seconds")]
+    pause_seconds: u32,
     pods: Vec<PodEntry>,
 }
 
@@ -75,6 +77,15 @@ struct PodEntry {
     ready_since: Option<Timestamp>,
 }
 
+/// Also takes null, and `60.0` as scripts write it.
+fn seconds<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
+    let value = Value::deserialize(from)?;
+    let number = if value.is_null() { Some(0.0) } else { value.as_f64() };
+    number.and_then(|it| it.to_string().parse().ok()).ok_or_else(|| {
+        Error::custom(format!("pauseSeconds must be a whole number from 0, but is {value}"))
+    })
+}
+
 impl PodsFile {
     pub(super) fn read(path: &Path) -> Result<Self, Failure> {
         let invalid = |why: String| Failure::Usage(format!("{}: {why}", manifests::name(path)));
@@ -82,7 +93,9 @@ impl PodsFile {
         let file: Self = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
         let mut seen = BTreeSet::new();
         for (index, PodEntry { name, .. }) in file.pods.iter().enumerate() {
-            if name.is_empty() || name.contains(char::is_whitespace) {
+            // Such a name would match no series, and the Pod would silently drop out of the judgement.
+            let is_odd = |c: char| !c.is_ascii_alphanumeric() && !"-._".contains(c);
+            if name.is_empty() || name.contains(is_odd) {
                 return Err(invalid(format!("pods[{index}].name: {name:?} is no Pod's name")));
             }
             if !seen.insert(name) {
@@ -100,13 +113,13 @@ impl PodsFile {
             started_at: step.started_at,
             reached_at: step.reached_at,
             end_at,
-            pause_seconds: Some(pause.and_then(|it| it.try_into().ok()).unwrap_or_default()),
+            pause_seconds: pause.and_then(|it| it.try_into().ok()).unwrap_or_default(),
             pods: step.pods.iter().cloned().map(entry).collect(),
         }
     }
 
     pub(super) fn pause(&self) -> SignedDuration {
-        SignedDuration::from_secs(self.pause_seconds.unwrap_or_default().into())
+        SignedDuration::from_secs(self.pause_seconds.into())
     }
 
     pub(super) fn into_step(self) -> Step {

@@ -111,6 +111,9 @@ async fn each_verdict_and_each_bad_file_has_its_exit_code() {
         ("pods.json", pods("11:59:59").to_string(), 2, "there is no look"),
         ("pods.json", changed("readySince", "ready"), 2, "unknown field `ready`"),
         ("pods.json", changed("old", "new"), 2, "new is listed twice"),
+        ("pods.json", changed("old", "<b>old</b>"), 2, "is no Pod's name"),
+        ("pods.json", changed("\"pods", "\"pauseSeconds\":840.0,\"pods"), 0, "T12:15:00Z"),
+        ("pods.json", changed("\"pods", "\"pauseSeconds\":-1,\"pods"), 2, "a whole number"),
         ("pods.json", changed("00Z", "00"), 2, "at line 1 column"),
         (
             "check.yaml",
