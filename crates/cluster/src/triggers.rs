@@ -101,6 +101,9 @@ impl Cached for Resource<Rollout> {
 
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
+        if change.new.is_none() {
+            stores.prune_readings();
+        }
     }
 
     fn listed(stores: &mut Stores) {
@@ -136,6 +139,9 @@ where
     };
     woken.insert(subject.clone(), if changed { Trigger::Changed } else { Trigger::Event });
     stores.forget_written::<T>(&change.key);
+    if T::FRONT != Front::BatchRelease {
+        stores.rollout_checks.note(&subject, new.map(|it| &it.meta));
+    }
     match (old, new) {
         (_, None) => stores.placement_changes.forget(&subject),
         (Some(old), Some(new)) if old.rules != new.rules => stores.note_rules_change(&subject),

@@ -1,16 +1,19 @@
 //! The systems outside the cluster that a controller talks to, each through a background task.
 
 use consul::Consul;
+use prometheus::Sources;
 
 use crate::callback::{self, Callbacks};
 use crate::slack::{self, SlackSettings};
-use crate::{Controller, ControllerSettings, discovery};
+use crate::{Controller, ControllerSettings, discovery, looks};
 
 /// The configured integrations. A rollout that asks for a missing one gets the condition `NotGated`.
 #[derive(Clone, Default)]
 pub struct Integrations {
     /// Gates rollouts on service health.
     pub consul: Option<Consul>,
+    /// Where checks get their data. A check without a source holds its step.
+    pub checks: Sources,
     /// Reports the result of each rollout.
     pub callbacks: Option<Callbacks>,
     /// Posts a message for each rollout.
@@ -30,6 +33,7 @@ impl Integrations {
         if let Some(consul) = self.consul {
             controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
         }
+        controller.spawn(|context, inbox| looks::run(self.checks, context, inbox));
         if let Some(settings) = self.slack {
             controller.spawn(|context, inbox| slack::run(settings, context, inbox));
         }

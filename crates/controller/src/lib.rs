@@ -18,6 +18,7 @@ mod inbox;
 mod outbox;
 mod notices;
 mod discovery;
+mod looks;
 mod callback;
 mod slack;
 mod integrations;
@@ -25,7 +26,7 @@ mod reconcile;
 mod run;
 pub mod admission;
 
-pub use callback::{AllowedHost, Callbacks};
+pub use callback::Callbacks;
 pub use context::{Context, ControllerSettings, Triggers};
 pub use gates::Gates;
 pub use inbox::Inbox;

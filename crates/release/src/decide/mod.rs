@@ -8,6 +8,7 @@
 mod adopt;
 pub mod advance;
 pub mod changes;
+pub mod checks;
 mod diff;
 mod foreign;
 pub mod freeze;

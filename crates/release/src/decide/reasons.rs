@@ -204,10 +204,22 @@ impl ReasonScope {
             Degraded => pair("not all Pods are ready", "See which, and why."),
             Edited => pair("edited by hand", "Launch a version to replace that."),
             TwoVersions => pair("cancelled", &or_roll_back("Launch it again to finish", back)),
-            Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters | StoppedByFailure
-            | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded | Cancelled | Other => {
-                pair("see details", &or_roll_back("Fix the cause", back))
-            }
+            CheckFailed => pair(
+                "a check failed",
+                &format!("{leave}, retry to watch it again, or promote and skip the checks."),
+            ),
+            CheckInconclusive => pair(
+                "a check is inconclusive",
+                "It goes on by itself once the check can tell. Or promote and skip the checks.",
+            ),
+            ChecksUnavailable => pair(
+                "can't write the check",
+                "Install the RolloutCheck definition there and let the server get, create and patch \
+                 rolloutchecks, or remove check from bedrock.yaml.",
+            ),
+            Checking | Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters
+            | StoppedByFailure | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded
+            | Cancelled | Other => pair("see details", &or_roll_back("Fix the cause", back)),
         }
     }
 
@@ -222,7 +234,10 @@ impl ReasonScope {
             (WorkloadPaused, _) => vec!["rollout", "resume", &object],
             (ServiceDown | Degraded, []) => vec!["get", "pods"],
             (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
-            (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _) | (_, []) => {
+            (ChecksUnavailable, _) => vec!["get", api::checks::PLURAL],
+            (CheckFailed | CheckInconclusive, _)
+            | (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _)
+            | (_, []) => {
                 vec!["describe", &object]
             }
             _ => ["describe", "pod"].into_iter().chain(pods.iter().copied().take(3)).collect(),

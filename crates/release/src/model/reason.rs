@@ -73,6 +73,10 @@ pub enum ReasonCode {
     NoProgress,
     WorkloadDeleted,
     InvalidManifest,
+    Checking,
+    CheckFailed,
+    CheckInconclusive,
+    ChecksUnavailable,
     Succeeded,
     RolledBack,
     Superseded,
@@ -173,6 +177,7 @@ impl ReasonCode {
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
             | Frozen | FreezeEnded | NamespaceUnavailable
+            | Checking | CheckFailed | CheckInconclusive | ChecksUnavailable
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
     }
@@ -201,6 +206,8 @@ impl From<Reason> for ReasonCode {
             ServiceVanished => Self::ServiceVanished,
             ServiceUnmatched => Self::ServiceUnmatched,
             PodsNotReady => Self::PodsNotReady,
+            CheckFailed => Self::CheckFailed,
+            CheckInconclusive => Self::CheckInconclusive,
             Paused | PauseRequested => Self::Paused,
             PodsRestarting => Self::PodsCrash,
             EvictionRefused | CannotWriteStatefulSet | CannotWriteWorkload => Self::WriteRefused,
@@ -220,7 +227,8 @@ impl From<Reason> for ReasonCode {
             | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
-            | NodesForbidden | CannotChoosePods | InvalidAnnotation | Reason::None
+            | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
+            | Reason::None
             => Self::Other,
         }
     }

@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Moment, PlannedChange, PresentState, ReleaseOutcome, ReleaseState, Repeat, StateReason,
-    VerbOffers, named_enum,
+    CheckView, Moment, PlannedChange, PresentState, ReleaseOutcome, ReleasePolicy, ReleaseState,
+    Repeat, StateReason, VerbOffers, named_enum,
 };
 
 named_enum! {
@@ -56,6 +56,12 @@ pub struct ReleaseView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub also: Option<StateReason>,
     pub asked: LastRequest,
+    /// Left out if it has no checks and does nothing by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<ReleasePolicy>,
+    /// Why it waits for a person, although it has `promote: Automatic`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub why_manual: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phases: Vec<PhaseView>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -158,6 +164,9 @@ pub struct TargetView {
     /// The kinds of its objects that somebody has deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,
+    /// Its checks as last seen. After a rollback, those from before it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
     /// What is amiss now, if the release has ended here and nothing newer was launched.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub present: Option<PresentState>,

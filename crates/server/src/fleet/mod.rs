@@ -1,5 +1,6 @@
 //! The clusters: a client and watch caches for each.
 
+mod checks;
 mod connect;
 mod demand;
 mod leases;
@@ -24,6 +25,7 @@ use release::settings::{ClusterSettings, ReleaseTimings};
 use verbs::Session;
 use verbs::commands::Commands;
 
+pub(crate) use checks::check_refusal;
 pub use connect::ConnectError;
 use demand::Demand;
 use link::ClusterLink;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use release::model::{ReleaseState, ReleaseView, StateReason, TargetView};
+use release::model::{CheckView, ReleaseState, ReleaseView, StateReason, TargetView};
 use serde::Serialize;
 
 /// With more clusters, a summary counts those that are not in trouble.
@@ -27,6 +27,8 @@ pub fn summary(release: &ReleaseView) -> String {
     let now = now.unwrap_or_default();
     let mut lines = vec![format!("{service} in {stage}, {from}{version}: {state}{now}")];
     lines.extend(explain(reason, ""));
+    lines.extend(release.why_manual.clone());
+    lines.extend(release.policy.iter().map(|policy| format!("Checks: {policy}.")));
     let mut has_freeze = reason.code.is_freeze();
     let is_troubled = |it: &TargetView| it.state.given(&it.reason) <= ReleaseState::Silent;
     let mut others: BTreeMap<&str, usize> = BTreeMap::new();
@@ -53,6 +55,7 @@ pub fn summary(release: &ReleaseView) -> String {
         lines.extend(
             target.missing.iter().map(|kind| format!("    {kind} {} is missing.", target.name)),
         );
+        lines.extend(target.check.iter().flat_map(checks));
         let is_news = match target.reason.code.is_freeze() {
             true => !std::mem::replace(&mut has_freeze, true),
             false => is_troubled(target) && target.reason != *reason,
@@ -74,6 +77,15 @@ pub fn summary(release: &ReleaseView) -> String {
     lines.push(format!("Launched by {} at {}{note}", launched.by, launched.at));
     lines.push(release.url.clone());
     lines.iter().map(|line| printable(line) + "\n").collect()
+}
+
+/// A line for each check of a cluster.
+fn checks(check: &CheckView) -> impl Iterator<Item = String> {
+    let phase = check.phase.map(|it| format!(" at {it}%")).unwrap_or_default();
+    check
+        .checks
+        .iter()
+        .map(move |it| format!("    {}{phase}: {}. {}", it.name, it.verdict, it.message))
 }
 
 fn explain(reason: &StateReason, indent: &str) -> impl Iterator<Item = String> {

@@ -7,6 +7,7 @@ mod assets;
 mod audit;
 mod buttons;
 mod changes;
+mod checks;
 mod choice;
 mod fields;
 mod frame;

@@ -13,6 +13,7 @@ use release::model::{
 };
 
 use super::buttons::VerbButton;
+use super::checks::{self, ReleaseChecks};
 use super::fields::{FormFields, PageUrl};
 use super::frame::{Frame, render};
 use super::freezes::FreezeBands;
@@ -96,6 +97,10 @@ impl ReleaseScreen<'_> {
             self.buttons.iter().filter_map(|it| it.refusal.as_deref()).collect();
         refusals.dedup();
         refusals.join(" ")
+    }
+
+    fn checks(&self) -> ReleaseChecks<'_> {
+        ReleaseChecks::new(self.release, &self.frame.url)
     }
 
     fn any_goes_back(&self) -> bool {

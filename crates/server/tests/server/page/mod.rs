@@ -1,6 +1,7 @@
 //! The release page: its forms over plain HTTP, and its screens in Chromium.
 
 mod browser;
+mod checks;
 mod dashboard;
 mod forms;
 mod freezes;
@@ -57,6 +58,7 @@ async fn the_page_shows_the_present_in_chromium() {
     let visit = async {
         present::down_and_cancelled(&browser).await;
         present::many_clusters(&browser).await;
+        checks::failure_and_skip(&browser).await;
     };
     let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
     browser.quit().await;
