@@ -110,7 +110,7 @@ async fn releases_are_stored_listed_guarded_and_pruned(database: TestDatabase) {
     rig.kill().await;
     rig.database.sql("INSERT INTO migrations VALUES (99, '')").await.unwrap();
     let error = chain(&Database::open(&rig.database.location).await.err().unwrap());
-    assert!(error.contains("version 99, and this Sluice knows up to version 5"), "{error}");
+    assert!(error.contains("version 99, and this Sluice knows up to version 6"), "{error}");
 }
 
 /// Statements that remove entries without an `UPDATE` or `DELETE` of their own.

@@ -159,6 +159,8 @@ pub(super) async fn down_and_cancelled(browser: &Browser) {
     browser.click(".needs a").await;
     browser.until("$('.s-failed #rollback.primary') && $('.cells .b')").await;
     browser.inspect("down").await;
+    // An open page would go on asking the server that ends here.
+    browser.client.goto("about:blank").await.unwrap();
 }
 
 /// An API server that has no objects, and refuses to store any.
