@@ -1,7 +1,5 @@
 //! A release whose check fails in one cluster.
 
-use release::model::ReasonCode;
-
 use super::Site;
 use super::browser::{Browser, ENTER};
 use crate::harness::{edited, request};
@@ -39,5 +37,5 @@ pub(super) async fn failure_and_skip(browser: &Browser) {
     browser.inspect("skip-checks").await;
     browser.keys(ENTER).await;
     browser.sees("skipped the checks at 1% in").await;
-    site.rig.until(&id, |it| it.phase == 50 && it.reason.code == ReasonCode::Checking).await;
+    site.rig.until(&id, |it| it.targets.iter().all(|it| it.phase == 50)).await;
 }
