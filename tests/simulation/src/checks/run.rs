@@ -65,6 +65,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
         stable: "app:v1".to_owned(),
         watched: None,
     };
+    run.testbed.gates.min_ready_seconds_strategy = script.min_ready;
     run.testbed.start_operator();
     for (collection, object) in script.objects(&run.stable) {
         run.testbed.send_as_user("POST", &collection, object).await;
@@ -76,10 +77,12 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
             run.release(number, release).await;
         }
     }
-    run.testbed.stop_faults();
-    // The last retry after a fault can be a minute away.
-    run.testbed.advance(Duration::from_secs(90)).await;
-    run.testbed.expect_idle().await;
+    if script.rests {
+        run.testbed.stop_faults();
+        // The last retry after a fault can be a minute away.
+        run.testbed.advance(Duration::from_secs(90)).await;
+        run.testbed.expect_idle().await;
+    }
     run.testbed.report(began, run.stable)
 }
 
@@ -201,7 +204,10 @@ impl Run<'_> {
             .reached
             .resize(reached.max(watched.reached.len()), self.testbed.recorder.now().as_second());
         let done = ready == self.script.replicas() && self.is_at_rest();
-        let ended = sizes.iter().filter(|size| updated > **size).count() + usize::from(done);
+        // Under the MinReadySeconds strategy, the surge runs ahead of the step.
+        let ahead = u32::from(self.script.min_ready);
+        let ended =
+            sizes.iter().filter(|size| updated > **size + ahead).count() + usize::from(done);
         let last = ended.checked_sub(1)?;
         if watched.version != Version::Good {
             return Some(format!("pass: {} got past step {ended}", watched.image));

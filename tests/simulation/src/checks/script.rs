@@ -3,7 +3,7 @@
 use fakeservices::Outage;
 use simcluster::json::{Value, json};
 
-use crate::batches::kind::Kind;
+use crate::batches::kind::{Kind, NATIVE};
 use crate::{batches, bedrock};
 
 /// From reaching a step to the earliest look that can pass it: the warm-up and nine intervals.
@@ -16,12 +16,16 @@ pub(super) const PERCENTS: [u32; 3] = [20, 60, 100];
 pub struct Script {
     /// The workload of a Rollout; `None` for a StatefulsetRollout.
     pub kind: Option<&'static Kind>,
+    /// Whether a Deployment has the MinReadySeconds strategy.
+    pub min_ready: bool,
     /// `onFailure: RollBack`.
     pub rolls_back: bool,
     /// Whether the user approves, or raises `percent`, without waiting for the verdict.
     pub eager: bool,
     /// Whether the rollout names its checks. Without them, the promises must break.
     pub annotated: bool,
+    /// Whether the run ends with ten minutes in which nothing may be asked.
+    pub rests: bool,
     /// One after the other.
     pub releases: Vec<Release>,
 }
@@ -59,14 +63,17 @@ impl Script {
     /// The script of `seed`. Every other one has a StatefulsetRollout, and the rest take the kinds in turn.
     pub fn of(seed: u64) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed);
-        let kinds: Vec<_> = Kind::all().collect();
+        let kinds = Vec::from_iter(Kind::all().map(|it| (it, false)).chain([(&NATIVE[0], true)]));
+        let kind = (seed % 2 == 1).then(|| kinds[(seed / 2) as usize % kinds.len()]);
         let mut versions = [Version::Good, [Version::Slow, Version::Fat][rng.usize(..2)]];
         rng.shuffle(&mut versions);
         Self {
-            kind: (seed % 2 == 1).then(|| kinds[(seed / 2) as usize % kinds.len()]),
+            kind: kind.map(|(kind, _)| kind),
+            min_ready: kind.is_some_and(|(_, min_ready)| min_ready),
             rolls_back: rng.bool(),
             eager: rng.bool(),
             annotated: true,
+            rests: true,
             releases: versions
                 .map(|version| Release { version, mishaps: mishaps(&mut rng) })
                 .into(),
@@ -89,7 +96,10 @@ impl Script {
             Some(kind) => {
                 let start = self.in_batches(kind);
                 objects.push((kind.path(), batches::script::workload(&start, image)));
-                batches::script::rollout(&start)
+                let mut rollout = batches::script::rollout(&start);
+                // By default, a step is reached while `maxUnavailable` of its Pods still start.
+                rollout["spec"]["strategy"]["canary"]["failureThreshold"] = json!(0);
+                rollout
             }
         };
         if self.annotated {
@@ -134,7 +144,11 @@ impl Script {
             kind,
             replicas: self.replicas(),
             management: "Parallel",
-            strategy: json!({"type": if kind.name == "CloneSet" { "ReCreate" } else { "RollingUpdate" }}),
+            strategy: match kind.name {
+                "CloneSet" => json!({"type": "ReCreate"}),
+                "Deployment" => json!({"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}),
+                _ => json!({"type": "RollingUpdate"}),
+            },
             budget: None,
             min_ready: 0,
             steps: json!([
@@ -145,7 +159,7 @@ impl Script {
             back_in_batches: false,
             rollout_id: false,
             standby: false,
-            min_ready_gate: false,
+            min_ready_gate: self.min_ready,
             applier: false,
             rolls_back: self.rolls_back,
         }

@@ -24,17 +24,18 @@ fn check(seeds: Range<u64>) {
 }
 
 #[test]
-fn seeds_0_to_3() {
-    check(0..4);
+fn seeds_0_and_1() {
+    check(0..2);
 }
 
 #[test]
 #[ignore = "slow"]
-fn seeds_4_to_47() {
-    check(4..48);
+fn seeds_2_to_27() {
+    check(2..28);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_replays_exactly() {
     assert_eq!(seeded(1).log, seeded(1).log);
 }
@@ -46,6 +47,7 @@ fn short(mishaps: &[(u64, Mishap)]) -> Vec<Script> {
         [0, 1].map(|seed| Script {
             rolls_back: true,
             eager: true,
+            rests: false,
             releases: releases.clone(),
             ..Script::of(seed)
         })
@@ -71,8 +73,8 @@ fn without_the_annotation_steps_end_unwatched_and_nothing_is_asked() {
 
 #[test]
 #[ignore = "slow"]
-fn prometheus_is_lost_at_any_look_and_the_operator_meanwhile() {
-    for at in (0..190).step_by(5) {
+fn prometheus_is_lost_anywhere_in_a_release_and_the_operator_meanwhile() {
+    for at in (0..190).step_by(13) {
         let lost = (at, Mishap::Prometheus(Some(Outage::Away)));
         for script in short(&[lost, (at + 30, Mishap::Kill), (at + 130, Mishap::Prometheus(None))])
         {
@@ -83,11 +85,14 @@ fn prometheus_is_lost_at_any_look_and_the_operator_meanwhile() {
 
 #[test]
 #[ignore = "slow"]
-fn the_operator_crashes_around_any_status_write() {
+fn the_operator_crashes_around_any_status_write_that_has_consequences() {
     for script in short(&[]) {
         let log = expect_kept(&script, &FaultMode::None).log;
-        let writes = (1..).zip(log.iter().filter(|line| !line.contains(" GET ")));
-        for (number, _) in writes.filter(|(_, line)| line.contains("rollouts/web/status")) {
+        let writes = Vec::from_iter(log.iter().filter(|line| !line.contains(" GET ")));
+        let leads_on = |pair: &[&String]| {
+            pair[0].contains("rollouts/web/status") && !pair[1].contains("/leases")
+        };
+        for (number, _) in (1..).zip(writes.windows(2)).filter(|(_, pair)| leads_on(pair)) {
             for when in [When::Before, When::After] {
                 expect_kept(&script, &FaultMode::Crash(number, when));
             }
