@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use engine::analysis::{Spec, Step};
+use engine::analysis::{Pod, Spec, Step};
 use engine::gate::{CheckRecord, CheckStatus, Watch};
 use engine::world::Uid;
 use jiff::Timestamp;
@@ -53,17 +53,31 @@ impl Caches {
     /// The step with its Pods as they are now.
     pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> Step {
         let stores = self.lock();
-        let pods = Snapshot::of(&stores, workload).map(|it| it.pods).unwrap_or_default();
-        let pods = pods.into_iter().filter(|seen| seen.pod.deletion.is_none());
-        let pods =
-            pods.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since()));
-        Step { started_at: watch.started_at, reached_at: watch.reached_at, pods: pods.collect() }
+        let pods = Snapshot::of(&stores, workload).map(|it| watched_pods(&it, watch));
+        let pods = pods.unwrap_or_default();
+        Step { started_at: watch.started_at, reached_at: watch.reached_at, pods }
     }
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
     pub fn earlier_calls(&self, subject: &Subject) -> Calls {
         self.lock().check_status(subject).map(|(_, _, status)| calls(&status)).unwrap_or_default()
     }
+}
+
+/// A terminating stable Pod counts as unready until it has a successor. Without it, the eviction of the only
+/// stable Pod would skip every comparison, and so end the step.
+fn watched_pods(workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
+    let daemons = u64::from(workload.seen.status.desired_number_scheduled);
+    let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
+    let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none()).count();
+    let is_short = u64::try_from(staying).is_ok_and(|staying| staying < replicas);
+    let pods = workload.pods.iter().filter_map(|seen| {
+        let stays = seen.pod.deletion.is_none();
+        let since = seen.serving_since().filter(|_| stays);
+        let pod = watch.pod(&seen.pod.name, &seen.pod.revision, since)?;
+        (stays || (is_short && !pod.updated)).then_some(pod)
+    });
+    pods.collect()
 }
 
 impl Stores {

@@ -18,7 +18,7 @@ use simulation::{Harness, in_virtual_time, wait_for};
 
 use crate::consul::{operator, patch};
 use crate::outside::{status, until_done};
-use crate::{PERCENT, by_percent, request, wait};
+use crate::{PERCENT, by_percent, list, request, wait};
 
 const CHECKS: &str = "/apis/sluice.dev/v1alpha1/namespaces/default/rolloutchecks";
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -90,6 +90,47 @@ fn a_thousand_pods_take_at_most_ten_requests_a_look_and_none_at_rest() {
         assert_eq!(status(&harness).await["check"]["verdict"], "Passed");
         assert!(looks.iter().all(|requests| *requests <= 10), "{looks:?}");
         assert_eq!((&looks[2..10], &looks[15..]), (&[5; 8][..], &[0; 11][..]), "{looks:?}");
+    });
+}
+
+#[test]
+fn the_callback_waits_for_the_pass() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        request(&harness, "POST", PERCENT, checked("app:v1", 2, 100)).await;
+        until_done(&harness).await;
+        let mut rollout = checked("app:v2", 2, 50);
+        rollout["spec"]["bapi"] = json!({"bapiUrl": services.url, "stageId": "one"});
+        patch(&harness, rollout).await;
+        wait(400).await;
+        assert!(status(&harness).await["check"]["reachedAt"].is_string());
+        assert!(services.releases.received("one").is_empty());
+        expect_verdict(&harness, "Passed").await;
+        wait(10).await;
+        assert_eq!(services.releases.received("one").len(), 1);
+    });
+}
+
+#[test]
+fn the_only_stable_pod_skips_no_comparison_by_shutting_down() {
+    const PODS: &str = "/api/v1/namespaces/default/pods";
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        release(&harness, 2, 50).await;
+        wait(120).await;
+        let pods = list(&harness, PODS).await;
+        let stable = pods.iter().find(|pod| pod["spec"]["containers"][0]["image"] == "app:v1");
+        let path = format!("{PODS}/{}", stable.unwrap()["metadata"]["name"].as_str().unwrap());
+        let slowly = json!({"metadata": {"finalizers": ["example.com/slow"]}});
+        request(&harness, "PATCH", &path, slowly).await;
+        request(&harness, "DELETE", &path, json!({})).await;
+        wait(120).await;
+        let status = status(&harness).await;
+        assert_eq!(status["check"]["verdict"], "Watching", "{status:#}");
     });
 }
 
