@@ -128,6 +128,15 @@ impl CheckStatus {
         self.watch.reached_at.get_or_insert(whole(now));
     }
 
+    /// The step has lost all its updated Pods, as in a scale-down, and has to be reached again. Otherwise it
+    /// would have no data, and for that reason get no Pod.
+    pub(crate) fn lose_pods(&mut self, now: Timestamp) {
+        if self.state != State::Decided && self.watch.reached_at.take().is_some() {
+            self.earliest_pass = None;
+            self.renew(now);
+        }
+    }
+
     /// Makes a pass final, where no timer keeps the step going.
     pub(crate) fn settle(&mut self) {
         if self.state == State::Looking && !self.holds_step() {

@@ -13,6 +13,8 @@ pub(crate) enum Metrics {
     Good,
     /// Fails as soon as there is an updated Pod.
     Bad,
+    /// Prometheus has no series.
+    Empty,
     /// Prometheus does not answer.
     Unreachable,
     /// The task hangs, and reports nothing.
@@ -75,7 +77,10 @@ impl Looks {
             Metrics::Unreachable => (Verdict::Inconclusive, Reason::Unreachable),
             Metrics::Bad if updated > 0 => (Verdict::Failed, Reason::WorseThanStable),
             Metrics::Good if ripe => (Verdict::Passed, Reason::WithinLimit),
-            Metrics::Good | Metrics::Bad => (Verdict::Watching, Reason::Collecting),
+            Metrics::Empty if ripe => (Verdict::Inconclusive, Reason::NoData),
+            Metrics::Good | Metrics::Bad | Metrics::Empty => {
+                (Verdict::Watching, Reason::Collecting)
+            }
         };
         if verdict == Verdict::Passed {
             self.passes.push((watch.revision.clone(), updated));

@@ -136,6 +136,34 @@ fn a_raised_percent_waits_for_the_pass_and_needs_its_own() {
 }
 
 #[test]
+fn a_detour_over_0_percent_does_not_spare_the_updated_pods_their_pass() {
+    let mut cluster = reached(VersionLeak::Report, 25);
+    for percent in [0, 100] {
+        cluster.percent(percent);
+        with(&mut cluster, Metrics::Empty, 20);
+        stands(&cluster, Phase::InProgress, Reason::CheckInconclusive, 1);
+    }
+    with(&mut cluster, Metrics::Good, 60);
+    stands(&cluster, Phase::Done, Reason::Completed, 4);
+}
+
+#[test]
+fn a_held_step_that_loses_its_updated_pods_gets_new_ones() {
+    for leak in LEAKS {
+        let mut cluster = reached(leak, 25);
+        with(&mut cluster, Metrics::Empty, 15);
+        stands(&cluster, Phase::InProgress, Reason::CheckInconclusive, 1);
+        let before = check(&cluster).watch.reached_at;
+        cluster.scale(3);
+        with(&mut cluster, Metrics::Empty, 60);
+        stands(&cluster, Phase::InProgress, Reason::CheckInconclusive, 1);
+        assert!(check(&cluster).watch.reached_at > before);
+        with(&mut cluster, Metrics::Good, 5);
+        stands(&cluster, Phase::Done, Reason::Completed, 1);
+    }
+}
+
+#[test]
 fn a_failure_outlasts_recovery_other_percentages_and_scaling() {
     let mut cluster = failed();
     for event in [Event::Percent(100), Event::Percent(0), Event::Percent(50), Event::Scale(3)] {

@@ -1,7 +1,9 @@
 //! Steps with checks: every way forward waits for the verdict, and no way back does.
 
 use engine::analysis::{self, Verdict};
-use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, Status, Step, StepState};
+use engine::front::rollout::{
+    ConditionKind, Pause, Phase, Reason, Status, Step, StepState, decide,
+};
 use engine::gate::CheckStatus;
 use engine::quantity::IntOrPercent::Percent;
 use engine::rollback::OnFailure;
@@ -182,6 +184,27 @@ fn an_edit_of_later_steps_keeps_the_verdict() {
     plan(&mut cluster, &[MANUAL[0], (80, Pause::Approval), MANUAL[2]]);
     cluster.run(5);
     assert_eq!(check(&cluster), before);
+}
+
+#[test]
+fn a_held_step_that_loses_its_updated_pods_gets_new_ones_and_watches_them_in_full() {
+    let mut cluster = reached(&MANUAL);
+    with(&mut cluster, Metrics::Empty, 15);
+    assert_eq!(said(&cluster, ConditionKind::Blocked), Some(Reason::CheckInconclusive));
+    cluster.write(|work| work.pods = vec![1; 4]);
+    cluster.run(8);
+    assert_eq!((cluster.updated(), check(&cluster).verdict), (1, Verdict::Watching));
+    with(&mut cluster, Metrics::Good, 15);
+    assert_eq!(check(&cluster).verdict, Verdict::Passed);
+}
+
+#[test]
+fn nobody_looks_while_another_manager_drives_the_rollout() {
+    let cluster = reached(&MANUAL);
+    let mut world = cluster.observe().expect("there");
+    world.other_manager = Some("kruise".into());
+    let check = decide(&world, cluster.now).status.check.expect("it is kept");
+    assert_eq!((check.wanted(), check.holds_step()), (None, true));
 }
 
 #[test]

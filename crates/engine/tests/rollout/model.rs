@@ -171,7 +171,7 @@ impl Cluster {
         }
     }
 
-    fn observe(&self) -> Option<World> {
+    pub(crate) fn observe(&self) -> Option<World> {
         let (work, batches) = self.seen.front()?;
         Some(World {
             rollout: self.rollout.clone()?,

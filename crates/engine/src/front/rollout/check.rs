@@ -94,6 +94,8 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     }
     if reached {
         check.reach(now);
+    } else if workload.updated == 0 && workload.replicas > 0 {
+        check.lose_pods(now);
     }
     check.follow(checks, now);
     if planned.is_some_and(|step| step.pause == Pause::Approval) {

@@ -51,6 +51,9 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut cx = Reconcile::new(world, now);
     if let Some(manager) = &world.other_manager {
         phase::stand_aside(&mut cx, manager);
+        if let Some(check) = &mut cx.status.check {
+            check.set_paused(true, now);
+        }
         kstatus::remove(&mut cx.status);
         notice::add_notices(&mut cx);
         return Decision {

@@ -51,19 +51,27 @@ pub(super) fn prepare(world: &World, stored: &Status, now: Timestamp) -> Option<
     if let Some(step) = step.filter(|step| step.get() < world.rollout.percent.get()) {
         next.rollout.percent = step;
     }
-    let awaited = open(&next).is_some_and(|check| check.watch.reached_at.is_none());
-    let reached = workload.filter(|_| awaited).is_some_and(|workload| {
+    let awaited = open(&next).is_some_and(|check| {
+        check.watch.reached_at.is_none() || !has_pods(world, &check.watch.revision)
+    });
+    let reached = workload.filter(|_| awaited).map(|workload| {
         let inputs = inputs(&next, workload);
         is_reached(&Account::new(&inputs, now))
     });
     if let Some(check) = &mut next.status.check {
-        if reached {
-            check.reach(now);
+        match reached {
+            Some(true) => check.reach(now),
+            Some(false) => check.lose_pods(now),
+            None => {}
         }
         check.follow(&world.checks, now);
         check.settle();
     }
     Some(next)
+}
+
+fn has_pods(world: &World, revision: &str) -> bool {
+    world.pods.iter().any(|pod| pod.revision == revision)
 }
 
 /// The StatefulSet, if its update revision is that of the rollout's template. Somebody's edit of it, which is
@@ -93,6 +101,8 @@ fn at_step(
     let mut previous = status.check.take();
     let going_on =
         previous.take_if(|it| it.is_open() && it.watch.revision == *revision && !goes_back);
+    // A percent that is lowered to 0 leaves its Pods, and they have not passed.
+    let moved = going_on.is_some() && has_pods(world, revision);
     let mut check = match going_on {
         Some(mut check) => {
             if step > check.watch.step && check.is_cleared_in(stored.check.as_ref()) {
@@ -122,7 +132,7 @@ fn at_step(
             check
         }
     };
-    if check.watch.step == 0 {
+    if check.watch.step == 0 && !moved {
         check.excuse("the step has no Pods.");
     }
     Some(check)
