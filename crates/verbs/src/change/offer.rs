@@ -10,7 +10,7 @@ use engine::quantity::Percent;
 use engine::reason::Reason;
 
 use super::rollback::{describe, moves};
-use super::{Edit, abort, approve, pause, percent, resume, retry, retry_conflicts, undo};
+use super::{Edit, abort, approve, checks, pause, percent, resume, retry, retry_conflicts, undo};
 use crate::activity::RolloutActivity;
 use crate::facts::rollout::RolloutFacts;
 use crate::name::RolloutName;
@@ -132,7 +132,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
                 return refuse("does not wait for that percentage");
             }
             after = format!("{}%", press.percent.get());
-            percent::decide(found, press.percent)?
+            percent::decide(found, press.percent, checks::current(found)?.as_ref())?
         }
         // The step that waits may still be that of the template before.
         (Action::Approve, RolloutSummary::Steps(it)) if !it.current => {
@@ -143,7 +143,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
         }
         (Action::Approve, _) => {
             after = "approved".to_owned();
-            let edit = approve::decide(found, None)?;
+            let edit = approve::decide(found, None, checks::current(found)?.as_ref())?;
             Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit }
         }
         (Action::Pause, summary) if !is_under_way(summary) => {
@@ -159,11 +159,15 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             reworded(retry::decide(found, press.seed)?, "starts again with the same template")
         }
     };
-    let Some(write) = edit.write else { return refuse(&edit.message) };
+    let mut writes = edit.writes.into_iter();
+    let Some(first) = writes.next() else { return refuse(&edit.message) };
     // A pause does no harm later, and a busy status must not keep it out.
     let guard = if press.action == Action::Pause { "uid" } else { "resourceVersion" };
     let effect = Effect { message: edit.message, before, after };
-    Ok(Proposal { writes: vec![write.guarded_by(guard)], effect })
+    Ok(Proposal {
+        writes: std::iter::once(first.guarded_by(guard)).chain(writes).collect(),
+        effect,
+    })
 }
 
 fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposal, VerbError> {
@@ -179,8 +183,8 @@ fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposa
         }
     };
     match aborted {
-        Ok(Edit { write: Some(write), message }) => {
-            return proposal(vec![write], message, stable.map_or("", |it| &it.version));
+        Ok(Edit { writes, message }) if !writes.is_empty() => {
+            return proposal(writes, message, stable.map_or("", |it| &it.version));
         }
         Ok(Edit { message, .. }) => return found.refuse(RefusalReason::WrongState, &message),
         // There is no release to abort.
@@ -219,7 +223,7 @@ fn may_retry(facts: &RolloutFacts) -> bool {
 
 /// The commands' messages name the next command, where a page has a button.
 fn reworded(edit: Edit, message: &str) -> Edit {
-    if edit.write.is_some() { Edit { message: message.to_owned(), ..edit } } else { edit }
+    if edit.writes.is_empty() { edit } else { Edit { message: message.to_owned(), ..edit } }
 }
 
 fn capitalised(text: &str) -> String {
