@@ -4,8 +4,9 @@ use askama::Template;
 use axum::response::Response;
 use release::live::kubectl;
 use release::model::{
-    ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
-    ReleaseView, RolloutList, RolloutQuery, Show, StageView, TroubledService, WorkloadView,
+    Activity, ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
+    ReleaseView, RolloutList, RolloutQuery, RolloutRow, Show, StageView, TroubledService,
+    WorkloadView,
 };
 
 use super::fields::{FormFields, PageUrl, Tab};
@@ -106,6 +107,12 @@ impl OverviewScreen {
 
     fn has_no_releases(&self) -> bool {
         self.overview.services.is_empty() && self.filter_in_words().is_empty()
+    }
+
+    /// The rollouts that are broken, which go before all releases, or those that only wait.
+    fn urgent_rollouts(&self, broken: bool) -> Vec<&RolloutRow> {
+        let all = self.rollouts.items.iter();
+        all.filter(|it| (it.activity != Activity::Approval) == broken).collect()
     }
 
     /// How many rollouts need a person besides those that are listed.

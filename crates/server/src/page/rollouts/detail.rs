@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::Response;
 use release::model::{
-    Activity, RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutStep,
+    Activity, RolloutAction, RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutStep,
 };
 
 use super::text::DetailText;
@@ -24,8 +24,9 @@ struct DetailScreen<S: Site> {
 }
 
 /// A step as a bar.
-#[derive(Debug, PartialEq)]
 struct StepBar {
+    /// `1 Pod` or `50%`.
+    size: String,
     /// Percent of the Pods that the step adds.
     filled: u32,
     words: String,
@@ -55,7 +56,13 @@ impl<S: Site> DetailScreen<S> {
     }
 
     fn bars(&self) -> Vec<StepBar> {
-        bars(&self.rollout.steps, self.rollout.row.updated)
+        let row = &self.rollout.row;
+        let mut bars = bars(&self.rollout.steps, row.updated);
+        // Its only bar stands for all Pods, or 10% would look finished.
+        if let (RolloutKind::StatefulsetRollout, [only]) = (row.key.kind, &mut bars[..]) {
+            only.filled = row.updated.saturating_mul(100).checked_div(row.replicas).unwrap_or(100);
+        }
+        bars
     }
 
     fn is_current(&self, step: &RolloutStep) -> bool {
@@ -109,9 +116,12 @@ fn bars(steps: &[RolloutStep], updated: u32) -> Vec<StepBar> {
             ("", pause) => Some(format!("then {pause}")),
             (state, _) => Some(state.to_owned()),
         };
-        // A step that is given as a number has said it already.
-        let pods = step.pods.filter(|_| step.replicas.ends_with('%')).map(|it| it.counted("Pod"));
-        StepBar { filled, words: pods.into_iter().chain(state).collect::<Vec<_>>().join(", ") }
+        let (size, pods) = match step.replicas.parse::<u32>() {
+            Ok(number) => (number.counted("Pod"), None),
+            Err(_) => (step.replicas.clone(), step.pods.map(|it| it.counted("Pod"))),
+        };
+        let words = pods.into_iter().chain(state).collect::<Vec<_>>().join(", ");
+        StepBar { size, filled, words }
     };
     steps.iter().map(bar).collect()
 }
@@ -135,6 +145,7 @@ mod tests {
             step("50%", 6, "30s", ""),
             step("100%", 12, "none", ""),
         ];
+        assert_eq!(bars(&steps, 3)[0].size, "2 Pods");
         let drawn: Vec<_> = bars(&steps, 3).into_iter().map(|it| (it.filled, it.words)).collect();
         let expected =
             [(100, "done"), (25, "6 Pods, updating"), (0, "6 Pods, then 30s"), (0, "12 Pods")];

@@ -12,6 +12,8 @@ pub(in crate::page) trait RowText {
     fn path(&self) -> String;
     fn class(&self) -> &'static str;
     fn label(&self) -> String;
+    /// Its version, state and Pods, as one sentence.
+    fn summary(&self) -> String;
     /// Why it stands where it does; empty if there is nothing to say.
     fn explanation(&self) -> String;
 }
@@ -44,7 +46,19 @@ impl RowText for RolloutRow {
         }
     }
 
+    fn summary(&self) -> String {
+        let version = (!self.version.is_empty()).then(|| format!("{}: ", self.version));
+        let (version, label) = (version.unwrap_or_default(), self.label());
+        let (ready, all) = (self.ready.grouped(), self.replicas.counted("Pod"));
+        format!("{version}{label}, {}, {ready} of {all} ready.", self.progress)
+    }
+
     fn explanation(&self) -> String {
+        // Its own message would only repeat that it waits.
+        if self.activity == Activity::Approval {
+            let (updated, all) = (self.updated.grouped(), self.replicas.counted("Pod"));
+            return format!("{} is on {updated} of {all}.", self.version);
+        }
         sentence(&self.message, &self.workload)
     }
 }

@@ -142,6 +142,31 @@ async fn a_button_acts_once_and_only_with_the_persons_rights() {
 }
 
 #[tokio::test]
+async fn the_approval_of_a_statefulsetrollout_asks_how_far() {
+    let cluster = TestCluster::start().await;
+    let example = include_str!("../../../../cli/src/demo/percent/bedrock-tester.yaml");
+    let mut rollout = api::parse(example).unwrap().remove(1);
+    rollout["metadata"]["name"] = json!("db");
+    rollout["spec"]["statefulset"]["spec"]["replicas"] = json!(4);
+    cluster.send("POST", "statefulsetrollouts", rollout.clone()).await;
+    let site = dashboard(&cluster, "lab", URL).await;
+    let path = "/rollouts/lab/default/statefulsetrollout/db";
+    page_with(&site, path, "Nothing is being released").await;
+
+    let spec = &mut rollout["spec"];
+    spec["statefulset"]["spec"]["template"]["spec"]["containers"][0]["image"] = json!("db:v2");
+    spec["percent"] = json!(25);
+    cluster.send("PATCH", "statefulsetrollouts/db", json!({"spec": spec})).await;
+    let form = form_of(&page_with(&site, path, "Waits for approval at 25%").await, "approve");
+    let approve = format!("{path}/approve");
+    let question = page_with(&site, &format!("{approve}?{form}"), r#"value="50" checked"#).await;
+    assert!(!question.contains(r#"value="25""#), "{question}");
+    assert_eq!(send(&site, request("POST", &approve), &format!("{form}&percent=75")).await.0, 303);
+    page_with(&site, path, "Waits for approval at 75%").await;
+    assert_eq!(cluster.pods_at("v2").await, 3);
+}
+
+#[tokio::test]
 async fn the_list_is_live_and_a_filter_says_what_it_hides() {
     let (cluster, site, _) = waiting().await;
     let html = page_with(&site, "/rollouts", "<title>(1) Rollouts").await;
