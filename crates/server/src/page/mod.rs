@@ -36,13 +36,12 @@ use crate::http::{Dashboard, Server};
 pub(crate) use problem::problem_page;
 
 pub(crate) fn router() -> Router<Server> {
-    Router::new()
+    rollouts::router(post(rollouts::submit))
         .route("/", get(overview::show))
         .route("/releases/{id}", get(release::show))
         .route("/releases/{id}/changes", get(changes::show))
         .route("/releases/{id}/{verb}", get(verb::confirm).post(verb::submit))
         .route("/releases/{id}/targets/{cluster}/pods/{pod}", get(pod::of_release))
-        .merge(rollouts::router(post(rollouts::submit)))
         .route("/launch", get(launch::show).post(launch::submit))
         .route("/freezes", get(freezes::show).post(freezes::create))
         .route("/freezes/{freeze}/lift", get(freezes::confirm).post(freezes::lift))

@@ -12,6 +12,9 @@ use crate::page::prelude::*;
 use crate::page::site::Site;
 use crate::page::text::Figure;
 
+/// Names, each with whether it is chosen.
+type Options<'a> = Vec<(&'a str, bool)>;
+
 #[derive(Template)]
 #[template(path = "rollouts/list.html")]
 struct ListScreen<S: Site> {
@@ -76,10 +79,10 @@ impl<S: Site> ListScreen<S> {
         self.query != RolloutQuery { limit: self.query.limit, ..RolloutQuery::default() }
     }
 
-    /// The filters that choose among names: label, field, and the names with whether each is chosen.
-    fn choices(&self) -> [(&'static str, &'static str, Vec<(&str, bool)>); 2] {
+    /// The filters that choose among names: label, field and options.
+    fn choices(&self) -> [(&'static str, &'static str, Options<'_>); 2] {
         // A link may name one that has no rollouts; the form must still show what it filters by.
-        fn options<'a>(known: &'a [String], chosen: &'a [String]) -> Vec<(&'a str, bool)> {
+        fn options<'a>(known: &'a [String], chosen: &'a [String]) -> Options<'a> {
             let unknown = chosen.iter().filter(|name| !known.contains(name));
             known.iter().chain(unknown).map(|name| (name.as_str(), chosen.contains(name))).collect()
         }

@@ -16,10 +16,15 @@ pub(super) use text::RowText;
 
 /// `submit` carries out a pressed button.
 pub(super) fn router<S: Site>(submit: MethodRouter<S>) -> Router<S> {
-    let one = "/rollouts/{cluster}/{namespace}/{kind}/{name}";
     Router::new()
         .route("/rollouts", get(list::show::<S>))
-        .route(one, get(detail::show::<S>))
-        .route(&format!("{one}/{{action}}"), submit.get(action::confirm::<S>))
-        .route(&format!("{one}/pods/{{pod}}"), get(pod::of_rollout::<S>))
+        .route("/rollouts/{cluster}/{namespace}/{kind}/{name}", get(detail::show::<S>))
+        .route(
+            "/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}",
+            submit.get(action::confirm::<S>),
+        )
+        .route(
+            "/rollouts/{cluster}/{namespace}/{kind}/{name}/pods/{pod}",
+            get(pod::of_rollout::<S>),
+        )
 }

@@ -251,6 +251,9 @@ impl Targets {
             ("POST", "/v1/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}") => {
                 vec![json!({"seen": "any"}).to_string()]
             }
+            ("POST", "/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}") => {
+                vec!["seen=any".to_owned()]
+            }
             ("POST", "/v1/freezes") => {
                 vec![json!({"stage": "dev", "reason": "more", "end": "1h"}).to_string()]
             }
@@ -282,10 +285,14 @@ impl Targets {
 fn routes(api: &TestApi) -> Vec<(String, &str)> {
     let mut routes: Vec<_> = operations(&api.document).map(|it| (it.0, it.1)).collect();
     // A router can't be asked for its routes.
-    for route in include_str!("../../../src/page/mod.rs").split(".route(").skip(1) {
+    let (pages, _) = include_str!("../../../src/page/mod.rs").split_once("fn dashboard").unwrap();
+    let rollouts = include_str!("../../../src/page/rollouts/mod.rs");
+    for route in [pages, rollouts].into_iter().flat_map(|it| it.split(".route(").skip(1)) {
         let path = route.split('"').nth(1).unwrap();
         let methods = ["get", "post", "put", "patch", "delete"].into_iter();
         let methods = methods.filter(|method| route.contains(&format!("{method}(")));
+        // The rollouts' router is handed its POST.
+        let methods = methods.chain(route.contains("submit.get(").then_some("post"));
         routes.extend(methods.map(|method| (method.to_uppercase(), path)));
     }
     routes

@@ -54,15 +54,12 @@ async fn in_chromium(visit: impl AsyncFnOnce(&Browser)) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs chromium, chromedriver and $SLUICE_AXE"]
 async fn the_page_shows_the_present_in_chromium() {
-    let browser = Browser::start().await;
-    let visit = async {
-        present::down_and_cancelled(&browser).await;
-        present::many_clusters(&browser).await;
-        checks::failure_and_skip(&browser).await;
-    };
-    let outcome = AssertUnwindSafe(Box::pin(visit)).catch_unwind().await;
-    browser.quit().await;
-    outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    in_chromium(async |browser| {
+        present::down_and_cancelled(browser).await;
+        present::many_clusters(browser).await;
+        checks::failure_and_skip(browser).await;
+    })
+    .await;
 }
 
 #[test]
