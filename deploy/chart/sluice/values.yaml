@@ -207,6 +207,10 @@ api:
   namespace: default
   # Namespaces that no stage lists any more, where the release API keeps its permissions.
   extraNamespaces: []
+  # Let the release API patch rollouts and workloads wherever it shows them, for their buttons.
+  changeRollouts: false
+  # Let the release API read the logs of Pods wherever it shows rollouts.
+  readLogs: false
   # More than one needs PostgreSQL.
   replicaCount: 1
   # The address that people use, as in https://releases.example.org.

@@ -293,6 +293,21 @@ fn the_server_may_see_rollouts_wherever_it_watches_them() {
 
 #[test]
 #[ignore = "needs helm"]
+fn the_server_changes_no_rollout_and_reads_no_log_unless_it_is_told_to() {
+    let shell = Shell::new();
+    for (flags, expected) in [
+        ("--set 'api.settings.watchNamespaces[0]=*'", [false, false]),
+        ("--set api.changeRollouts=true", [true, false]),
+        ("--set api.readLogs=true", [false, true]),
+    ] {
+        let chart = render(&shell, &format!("{API} {flags}"));
+        let rules = find(&chart, "ClusterRole", "sluice-api-rollouts")["rules"].to_string();
+        assert_eq!(["patch", "pods/log"].map(|it| rules.contains(it)), expected, "{flags}");
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn bad_values_are_refused_by_name() {
     let shell = Shell::new();
     for (flags, message) in [
@@ -308,6 +323,10 @@ fn bad_values_are_refused_by_name() {
         (&format!("{API} --set api.namespace=ops"), "own namespace"),
         (&format!("{API} --set api.settings.stages[0].namespaces[0]=ops"), "own namespace"),
         (&format!("{API} --set api.extraNamespaces[0]=ops"), "own namespace"),
+        (
+            &format!("{API} --set api.changeRollouts=true,api.settings.watchNamespaces[0]=ops"),
+            "own namespace",
+        ),
         (&format!("{API} --set api.settings.clusters[0].name=us"), "make them agree"),
         (&format!("{API} --set api.tlsSecret=a,api.url=http://a.example"), "write https://"),
         ("--kube-version 1.25.3", ">=1.29.0"),

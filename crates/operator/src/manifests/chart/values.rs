@@ -193,6 +193,16 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             json!([]),
             "Namespaces that no stage lists any more, where the release API keeps its permissions.",
         ),
+        (
+            "api.changeRollouts",
+            json!(false),
+            "Let the release API patch rollouts and workloads wherever it shows them, for their buttons.",
+        ),
+        (
+            "api.readLogs",
+            json!(false),
+            "Let the release API read the logs of Pods wherever it shows rollouts.",
+        ),
         ("api.replicaCount", json!(1), "More than one needs PostgreSQL."),
         ("api.url", json!(""), "The address that people use, as in https://releases.example.org."),
         (

@@ -3,8 +3,8 @@
 {{- range (.Values.api.settings).clusters }}
 {{- $watched = concat $watched (.watchNamespaces | default list) }}
 {{- end }}
-{{- if has .Release.Namespace (toStrings $watched) }}
-{{- fail "api.settings.watchNamespaces lists Sluice's own namespace, where the server could change the operator: remove it" }}
+{{- if and .Values.api.changeRollouts (has .Release.Namespace (toStrings $watched)) }}
+{{- fail "api.settings.watchNamespaces lists Sluice's own namespace, where api.changeRollouts would let the server change the operator: remove it" }}
 {{- end }}
 {{- $named := concat $watched (.Values.api.extraNamespaces | default list) }}
 {{- range (.Values.api.settings).stages }}
@@ -16,17 +16,24 @@ metadata:
   name: sluice-api-rollouts
   labels: {{- include "sluice.labels" (list $ "api") | nindent 4 }}
 rules:
-- {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch, patch]}
-- {apiGroups: [rollouts.kruise.io], resources: [rollouts], verbs: [get, list, watch, patch]}
-- {apiGroups: [rollouts.kruise.io], resources: [rollouts/status], verbs: [patch]}
+- {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts], verbs: [get, list, watch]}
 - {apiGroups: [rollouts.kruise.io], resources: [batchreleases], verbs: [get]}
-- {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch, patch]}
-- {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [get, list, watch, patch]}
+- {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch]}
+- {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [get, list, watch]}
 - {apiGroups: [apps], resources: [controllerrevisions, replicasets], verbs: [get, list]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list]}
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
+{{- if .Values.api.readLogs }}
 - {apiGroups: [""], resources: [pods/log], verbs: [get]}
+{{- end }}
+{{- if .Values.api.changeRollouts }}
+- {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [rollouts, rollouts/status], verbs: [patch]}
+- {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [patch]}
+- {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [patch]}
+{{- end }}
 {{- range $namespace := prepend $named .Values.api.namespace | toStrings | uniq }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
