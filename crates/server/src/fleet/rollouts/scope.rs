@@ -26,7 +26,7 @@ pub(crate) struct ScopeRollouts {
     /// The namespaces where something has changed, until they are announced.
     pub(super) changed: BTreeSet<Scope>,
     workloads: BTreeMap<(Kind, String, String), Box<str>>,
-    /// The kinds that Rollouts have named. No other is asked for.
+    /// The kinds that Rollouts name. No other is asked for.
     kinds: BTreeSet<Kind>,
     feeds: BTreeMap<Feed, FeedState>,
     editions: u64,
@@ -96,6 +96,11 @@ impl ScopeRollouts {
 
     /// Takes in whether the cluster has answered its probe.
     pub(super) fn probed(&mut self, answers: bool, now: Moment, silent_after: Duration) {
+        // A kind that nothing names any more needs no watch, and leaves no gap if it is forbidden.
+        let named = self.entries.values().filter_map(|it| it.rollout.depends_on()).collect();
+        if std::mem::replace(&mut self.kinds, named) != self.kinds {
+            self.changed.insert(None);
+        }
         if !answers {
             // A watch on a dead connection looks quiet, so each has to list again.
             self.feeds.values_mut().for_each(|it| it.is_current = false);

@@ -52,7 +52,7 @@ impl RolloutWatcher {
                 biased;
                 Ok(()) = stale.changed() => running.clear(),
                 () = wake.notified() => {}
-                // Nothing announces that Pods are no longer followed.
+                // Nothing announces that Pods or a kind of workload are no longer wanted.
                 () = tokio::time::sleep(self.fleet.timings.silent_after) => {}
             }
         }

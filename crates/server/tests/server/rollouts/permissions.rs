@@ -118,4 +118,10 @@ async fn with_the_role_for_releases_alone_each_view_names_what_it_lacks() {
         "{report:?}"
     );
     web.press(&rollouts, &offer(&detail, Approve)).await.unwrap();
+
+    agent.send("DELETE", &format!("{}/agent", agent.rollouts()), Value::Null).await;
+    eventually("the gap to go with the last Rollout of its kind", async || {
+        rollouts.list(&caller(), &RolloutQuery::default()).unwrap().gaps.is_empty().then_some(())
+    })
+    .await;
 }
