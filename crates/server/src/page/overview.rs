@@ -71,7 +71,8 @@ async fn urgent_rollouts(frame: &Frame, filter: &ListQuery) -> Result<RolloutLis
         limit: Some(10),
         ..RolloutQuery::default()
     };
-    let mut list = frame.releases().rollouts().await?.list(&frame.caller, &query)?;
+    let rollouts = frame.releases().rollouts().await?.among_releases();
+    let mut list = rollouts.list(&frame.caller, &query)?;
     // They have no service and no stage.
     if !filter.service.is_empty() || !filter.stage.is_empty() {
         list.items.clear();

@@ -55,12 +55,12 @@ impl Rollouts {
         caller: &Caller,
         key: &RolloutKey,
     ) -> Result<RolloutDetail, Refusal> {
-        let Located { entry, row, is_claimed } = self.locate(caller, key)?;
+        let Located { entry, row, is_manual } = self.locate(caller, key)?;
         self.fleet.follow_pods(key);
         let mut detail = match self.read(&row, entry.edition).await {
             Ok(description) => {
                 let row = row::briefed(row, &description.brief);
-                let needs_you = row::needs_somebody(row.activity, &entry) && !is_claimed;
+                let needs_you = row::needs_somebody(row.activity, &entry, || is_manual);
                 description.beside(RolloutRow { needs_you, ..row })
             }
             Err(refusal) if refusal.code == ErrorCode::NotFound => return Err(refusal),

@@ -45,14 +45,16 @@ pub struct Rollouts {
 struct ServerContext {
     catalog: Arc<Catalog>,
     settings: Arc<ReleaseSettings>,
+    /// Whether the screen counts the releases that need somebody, so their rollouts must not count.
+    shows_releases: bool,
 }
 
 /// A rollout that the caller may see, as the index has it.
 struct Located {
     entry: Entry,
     row: RolloutRow,
-    /// Whether a release of this server has claimed it.
-    is_claimed: bool,
+    /// Whether an approval would have to come from a person.
+    is_manual: bool,
 }
 
 impl Rollouts {
@@ -69,7 +71,14 @@ impl Rollouts {
 
     /// The same rollouts beside a server's releases.
     pub(crate) fn beside(&self, catalog: Arc<Catalog>, settings: Arc<ReleaseSettings>) -> Self {
-        Self { server: Some(ServerContext { catalog, settings }), ..self.clone() }
+        let server = ServerContext { catalog, settings, shows_releases: false };
+        Self { server: Some(server), ..self.clone() }
+    }
+
+    /// For a screen that lists the releases that need somebody: their rollouts don't count again.
+    #[must_use]
+    pub fn among_releases(self) -> Self {
+        Self { server: self.server.map(|it| ServerContext { shows_releases: true, ..it }), ..self }
     }
 
     /// Gives the clusters a moment to answer or fail.
@@ -112,8 +121,8 @@ impl Rollouts {
             return Err(Refusal { remedy, ..missing() });
         };
         let at = row::Place { name: &key.cluster, cluster, scope, key: found, entry };
-        let is_claimed = self.is_claimed(at);
-        Ok(Located { entry: entry.clone(), row: self.row(caller, at), is_claimed })
+        let is_manual = self.is_manual(at);
+        Ok(Located { entry: entry.clone(), row: self.row(caller, at), is_manual })
     }
 
     /// A session for a cluster that is not known to be silent.

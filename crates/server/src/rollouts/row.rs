@@ -1,5 +1,6 @@
 //! An entry of the index as a caller sees it: whether it needs somebody, and whose it is.
 
+use release::decide::view::needs_person;
 use release::model::{AccessRole, Activity, Moment, OwningRelease, RolloutKey, RolloutRow};
 use release::{Caller, Claim};
 use verbs::facts::kind;
@@ -30,9 +31,14 @@ impl Place<'_> {
 }
 
 /// A Pod that restarts, or is added, makes a rollout unready for a moment.
-pub(super) fn needs_somebody(activity: Activity, entry: &Entry) -> bool {
+pub(super) fn needs_somebody(
+    activity: Activity,
+    entry: &Entry,
+    is_manual: impl FnOnce() -> bool,
+) -> bool {
     match activity {
-        Activity::Stuck | Activity::Approval => true,
+        Activity::Stuck => true,
+        Activity::Approval => is_manual(),
         Activity::Unready => entry.grace.is_none() && entry.rollout.brief.activity == activity,
         Activity::Paused | Activity::Moving | Activity::Idle => false,
     }
@@ -56,11 +62,20 @@ pub(super) fn briefed(row: RolloutRow, brief: &Brief) -> RolloutRow {
 
 impl Rollouts {
     pub(super) fn needs_you(&self, at: Place<'_>) -> bool {
-        needs_somebody(at.activity().0, at.entry) && !self.is_claimed(at)
+        let shows_releases = self.server.as_ref().is_some_and(|it| it.shows_releases);
+        let is_counted = shows_releases && self.claim(at).is_some_and(|it| !it.retired);
+        !is_counted && needs_somebody(at.activity().0, at.entry, || self.is_manual(at))
     }
 
-    pub(super) fn is_claimed(&self, at: Place<'_>) -> bool {
-        self.claim(at).is_some_and(|it| !it.retired)
+    /// A release's rollout also waits for other clusters, for a freeze's end, or to go on by itself.
+    pub(super) fn is_manual(&self, at: Place<'_>) -> bool {
+        let claim = self.claim(at).filter(|it| !it.retired);
+        let Some((claim, server)) = claim.zip(self.server.as_ref()) else { return true };
+        server.catalog.active.values().any(|release| {
+            (&release.service, &release.stage) == (&claim.service, &claim.stage)
+                && release.unfinished().any(|it| it.cluster == at.name)
+                && needs_person(release, &server.settings, self.now())
+        })
     }
 
     pub(super) fn row(&self, caller: &Caller, at: Place<'_>) -> RolloutRow {

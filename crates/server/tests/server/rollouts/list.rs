@@ -159,6 +159,18 @@ async fn lists_and_repeated_looks_ask_the_cluster_nothing() {
 }
 
 #[tokio::test]
+async fn a_stuck_rollout_of_a_release_needs_somebody() {
+    let rig = Rig::start(&["a"]).await;
+    rig.install(request("cart", "v1", &["a"])).await;
+    rig.launch(request("cart", "v2-broken", &["a"])).await;
+    let rollouts = rig.releases.rollouts().await.unwrap();
+    let cart = App { name: "cart-dev", ..App::db(rig.cluster("a")) };
+    let row = cart.until(&rollouts, Stuck, "v2-broken").await.row;
+    assert!(row.release.is_some() && row.needs_you && rows(&rollouts)[0].needs_you, "{row:?}");
+    assert!(!rows(&rollouts.among_releases())[0].needs_you);
+}
+
+#[tokio::test]
 async fn a_server_watches_the_namespaces_of_its_settings_and_leaves_releases_to_their_page() {
     let rig = Rig::with(&["a"], |settings| {
         settings.watch_namespaces = vec!["shop".into()];
@@ -181,7 +193,12 @@ async fn a_server_watches_the_namespaces_of_its_settings_and_leaves_releases_to_
     assert_eq!(list.namespaces, ["data", "default", "shop"]);
     let hidden = RolloutKey { namespace: "private".into(), name: "web".into(), ..cart.key() };
     assert_eq!(rollouts.detail(&caller(), &hidden).await.unwrap_err().code, ErrorCode::NotFound);
-    assert_eq!((list.counts.approval, list.counts.needs_you), (1, 0), "its release is counted");
+    let waiting = eventually("the release to wait", async || {
+        Some(rig.releases.rollouts().await.unwrap()).filter(|it| rows(it)[0].needs_you)
+    })
+    .await;
+    let counts = waiting.among_releases().list(&caller(), &Default::default()).unwrap().counts;
+    assert_eq!((counts.approval, counts.needs_you), (1, 0), "its release is counted");
     assert_eq!(detail.row.release.and_then(|it| it.id), Some(id.clone()));
     assert!(detail.offers.is_empty() && detail.remedies.is_empty());
     let request = RolloutRequest { seen: "any".into(), ..RolloutRequest::default() };
