@@ -214,8 +214,8 @@ impl ReasonScope {
             ),
             ChecksUnavailable => pair(
                 "can't write the check",
-                "Install the RolloutCheck definition there and let the server get, create and patch \
-                 rolloutchecks, or remove check from bedrock.yaml.",
+                "It needs the RolloutCheck definition, the right to get, create and patch \
+                 rolloutchecks, and a name that is free. Fix that, or remove check from bedrock.yaml.",
             ),
             Checking | Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters
             | StoppedByFailure | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded

@@ -24,7 +24,7 @@ use release::record::ReleaseRecord;
 use tracing::{Instrument, Span, error_span, info, warn};
 
 use crate::random::random_hex;
-use crate::service::{Rewinds, save};
+use crate::service::{Rewinds, save_verb};
 use crate::store::{ReleaseKey, StoreError};
 use crate::{LiveUpdate, Releases};
 use failures::{Failures, UpdateError};
@@ -322,7 +322,7 @@ impl ReleaseDriver {
         if let Some(before) = tx.release(&cached.id).await? {
             let release = step(&before);
             warn_of_foreign_changes(&before, &release);
-            save(&mut tx, &before, &release).await?;
+            save_verb(&mut tx, &before, &release).await?;
         }
         tx.commit().await
     }

@@ -2,6 +2,7 @@
 //! for a repeat. The driver carries it to the clusters afterwards.
 
 use cluster::chain;
+use release::decide::freeze;
 use release::model::{AuditEntry, AuditOutcome, ReleaseEvent, Through};
 use release::record::ReleaseRecord;
 use release::{Call, Caller};
@@ -42,8 +43,22 @@ impl Releases {
     }
 }
 
+/// Like [`save`] where a verb may have been applied: a rollback ends the launches that a freeze holds.
+pub(crate) async fn save_verb(
+    tx: &mut Tx,
+    before: &ReleaseRecord,
+    release: &ReleaseRecord,
+) -> Result<(), StoreError> {
+    if before.targets.iter().any(|it| it.held_successor.is_some()) {
+        for held in tx.latest_releases(&before.service, &before.stage).await? {
+            save(tx, &held, &freeze::give_way(&held, release)).await?;
+        }
+    }
+    save(tx, before, release).await
+}
+
 /// Saves a changed release, and audits its end, its failure, and the verbs that the server asked for.
-pub(crate) async fn save(
+pub(super) async fn save(
     tx: &mut Tx,
     before: &ReleaseRecord,
     release: &ReleaseRecord,

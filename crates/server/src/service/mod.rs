@@ -30,7 +30,7 @@ use tokio::time::Instant;
 use crate::store::{Lineage, Revision, StoreError, UnreadableRelease};
 use crate::{Database, Fleet, Rollouts};
 
-pub(crate) use change::save;
+pub(crate) use change::save_verb;
 pub use error::ServiceError;
 pub(crate) use refusals::Refused;
 pub(crate) use turns::Turn;

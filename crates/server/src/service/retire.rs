@@ -5,7 +5,8 @@ use release::decide::checks;
 use release::decide::retire::{RetireInput, retire};
 use release::model::{AccessRole, AuditEntry, RetireRequest, Retirement};
 
-use super::{Releases, ServiceError, save};
+use super::change::save;
+use super::{Releases, ServiceError};
 
 impl Releases {
     /// Takes a service off the overview and frees its workloads, or with `validateOnly` says what

@@ -1,12 +1,12 @@
 //! Verbs on a release.
 
 use release::decide::ownership::Ownership;
-use release::decide::{freeze, verb};
+use release::decide::verb;
 use release::model::{AccessRole, AuditEntry, ReleaseVerb, ReleaseView, VerbRequest, VerbResponse};
 use release::record::ReleaseRecord;
 use release::{Call, ErrorCode, Evidence, Refusal};
 
-use super::change::{joined, overrides, save};
+use super::change::{joined, overrides, save_verb};
 use super::{Releases, ServiceError, not_found};
 
 type Precondition<'a> = &'a (dyn Fn(&ReleaseView) -> bool + Sync);
@@ -103,12 +103,7 @@ impl Releases {
         entry.after = effect.to_version.or_else(|| Some(standing(&effect.release)));
         entry.message = overrides(&effect.release);
         tx.audit(entry).await?;
-        if before.targets.iter().any(|it| it.held_successor.is_some()) {
-            for held in tx.latest_releases(&before.service, &before.stage).await? {
-                save(&mut tx, &held, &freeze::give_way(&held, &effect.release)).await?;
-            }
-        }
-        save(&mut tx, &before, &effect.release).await?;
+        save_verb(&mut tx, &before, &effect.release).await?;
         let release = viewer.release(&effect.release, &claims, &self.fleet().caches());
         self.commit(tx, call, 200, VerbResponse { release, results: effect.results }).await
     }

@@ -8,14 +8,15 @@ use http::StatusCode;
 use release::ErrorCode;
 use release::model::ReasonCode::{
     CheckFailed, CheckInconclusive, Checking, ChecksUnavailable, PhaseReached, RolledBack,
-    Succeeded,
+    Succeeded, Superseded,
 };
 use release::model::ReleaseVerb::{Promote, Retry, Rollback};
 use release::model::{
     CheckVerdict, LaunchRequest, ReleaseState, ReleaseView, RetireRequest, VerbRequest,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::freezes::freeze;
 use crate::harness::{Interference, Rig, TestCluster, call, caller, edited, eventually, request};
 use crate::phases::on_both_kinds;
 
@@ -148,6 +149,49 @@ async fn a_failure_holds_until_a_person_retries_or_skips(kind: &str) {
     rig.releases.retire(&call(), "web", &RetireRequest::default()).await.unwrap();
     eventually("the removal", async || (!has_check(cluster).await).then_some(())).await;
     assert_eq!((cluster.pods_at("v2").await, annotation(cluster, kind).await), (4, Value::Null));
+}
+
+#[tokio::test]
+async fn a_rollback_by_itself_ends_a_launch_that_a_freeze_holds() {
+    let (kind, names, rig) = ("StatefulSet", ["a", "b"], Rig::start(&["a", "b"]).await);
+    rig.install(plain(kind, "v1", &names)).await;
+    // Without data, b waits until a has finished.
+    set_errors(rig.cluster("a"), 1.0);
+    let launch = edited(checked(kind, "v2", &names, "on_failure: RollBack,"), "[25, 100]", "[100]");
+    let id = rig.launch(launch).await.id;
+    rig.until(&id, |it| it.targets[0].reason.code == Succeeded).await;
+    freeze(&rig.releases).await;
+    let only_a = LaunchRequest { clusters: vec!["a".into()], ..plain(kind, "v3", &names) };
+    let held = rig.launch(only_a).await.id;
+
+    set_errors(rig.cluster("b"), 9.0);
+    rig.until_all(&held, Superseded).await;
+    rig.until_all(&id, RolledBack).await;
+    assert_eq!(rig.cluster("a").pods_at("v1").await, 4);
+}
+
+#[tokio::test]
+async fn a_check_of_somebody_else_is_replaced_only_once_it_is_handed_over() {
+    let (kind, rig) = ("StatefulSet", Rig::start(&["a"]).await);
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    let theirs = json!({"apiVersion": api::checks::API_VERSION, "kind": api::checks::KIND,
+        "metadata": {"name": "web-dev"},
+        "spec": {"checks": [{"name": "theirs", "query": "sum(up)", "min": 1}]}});
+    cluster.send("POST", "rolloutchecks", theirs).await;
+    let first_check =
+        async || cluster.get("rolloutchecks/web-dev").await["spec"]["checks"][0]["name"].clone();
+
+    let launch = checked(kind, "v2", &["a"], "");
+    let mut plan = rig.releases.plan(&caller(), &launch).await.unwrap();
+    assert!(plan.targets.remove(0).reason.unwrap().message.contains("sluice.dev/service=web"));
+    let id = rig.launch(launch).await.id;
+    rig.until_all(&id, ChecksUnavailable).await;
+    assert_eq!((first_check().await, cluster.pods_at("v2").await), (json!("theirs"), 0));
+
+    let label = json!({"metadata": {"labels": {"sluice.dev/service": "web"}}});
+    cluster.send("PATCH", "rolloutchecks/web-dev", label).await;
+    eventually("our check", async || (first_check().await == "errors").then_some(())).await;
 }
 
 #[tokio::test]

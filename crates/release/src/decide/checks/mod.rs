@@ -9,7 +9,7 @@ mod verdict;
 pub use automatic::act;
 pub(super) use automatic::why_manual;
 pub(super) use hold::{stop_others, stopped};
-pub use objects::{CheckWrite, next_write, retire, stamp};
+pub use objects::{CheckWrite, next_write, objection, retire, stamp};
 pub(super) use verdict::{
     answered, check_skip, failure, is_judged, is_waivable, note, summary, waive, watching, worded,
 };

@@ -1,8 +1,8 @@
 //! What a target's writer does with the RolloutCheck, and with the annotations about it.
 
-use bedrock::Objects;
+use bedrock::{Objects, SERVICE_LABEL};
 
-use crate::live::AnyRollout;
+use crate::live::{AnyRollout, LiveMetadata};
 use crate::record::{CheckAnswer, ReleaseRecord, TargetRecord};
 
 /// What happens to the RolloutCheck before a rollout is written.
@@ -26,6 +26,17 @@ pub fn next_write(target: &TargetRecord) -> CheckWrite {
         (false, true) if checks.dropped => CheckWrite::Remove,
         (false, _) => CheckWrite::Nothing,
     }
+}
+
+/// Why a launch of `service` must leave this RolloutCheck alone: other rollouts may name it.
+pub fn objection(check: &LiveMetadata, service: &str, cluster: &str) -> Option<String> {
+    let name = &check.name;
+    check.owner().is_none_or(|(owner, _)| owner != service).then(|| {
+        format!(
+            "{cluster} has a RolloutCheck {name} that is not this service's. To have it replaced, \
+             give it the label {SERVICE_LABEL}={service}"
+        )
+    })
 }
 
 /// Completes the objects of an attempt. `live` is the rollout that the writer has just read.

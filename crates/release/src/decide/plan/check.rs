@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use bedrock::Objects;
 
 use super::Planner;
+use crate::decide::checks;
 use crate::live::{LiveMetadata, ObjectKind, WorkloadObjects};
 use crate::model::ReasonCode;
 use crate::record::{CheckStanding, TargetRecord};
@@ -35,7 +36,8 @@ impl Planner<'_> {
         match self.input.answers.checks.get(cluster)? {
             Ok(found) => {
                 self.changes.add(cluster, ObjectKind::RolloutCheck, found.as_ref(), desired);
-                None
+                let words = checks::objection(found.as_ref()?, &self.release.service, cluster)?;
+                Some((ReasonCode::ChecksUnavailable, words))
             }
             Err(words) => Some((ReasonCode::ChecksUnavailable, words.clone())),
         }

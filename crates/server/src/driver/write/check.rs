@@ -2,7 +2,7 @@
 
 use api::checks::CHECK_ANNOTATION;
 use bedrock::{Objects, SERVICE_LABEL};
-use release::decide::checks::{CheckWrite, next_write};
+use release::decide::checks::{CheckWrite, next_write, objection};
 use release::live::{LiveMetadata, ObjectKind};
 use serde_json::{Value, json};
 use verbs::VerbError;
@@ -29,6 +29,11 @@ impl Job<'_> {
 
     async fn put_check(&self, check: &Value, replaces: bool) -> Result<(), WriteFailure> {
         let live = self.cluster.get(KIND).await?;
+        let replaced = live.as_ref().filter(|_| replaces).map(LiveMetadata::read);
+        let (service, cluster) = (&self.release.service, &self.target.cluster);
+        if let Some(words) = replaced.and_then(|it| objection(&it, service, cluster)) {
+            return Err(WriteFailure::ChecksUnavailable(words));
+        }
         if replaces || live.is_none() {
             self.cluster.put(KIND, live.as_ref(), check).await?;
         }
