@@ -100,16 +100,27 @@ impl Sighting {
             RolloutFacts::Steps(_) => self.workload().and_then(|it| it.pointer(WORKLOAD_TEMPLATE)),
         };
         let grounds = match (action, &self.facts) {
-            (Action::Approve, RolloutFacts::Steps(it)) => {
+            (Action::Approve | Action::SkipChecks, RolloutFacts::Steps(it)) => {
                 let canary = RolloutProgress::of(&it.rollout).canary.unwrap_or_default();
                 let state = name_of(canary.state.as_ref());
-                json!([generation, canary.canary_revision, canary.step, state])
+                json!([generation, canary.canary_revision, canary.step, state, self.attempt()])
             }
-            (Action::Approve | Action::Resume | Action::Retry, _) => json!(generation),
+            (Action::Approve | Action::SkipChecks | Action::Retry, _) => {
+                json!([generation, self.attempt()])
+            }
+            (Action::Resume, _) => json!(generation),
             (Action::Pause, _) => json!([spec["pauseRequested"], spec["strategy"]["paused"]]),
             (Action::RollBack, facts) => json!(facts.stable().map(|it| &it.hash)),
         };
         let uid = &rollout["metadata"]["uid"];
         api::canonical::fingerprint(&json!([action as u8, uid, template, grounds]))
+    }
+
+    /// Which attempt the checks watch, and whether it has failed. A retry or a waiver raises no
+    /// generation, and whoever saw a step being watched has not agreed to pass over its failure.
+    fn attempt(&self) -> Value {
+        let summary = self.listed().summary;
+        let check = summary.check().filter(|it| it.status.is_open());
+        json!(check.map(|it| (it.status.watch.since, it.has_failed())))
     }
 }

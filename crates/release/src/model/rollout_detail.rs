@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ErrorCode, Link, Moment, PodGrid, RolloutRow, named_enum};
+use super::{CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow, named_enum};
 
 /// A rollout with its steps, Pods, history and ways out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -25,6 +25,12 @@ pub struct RolloutDetail {
     pub remedies: Vec<RolloutRemedy>,
     /// A StatefulsetRollout has one, for its percentage.
     pub steps: Vec<RolloutStep>,
+    /// The checks of the step in progress, or of the last one that had any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<CheckView>,
+    /// Whether the release that `check` is about has ended.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub check_is_over: bool,
     /// "New" means the template's revision. It always has `suffixes` and `nodes`.
     pub pods: PodGrid,
     /// The revisions that the cluster keeps, newest first.
@@ -60,8 +66,8 @@ pub struct RolloutStep {
     pub pods: Option<u32>,
     /// `approval`, a time such as `30s`, or `none`.
     pub pause: String,
-    /// `done`, `updating`, `waits for approval`, `pauses`, `approved` or `paused`. Empty for a step
-    /// to come, and outside a release.
+    /// `done`, `updating`, `waits for checks`, `failed its checks`, `waits for approval`, `pauses`,
+    /// `approved` or `paused`. Empty for a step to come, and outside a release.
     pub state: String,
 }
 
@@ -89,6 +95,7 @@ named_enum! {
         Resume = "resume",
         Retry = "retry",
         Rollback = "rollback",
+        SkipChecks = "skipChecks",
     }
 }
 
@@ -129,7 +136,7 @@ pub struct RolloutRequest {
     /// Required for the approval of a StatefulsetRollout, and refused otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub percent: Option<u8>,
-    /// For the audit trail.
+    /// For the audit trail. `skipChecks` requires it, and puts it into the rollout's Events too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
 }

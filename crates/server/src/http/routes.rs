@@ -117,7 +117,7 @@ fn of_rollouts() -> Vec<Operation> {
             .named("getRollout", "Read a rollout, and what the caller may do with it")
             .returns::<RolloutDetail>(200),
         Operation::post("/v1/rollouts/{cluster}/{namespace}/{kind}/{name}/{action}", rollouts::act)
-            .named("changeRollout", "Approve, pause, resume, retry or roll back a rollout")
+            .named("changeRollout", "Approve, pause, resume, retry, roll back, or skip checks")
             .headers(&["Idempotency-Key"])
             .takes::<RolloutRequest>()
             .returns::<RolloutOutcome>(200),

@@ -29,7 +29,10 @@ impl Rollouts {
             return Err(Refusal::new(ErrorCode::BelongsToRelease, detail)
                 .with_remedy(format!("Change it there{}", place.as_deref().unwrap_or("."))));
         }
-        let press = press(key.kind, action, request)?;
+        // The Event can't tell who used the server's account.
+        let by = self.server.as_ref().map_or(String::new(), |_| format!("{}: ", caller.name));
+        let note = by + request.note.as_deref().unwrap_or_default().trim();
+        let press = Press { note: &note, ..press(key.kind, action, request)? };
         let session = self.session(&row)?;
         let taken = take(&session, &name(key), press).await;
         self.readings.forget(key);
@@ -56,6 +59,11 @@ fn press(
         let detail = format!("A note may have {TEXT_CHARACTERS} characters.");
         return Err(Refusal::invalid("/note", detail));
     }
+    let note = request.note.as_deref().unwrap_or_default();
+    if action == RolloutAction::SkipChecks && note.trim().is_empty() {
+        return Err(Refusal::new(ErrorCode::NoteRequired, "Skipping checks needs a note.")
+            .with_remedy("Say why the version may go on without them."));
+    }
     let takes_percent = (kind, action) == (RolloutKind::StatefulsetRollout, RolloutAction::Approve);
     let percent = match (takes_percent, request.percent) {
         (true, percent) => percent.and_then(|it| Percent::new(it.into()).ok()).ok_or(
@@ -71,8 +79,10 @@ fn press(
             RolloutAction::Resume => Action::Resume,
             RolloutAction::Retry => Action::Retry,
             RolloutAction::Rollback => Action::RollBack,
+            RolloutAction::SkipChecks => Action::SkipChecks,
         },
         seen: &request.seen,
+        note,
         percent: percent.map_err(|detail| Refusal::invalid("/percent", detail))?,
         seed: u64::from_str_radix(&random_hex(8), 16).expect("eight bytes in hex"),
     })

@@ -2,7 +2,7 @@
 
 use release::ErrorCode;
 use release::model::{
-    Activity, Moment, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutOffer,
+    Activity, CheckView, Moment, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutOffer,
     RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
 };
 use verbs::activity::RolloutActivity;
@@ -29,6 +29,8 @@ pub(super) struct Description {
     diagnosis: Diagnosis,
     warnings: Vec<String>,
     steps: Vec<RolloutStep>,
+    check: Option<CheckView>,
+    check_is_over: bool,
     pods: PodGrid,
     history: Vec<RolloutRevision>,
     offers: Vec<RolloutOffer>,
@@ -64,7 +66,13 @@ pub(super) async fn describe(
     });
     offers.extend(lack.clone().filter(|_| brief.activity != Activity::Idle).map(unknown_rollback));
     let warnings = listed.summary.warnings().iter().map(|it| sentence(&it.sentence(session.now())));
+    let check = listed.summary.check().map(|it| &it.status);
     Ok(Description {
+        check: check.map(|it| CheckView {
+            earliest_pass: it.wanted().and(it.earliest_pass).map(Moment::from),
+            ..CheckView::new(it, percent.and(u8::try_from(it.watch.step).ok()))
+        }),
+        check_is_over: check.is_some_and(|it| !it.is_open()),
         from: history.iter().find(|it| it.stable && !it.update).map(|it| it.version.clone()),
         diagnosis: view.diagnosis().clone(),
         warnings: warnings.collect(),
@@ -92,6 +100,8 @@ impl Description {
             notes,
             remedies: remedies.collect(),
             steps: self.steps.clone(),
+            check: self.check.clone(),
+            check_is_over: self.check_is_over,
             pods: self.pods.clone(),
             history: self.history.clone(),
             offers: self.offers.clone(),
@@ -109,7 +119,12 @@ fn step(step: &StepView) -> RolloutStep {
 }
 
 fn only_step(summary: &PercentSummary, activity: RolloutActivity) -> RolloutStep {
+    let check = summary.check.as_ref();
+    let is_watched =
+        check.is_some_and(|it| it.holds_step() && it.status.watch.reached_at.is_some());
     let state = match activity {
+        _ if check.is_some_and(|it| it.status.has_failed()) => "failed its checks",
+        RolloutActivity::Moving | RolloutActivity::Stuck if is_watched => "waits for checks",
         RolloutActivity::Approval => "waits for approval",
         RolloutActivity::Paused => "paused",
         RolloutActivity::Moving | RolloutActivity::Stuck => "updating",
@@ -141,6 +156,7 @@ fn offer(Offer { action, seen, effect }: Offer, percent: Option<i64>) -> Rollout
             Action::Resume => RolloutAction::Resume,
             Action::Retry => RolloutAction::Retry,
             Action::RollBack => RolloutAction::Rollback,
+            Action::SkipChecks => RolloutAction::SkipChecks,
         },
         effect: match percent {
             Some(now) => format!("It goes on from {now}% to the percentage that you choose."),

@@ -120,6 +120,8 @@ impl Rollouts {
             notes: Vec::new(),
             remedies: Vec::new(),
             steps: Vec::new(),
+            check: None,
+            check_is_over: false,
             pods: PodGrid::default(),
             history: Vec::new(),
             offers: Vec::new(),

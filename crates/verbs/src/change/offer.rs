@@ -17,6 +17,7 @@ use crate::name::RolloutName;
 use crate::patch::PatchRequest;
 use crate::sighting::Sighting;
 use crate::view::RolloutSummary;
+use crate::view::check::CheckView;
 use crate::warning::Warning;
 use crate::{RefusalReason, Session, VerbError};
 
@@ -29,6 +30,8 @@ pub enum Action {
     Retry,
     /// `abort` during a release, and `undo` after one.
     RollBack,
+    /// `approve --skip-checks`.
+    SkipChecks,
 }
 
 /// An action that applies now.
@@ -59,6 +62,8 @@ pub struct Press<'a> {
     pub percent: Percent,
     /// Random, for the identity of a retry.
     pub seed: u64,
+    /// Why checks are skipped.
+    pub note: &'a str,
 }
 
 struct Proposal {
@@ -68,13 +73,13 @@ struct Proposal {
 
 /// The actions that apply to a rollout now.
 pub fn offers(seen: &Sighting) -> Vec<Offer> {
-    use Action::{Approve, Pause, Resume, Retry, RollBack};
+    use Action::{Approve, Pause, Resume, Retry, RollBack, SkipChecks};
     let offer = |action| {
-        let press = Press { action, seen: "", percent: Percent::ALL, seed: 0 };
+        let press = Press { action, seen: "", percent: Percent::ALL, seed: 0, note: "" };
         let Proposal { effect, .. } = propose(seen, press, seen.silence.is_some()).ok()?;
         Some(Offer { action, seen: seen.token(action), effect })
     };
-    [Approve, Resume, Pause, Retry, RollBack].into_iter().filter_map(offer).collect()
+    [Approve, Resume, Pause, Retry, SkipChecks, RollBack].into_iter().filter_map(offer).collect()
 }
 
 /// Takes an offer. The warning says why it may not take effect.
@@ -122,6 +127,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
     let refuse = |message| found.refuse(RefusalReason::WrongState, message);
     let before = listed.summary.progress();
     let mut after = before.clone();
+    let check = listed.summary.check().filter(|it| it.status.is_open());
     let edit = match (press.action, &listed.summary) {
         (Action::RollBack, summary) => return roll_back(seen, summary.version(), operator_down),
         (Action::Approve, RolloutSummary::Percent(it)) => {
@@ -132,10 +138,10 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
                 return refuse("does not wait for that percentage");
             }
             after = format!("{}%", press.percent.get());
-            percent::decide(found, press.percent, checks::current(found)?.as_ref())?
+            percent::decide(found, press.percent, check)?
         }
         // The step that waits may still be that of the template before.
-        (Action::Approve, RolloutSummary::Steps(it)) if !it.current => {
+        (Action::Approve | Action::SkipChecks, summary) if !is_seen(summary) => {
             return refuse("has a change that the operator has not seen yet");
         }
         (Action::Approve, _) if listed.activity == RolloutActivity::Stuck => {
@@ -143,7 +149,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
         }
         (Action::Approve, _) => {
             after = "approved".to_owned();
-            let edit = approve::decide(found, None, checks::current(found)?.as_ref())?;
+            let edit = approve::decide(found, None, check)?;
             Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit }
         }
         (Action::Pause, summary) if !is_under_way(summary) => {
@@ -154,6 +160,19 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             reworded(pause::decide(found)?, "updates no further Pod until it is resumed")
         }
         (Action::Resume, _) => reworded(resume::decide(found)?, "goes on from where it is paused"),
+        (Action::SkipChecks, _) if !check.is_some_and(CheckView::holds_step) => {
+            return refuse("does not wait for any check");
+        }
+        (Action::SkipChecks, _) => {
+            after = "checks skipped".to_owned();
+            checks::skip(found, press.note, None, None)?
+        }
+        (Action::Retry, summary) if check.is_some_and(|it| it.status.has_failed()) => {
+            let Some(failed) = check.filter(|it| it.has_failed() && is_seen(summary)) else {
+                return refuse("has a change that the operator has not seen yet");
+            };
+            checks::retry(found, failed)
+        }
         (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
         (Action::Retry, _) => {
             reworded(retry::decide(found, press.seed)?, "starts again with the same template")
@@ -199,6 +218,15 @@ fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposa
     let but = plan.warning.map(|it| format!(", but {it}")).unwrap_or_default();
     let message = format!("goes back to {to} {how}; {moving} of {all} Pods are replaced{but}");
     proposal(plan.writes, message, &plan.to.version)
+}
+
+/// Whether the status is about the present spec and template.
+fn is_seen(summary: &RolloutSummary) -> bool {
+    match summary {
+        RolloutSummary::Percent(it) => it.current,
+        RolloutSummary::Steps(it) => it.current,
+        RolloutSummary::Batch(_) => true,
+    }
 }
 
 fn is_under_way(summary: &RolloutSummary) -> bool {

@@ -96,7 +96,11 @@ impl<S: Site> ConfirmScreen<'_, S> {
         self.offer.to_version.as_ref().map_or_else(|| self.rollout.versions(), back)
     }
 
-    /// A note is for the audit trail.
+    fn skips_checks(&self) -> bool {
+        self.offer.action == RolloutAction::SkipChecks
+    }
+
+    /// Any other note is for the audit trail.
     fn takes_note(&self) -> bool {
         S::IS_SERVER
     }

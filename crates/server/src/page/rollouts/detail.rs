@@ -9,6 +9,7 @@ use release::model::{
 use super::text::DetailText;
 use crate::Problem;
 use crate::http::Segments;
+use crate::page::checks::CheckTable;
 use crate::page::frame::{Frame, render};
 use crate::page::pods::PodSection;
 use crate::page::prelude::*;
@@ -41,7 +42,8 @@ pub(super) async fn show<S: Site>(
     rollout.offers.sort_by_key(|offer| match offer.action {
         RolloutAction::Resume | RolloutAction::Approve => 0,
         RolloutAction::Rollback => 1,
-        RolloutAction::Retry | RolloutAction::Pause => 2,
+        RolloutAction::Retry | RolloutAction::SkipChecks => 2,
+        RolloutAction::Pause => 3,
     });
     let reports = rollout.may_read_logs.then(|| format!("{}/pods/", rollout.row.path()));
     let grid = std::mem::take(&mut rollout.pods);
@@ -65,6 +67,11 @@ impl<S: Site> DetailScreen<S> {
         bars
     }
 
+    fn checks(&self) -> Option<CheckTable<'_>> {
+        let check = self.rollout.check.as_ref()?;
+        Some(CheckTable::new(&self.rollout.row.key.name, check, &[]))
+    }
+
     fn is_current(&self, step: &RolloutStep) -> bool {
         self.rollout.current_step().is_some_and(|index| self.rollout.steps[index] == *step)
     }
@@ -81,7 +88,10 @@ impl<S: Site> DetailScreen<S> {
 
     /// Nothing says whether a cluster is production, so it is taken to be.
     fn confirms(&self, offer: &RolloutOffer) -> bool {
-        matches!(offer.action, RolloutAction::Approve | RolloutAction::Rollback)
+        matches!(
+            offer.action,
+            RolloutAction::Approve | RolloutAction::Rollback | RolloutAction::SkipChecks
+        )
     }
 
     /// Why buttons are off.

@@ -136,6 +136,7 @@ impl DetailText for RolloutDetail {
             (RolloutAction::Pause, ..) => "Pause".to_owned(),
             (RolloutAction::Resume, ..) => "Resume".to_owned(),
             (RolloutAction::Retry, ..) => "Retry".to_owned(),
+            (RolloutAction::SkipChecks, ..) => "Skip the checks".to_owned(),
         }
     }
 }

@@ -11,6 +11,7 @@ use server::{Rollouts, WatchedCluster};
 use tower::ServiceExt;
 
 use crate::harness::{Interference, TestCluster, eventually, is_write, settings};
+use crate::rollouts::App;
 
 /// A context as EKS names it, which must survive as one segment of an address.
 const CONTEXT: &str = "arn:aws:eks:eu-1:1:cluster/shop";
@@ -164,6 +165,35 @@ async fn the_approval_of_a_statefulsetrollout_asks_how_far() {
     assert_eq!(send(&site, request("POST", &approve), &format!("{form}&percent=75")).await.0, 303);
     page_with(&site, path, "Waits for approval at 75%").await;
     assert_eq!(cluster.pods_at("v2").await, 3);
+}
+
+#[tokio::test]
+async fn a_failed_check_has_its_chart_and_is_skipped_with_a_reason() {
+    let cluster = TestCluster::start().await;
+    cluster.services.prometheus.set("errors", |_| Some(9.0));
+    let web = App::web(&cluster).install().await;
+    web.add_check().await;
+    web.deploy("v2").await;
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    let html = page_with(&site, WEB, "failed its checks").await;
+    assert!(
+        html.contains("step 1: Failed") && html.contains("<path class=\"limit\" d=\"M"),
+        "{html}"
+    );
+    assert!(html.contains("id=\"retry\"") && !html.contains("id=\"approve\""), "{html}");
+
+    // The step's Pod may still be starting, which changes what a skip would approve.
+    let skip = format!("{WEB}/skipChecks");
+    eventually("the skip", async || {
+        let question = page_with(&site, &skip, "<input name=\"note\" required>").await;
+        let seen = question.split_once("name=\"seen\" value=\"")?.1.split_once('"')?.0;
+        let (status, _) =
+            send(&site, request("POST", &skip), &format!("seen={seen}&note=known")).await;
+        (status == 303).then_some(())
+    })
+    .await;
+    let rollout = cluster.get("rollouts/web").await;
+    assert_eq!(rollout["metadata"]["annotations"][api::gate::NOTE_ANNOTATION], "known");
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Rollouts that no release has made: the list, the buttons, and their Pods' logs.
 
 mod buttons;
+mod checks;
 mod list;
 mod permissions;
 mod pods;
