@@ -1,5 +1,5 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.4.0 with `cargo xtask image`, or name yours with --image.
+# No image is published: build sluice:0.5.0 with `cargo xtask image`, or name yours with --image.
 # Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
     pod-security.kubernetes.io/enforce: restricted
   name: sluice-system
 ---
@@ -19,7 +19,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice
   namespace: sluice-system
 ---
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice
 rules:
 - apiGroups:
@@ -339,7 +339,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -356,7 +356,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice-own
   namespace: sluice-system
 rules:
@@ -397,7 +397,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice-own
   namespace: sluice-system
 roleRef:
@@ -415,7 +415,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice-webhook
   namespace: sluice-system
 spec:
@@ -434,7 +434,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice-metrics
   namespace: sluice-system
 spec:
@@ -453,7 +453,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -470,7 +470,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -489,7 +489,7 @@ spec:
       labels:
         app.kubernetes.io/component: operator
         app.kubernetes.io/name: sluice
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
     spec:
       automountServiceAccountToken: true
       containers:
@@ -498,7 +498,7 @@ spec:
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
         - --webhook-bind-address=:9443
-        image: sluice:0.4.0
+        image: sluice:0.5.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
