@@ -11,7 +11,7 @@
 //! | read the step that its checks judge | [`watched`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
-//! | show one with buttons | [`sighting`], [`change::offer`] |
+//! | show one with buttons | [`sighting`], [`change::offer`], [`permission`] |
 //!
 //! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
 //! BatchRelease that no Rollout owns.
@@ -28,6 +28,7 @@ pub mod list;
 pub mod name;
 pub mod observe;
 pub mod patch;
+pub mod permission;
 pub mod resource;
 pub mod session;
 pub mod sighting;

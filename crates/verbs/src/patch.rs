@@ -24,6 +24,7 @@ use crate::facts::kind;
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
+use crate::permission::Permission;
 use crate::{Session, VerbError};
 
 /// A PATCH request.
@@ -62,6 +63,10 @@ impl PatchRequest {
             self.body["metadata"][field] = before["metadata"][field].clone();
         }
         self
+    }
+
+    pub(crate) fn permission(&self) -> Permission {
+        Permission::of("patch", &self.path)
     }
 
     /// The patch itself.

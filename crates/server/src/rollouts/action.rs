@@ -6,6 +6,7 @@ use release::model::{
     OwningRelease, RolloutAction, RolloutKey, RolloutKind, RolloutOutcome, RolloutRequest,
 };
 use release::{Caller, ErrorCode, Refusal};
+use verbs::VerbError;
 use verbs::change::offer::{Action, Effect, Press, take};
 
 use super::{Located, Rollouts, name, refusal, sentence};
@@ -36,6 +37,9 @@ impl Rollouts {
         let session = self.session(&row)?;
         let taken = take(&session, &name(key), press).await;
         self.readings.forget(key);
+        if matches!(taken, Err(VerbError::Forbidden(_))) {
+            self.reviews.forget(&key.cluster);
+        }
         let (Effect { message, before, after }, silence) = taken.map_err(|it| refusal::of(&it))?;
         Ok(RolloutOutcome {
             message: sentence(&format!("the {key} {message}")),

@@ -10,6 +10,7 @@ use verbs::change::offer::{Action, Offer, offers};
 use verbs::diagnosis::Diagnosis;
 use verbs::history::{self, RevisionEntry};
 use verbs::name::RolloutName;
+use verbs::permission::Permission;
 use verbs::sighting::Sighting;
 use verbs::view::RolloutView;
 use verbs::view::percent::PercentSummary;
@@ -34,6 +35,8 @@ pub(super) struct Description {
     pods: PodGrid,
     history: Vec<RolloutRevision>,
     offers: Vec<RolloutOffer>,
+    /// What the writes of each offer need.
+    pub needs: Vec<(RolloutAction, Permission)>,
     pod_command: String,
     lacks: Vec<String>,
 }
@@ -58,7 +61,11 @@ pub(super) async fn describe(
     let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);
     let stable = seen.facts.stable();
     let history = workload.map(|it| history::revisions(it, stable)).unwrap_or_default();
-    let mut offers: Vec<_> = offers(&seen).into_iter().map(|it| offer(it, percent)).collect();
+    let offered = offers(&seen);
+    let needs =
+        offered.iter().flat_map(|it| it.needs.iter().map(|need| (action(it.action), need.clone())));
+    let needs = needs.collect();
+    let mut offers: Vec<_> = offered.into_iter().map(|it| offer(it, percent)).collect();
     let lack = seen.denial.as_ref().map(|denial| {
         let permission = "get the workload, and to list pods, replicasets, controllerrevisions \
                           and poddisruptionbudgets";
@@ -83,6 +90,7 @@ pub(super) async fn describe(
         brief,
         steps,
         offers,
+        needs,
     })
 }
 
@@ -145,19 +153,23 @@ fn revision(entry: RevisionEntry) -> RolloutRevision {
     RolloutRevision { revision, version, image, pods, update, stable, created }
 }
 
+fn action(action: Action) -> RolloutAction {
+    match action {
+        Action::Approve => RolloutAction::Approve,
+        Action::Pause => RolloutAction::Pause,
+        Action::Resume => RolloutAction::Resume,
+        Action::Retry => RolloutAction::Retry,
+        Action::RollBack => RolloutAction::Rollback,
+        Action::SkipChecks => RolloutAction::SkipChecks,
+    }
+}
+
 /// `percent` is that of a StatefulsetRollout.
-fn offer(Offer { action, seen, effect }: Offer, percent: Option<i64>) -> RolloutOffer {
+fn offer(Offer { action, seen, effect, .. }: Offer, percent: Option<i64>) -> RolloutOffer {
     let percent = percent.filter(|_| action == Action::Approve);
     let is_higher = |it: &u8| percent.is_some_and(|now| i64::from(*it) > now);
     RolloutOffer {
-        action: match action {
-            Action::Approve => RolloutAction::Approve,
-            Action::Pause => RolloutAction::Pause,
-            Action::Resume => RolloutAction::Resume,
-            Action::Retry => RolloutAction::Retry,
-            Action::RollBack => RolloutAction::Rollback,
-            Action::SkipChecks => RolloutAction::SkipChecks,
-        },
+        action: self::action(action),
         effect: match percent {
             Some(now) => format!("It goes on from {now}% to the percentage that you choose."),
             None => sentence(&format!("it {}", effect.message)),

@@ -1,13 +1,16 @@
 //! One rollout in full. Its Pods and revisions are read when somebody looks, once for all who do.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use release::links::LinkSubject;
-use release::model::{OfferRefusal, PodGrid, RolloutDetail, RolloutKey, RolloutRow};
+use release::model::{
+    OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutRow,
+};
 use release::{Caller, ErrorCode, LogScope, Refusal};
 use tokio::time::{Instant, sleep_until};
+use verbs::permission::Permission;
 
 use super::describe::{Description, describe};
 use super::{Located, Rollouts, name, refusal, row};
@@ -57,14 +60,14 @@ impl Rollouts {
     ) -> Result<RolloutDetail, Refusal> {
         let Located { entry, row, is_manual } = self.locate(caller, key)?;
         self.fleet.follow_pods(key);
-        let mut detail = match self.read(&row, entry.edition).await {
+        let (mut detail, mut needs) = match self.read(&row, entry.edition).await {
             Ok(description) => {
                 let row = row::briefed(row, &description.brief);
                 let needs_you = row::needs_somebody(row.activity, &entry, || is_manual);
-                description.beside(RolloutRow { needs_you, ..row })
+                (description.beside(RolloutRow { needs_you, ..row }), description.needs.clone())
             }
             Err(refusal) if refusal.code == ErrorCode::NotFound => return Err(refusal),
-            Err(refusal) => self.remembered(row, &refusal),
+            Err(refusal) => (self.remembered(row, &refusal), Vec::new()),
         };
         let permissions = &caller.permissions;
         if detail.row.release.is_some() {
@@ -74,14 +77,39 @@ impl Rollouts {
             (detail.offers, detail.remedies) = (Vec::new(), Vec::new());
         } else if let Err(refusal) = permissions.may_change_rollouts(&key.namespace) {
             for offer in &mut detail.offers {
-                let refused = OfferRefusal { code: refusal.code, message: refusal.to_string() };
-                (offer.seen, offer.refused) = (String::new(), Some(refused));
+                refuse(offer, refusal.code, refusal.to_string());
             }
         }
         detail.may_read_logs =
             permissions.may_read_logs(LogScope::Namespace(&key.namespace)).is_ok();
         detail.links = self.links(link_subject(&detail.row, &entry.rollout.workload));
+        let is_open =
+            |action| detail.offers.iter().any(|it| it.action == action && it.refused.is_none());
+        needs.retain(|(action, _)| is_open(*action));
+        self.review(&mut detail, &needs).await;
         Ok(detail)
+    }
+
+    /// Turns off the offers that the cluster would refuse, and says if it withholds broken Pods' logs.
+    async fn review(&self, detail: &mut RolloutDetail, needs: &[(RolloutAction, Permission)]) {
+        let Ok(session) = self.session(&detail.row) else { return };
+        let (key, logs) = (&detail.row.key, Permission::logs());
+        let mut wanted: BTreeSet<_> = needs.iter().map(|it| it.1.clone()).collect();
+        wanted
+            .extend((detail.may_read_logs && detail.pods.counts.broken > 0).then(|| logs.clone()));
+        let mut denied = self.reviews.denied(&key.cluster, &session, wanted).await;
+        if denied.remove(&logs) {
+            let (missing, remedy) = (refusal::missing(&[&logs], key), self.remedy("api.readLogs"));
+            detail.lacks.push(format!("Its Pods' logs can't be shown. {missing} {remedy}"));
+        }
+        // One text for all buttons, so that a page says it once and people ask once.
+        let missing = refusal::missing(&Vec::from_iter(&denied), key);
+        let message = format!("{missing} {}", self.remedy("api.changeRollouts"));
+        for offer in &mut detail.offers {
+            if needs.iter().any(|(action, need)| *action == offer.action && denied.contains(need)) {
+                refuse(offer, ErrorCode::ClusterRefused, message.clone());
+            }
+        }
     }
 
     async fn read(&self, row: &RolloutRow, edition: u64) -> Result<Arc<Description>, Refusal> {
@@ -131,6 +159,10 @@ impl Rollouts {
             lacks: vec![format!("Its steps, Pods and history are not known. {}", why.detail)],
         }
     }
+}
+
+fn refuse(offer: &mut RolloutOffer, code: ErrorCode, message: String) {
+    (offer.seen, offer.refused) = (String::new(), Some(OfferRefusal { code, message }));
 }
 
 pub(super) fn link_subject<'a>(row: &'a RolloutRow, workload: &'a str) -> LinkSubject<'a> {

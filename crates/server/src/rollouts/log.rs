@@ -11,18 +11,19 @@ use serde_json::Value;
 use verbs::Session;
 use verbs::session::escaped;
 
-use super::refusal::{GRANT, PATIENCE};
+use super::refusal::PATIENCE;
 
 /// How much is read to get to the end. The kubelet's own limit would cut off the last lines, which
 /// matter most.
 const READ_BYTES: usize = 4 << 20;
 
-/// The error says why there is no log, in whole sentences.
+/// The error says why there is no log, in whole sentences. `remedy` is for a missing permission.
 pub(super) async fn read(
     session: &Session,
     pod: &str,
     container: &str,
     previous: bool,
+    remedy: &str,
 ) -> Result<ContainerLog, String> {
     let path = format!(
         "/api/v1/namespaces/{}/pods/{pod}/log?container={}&previous={previous}\
@@ -43,7 +44,7 @@ pub(super) async fn read(
     let cause = unknown(&one_line(error["message"].as_str().unwrap_or(status.as_str())));
     Err(match status {
         StatusCode::FORBIDDEN => {
-            format!("{cause} It needs the permission to get pods/log. {GRANT}")
+            format!("{cause} It needs the permission to get pods/log. {remedy}")
         }
         _ => cause,
     })

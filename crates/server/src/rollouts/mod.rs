@@ -10,6 +10,7 @@ mod gaps;
 mod grid;
 mod list;
 mod log;
+mod permissions;
 mod pod;
 mod refusal;
 mod row;
@@ -37,6 +38,7 @@ pub struct Rollouts {
     fleet: Fleet,
     clock: Clock,
     readings: Arc<detail::Readings>,
+    reviews: Arc<permissions::Reviews>,
     server: Option<ServerContext>,
 }
 
@@ -66,7 +68,7 @@ impl Rollouts {
     }
 
     pub(crate) fn of(fleet: Fleet, clock: Clock) -> Self {
-        Self { fleet, clock, readings: Arc::default(), server: None }
+        Self { fleet, clock, readings: Arc::default(), reviews: Arc::default(), server: None }
     }
 
     /// The same rollouts beside a server's releases.
@@ -130,6 +132,16 @@ impl Rollouts {
         let RolloutKey { cluster, namespace, .. } = &row.key;
         let session = self.fleet.command_session(cluster, namespace);
         session.filter(|_| row.last_seen.is_none()).ok_or_else(|| refusal::silent(cluster))
+    }
+
+    /// How to get a permission, which this value of the chart grants.
+    fn remedy(&self, value: &str) -> String {
+        match self.server {
+            Some(_) => {
+                format!("{} In its own cluster, the chart's `{value}` does.", refusal::GRANT)
+            }
+            None => "Ask the cluster's administrator for it, or use another context.".to_owned(),
+        }
     }
 
     fn links(&self, subject: LinkSubject<'_>) -> Vec<Link> {

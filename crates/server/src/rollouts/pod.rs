@@ -59,7 +59,9 @@ impl Rollouts {
         // While a container waits, the kubelet gives its last run for both.
         let runs = [(false, &status["state"]), (true, &status["lastState"])].into_iter();
         let runs = runs.filter(|(_, it)| it["running"].is_object() || it["terminated"].is_object());
-        let logs = runs.map(|(previous, _)| log::read(&session, at.pod, &chosen.name, previous));
+        let remedy = self.remedy("api.readLogs");
+        let logs =
+            runs.map(|(previous, _)| log::read(&session, at.pod, &chosen.name, previous, &remedy));
         let (logs, events) = join(join_all(logs), events(&session, cluster, &pod)).await;
 
         let mut lacks: Vec<_> = logs.iter().filter_map(|it| it.clone().err()).collect();

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use release::model::RolloutKey;
 use release::{ErrorCode, Refusal};
 use verbs::error::Denial;
+use verbs::permission::Permission;
 use verbs::{RefusalReason, VerbError};
 
 use super::sentence;
@@ -46,6 +48,13 @@ pub(super) fn lack(what: &str, permission: &str, error: &VerbError) -> String {
         }
         _ => cause,
     }
+}
+
+/// What a review has found, without the remedy.
+pub(super) fn missing(denied: &[&Permission], key: &RolloutKey) -> String {
+    let names = Vec::from_iter(denied.iter().map(|it| format!("`{it}`"))).join(" and ");
+    let RolloutKey { cluster, namespace, .. } = key;
+    format!("The permission to {names} in the namespace {namespace} of {cluster} is missing.")
 }
 
 pub(super) fn silent(cluster: &str) -> Refusal {

@@ -15,6 +15,7 @@ use crate::activity::RolloutActivity;
 use crate::facts::rollout::RolloutFacts;
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
+use crate::permission::Permission;
 use crate::sighting::Sighting;
 use crate::view::RolloutSummary;
 use crate::view::check::CheckView;
@@ -41,6 +42,8 @@ pub struct Offer {
     /// For [`Press::seen`].
     pub seen: String,
     pub effect: Effect,
+    /// For its writes.
+    pub needs: Vec<Permission>,
 }
 
 /// What an action does.
@@ -76,8 +79,9 @@ pub fn offers(seen: &Sighting) -> Vec<Offer> {
     use Action::{Approve, Pause, Resume, Retry, RollBack, SkipChecks};
     let offer = |action| {
         let press = Press { action, seen: "", percent: Percent::ALL, seed: 0, note: "" };
-        let Proposal { effect, .. } = propose(seen, press, seen.silence.is_some()).ok()?;
-        Some(Offer { action, seen: seen.token(action), effect })
+        let Proposal { writes, effect } = propose(seen, press, seen.silence.is_some()).ok()?;
+        let needs = writes.iter().map(PatchRequest::permission).collect();
+        Some(Offer { action, seen: seen.token(action), effect, needs })
     };
     [Approve, Resume, Pause, Retry, SkipChecks, RollBack].into_iter().filter_map(offer).collect()
 }

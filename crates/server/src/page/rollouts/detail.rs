@@ -98,6 +98,7 @@ impl<S: Site> DetailScreen<S> {
     fn refusals(&self) -> String {
         let refused = self.rollout.offers.iter().filter_map(|offer| offer.refused.as_ref());
         let mut messages: Vec<_> = refused.map(|it| it.message.as_str()).collect();
+        messages.sort_unstable();
         messages.dedup();
         messages.join(" ")
     }

@@ -17,6 +17,8 @@ use tokio::sync::{Barrier, RwLock, RwLockWriteGuard};
 /// What happens to a request of the release service.
 pub(crate) enum Interference {
     Refuse(StatusCode),
+    /// Sends it as this user, so that the cluster's RBAC applies.
+    Impersonate(&'static str),
     LoseRequest,
     LoseResponse,
     /// Replaces one text in the body by another, as a mutating webhook would.
@@ -30,7 +32,13 @@ pub(crate) enum Interference {
 /// Whether a request may change the cluster.
 pub(crate) fn is_write(request: &Request) -> bool {
     request.method() != http::Method::GET
+        && !is_review(request)
         && !request.uri().query().is_some_and(|it| it.contains("dryRun=All"))
+}
+
+/// Whether a request asks for its sender's permissions.
+pub(crate) fn is_review(request: &Request) -> bool {
+    request.uri().path().ends_with("/selfsubjectaccessreviews")
 }
 
 type Rule = Box<dyn FnMut(&Request) -> Option<Interference> + Send>;
@@ -131,6 +139,11 @@ impl TestCluster {
                     Some(Interference::Refuse(code)) => {
                         let status = json!({"status": "Failure", "code": code.as_u16(), "message": "refused"});
                         return (code, axum::Json(status)).into_response();
+                    }
+                    Some(Interference::Impersonate(user)) => {
+                        let (mut head, body) = request.into_parts();
+                        head.headers.insert("impersonate-user", user.parse().unwrap());
+                        return next.run(Request::from_parts(head, body)).await;
                     }
                     Some(Interference::Mutate(from, to)) => {
                         let (head, body) = request.into_parts();

@@ -16,7 +16,7 @@ use release::{Call, Caller, ErrorCode, ReleaseSettings};
 use server::{Database, Fleet, Releases, ServiceError};
 use tokio::task::JoinHandle;
 
-pub(crate) use cluster::{Interference, TestCluster, is_write};
+pub(crate) use cluster::{Interference, TestCluster, is_review, is_write};
 pub(crate) use database::{TestDatabase, on_both_databases};
 
 const PATIENCE: Duration = Duration::from_secs(120);

@@ -11,7 +11,7 @@ use server::{Rollouts, WatchedCluster};
 use tower::ServiceExt;
 
 use crate::harness::{Interference, TestCluster, eventually, is_write, settings};
-use crate::rollouts::App;
+use crate::rollouts::{App, grant_reading};
 
 /// A context as EKS names it, which must survive as one segment of an address.
 const CONTEXT: &str = "arn:aws:eks:eu-1:1:cluster/shop";
@@ -140,6 +140,18 @@ async fn a_button_acts_once_and_only_with_the_persons_rights() {
         assert!(status == 409 && text.contains("See the rollout as it is now"), "{text}");
     }
     assert_eq!(cluster.pods_at("v2").await, 5);
+}
+
+#[tokio::test]
+async fn a_person_who_may_only_read_is_told_once_what_the_buttons_lack() {
+    let (cluster, ..) = waiting().await;
+    grant_reading(&cluster, &[]).await;
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    let html = page_with(&site, WEB, "Waits for approval at step 1 of 3").await;
+    assert_eq!(html.matches(r#"aria-disabled="true""#).count(), 3, "{html}");
+    assert_eq!(html.matches("<code>patch rollouts/status</code>").count(), 1, "{html}");
+    let (status, text) = send(&site, request("GET", &format!("{WEB}/rollback")), "").await;
+    assert!(status == 403 && text.contains("<code>patch deployments</code>"), "{text}");
 }
 
 #[tokio::test]

@@ -22,6 +22,8 @@ use verbs::commands::Commands;
 
 use crate::harness::{TestCluster, caller, eventually};
 
+pub(crate) use permissions::grant_reading;
+
 /// A workload of four Pods under a rollout, as Helm would make them.
 #[derive(Clone, Copy)]
 pub(crate) struct App<'a> {

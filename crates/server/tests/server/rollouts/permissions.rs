@@ -1,18 +1,19 @@
 //! The chart's roles are enough, and with only those for releases each view says what it lacks.
 
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
 use axum::extract::Request;
 use cluster::Kind;
 use http::{Method, StatusCode};
 use release::ErrorCode;
-use release::model::Activity::{Approval, Idle};
-use release::model::RolloutAction::{Approve, Rollback};
+use release::model::Activity::{Approval, Idle, Stuck};
+use release::model::RolloutAction::{Approve, Pause, Rollback};
 use release::model::{GapKind, PodQuery, RolloutQuery};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::{App, offer};
-use crate::harness::{Interference, Rig, caller, eventually};
+use super::{App, offer, watch};
+use crate::harness::{Interference, Rig, TestCluster, caller, eventually, is_review};
 
 const FOR_RELEASES: &str =
     include_str!("../../../../../deploy/chart/sluice/templates/api/rbac.yaml");
@@ -36,10 +37,31 @@ fn asked(request: &Request) -> Option<[String; 3]> {
     Some([group.to_owned(), resource, verb.to_owned()])
 }
 
+fn rules(template: &str) -> Vec<Value> {
+    let lines = template.lines().filter(|it| it.starts_with("- {apiGroups"));
+    lines.map(|it| serde_saphyr::from_str(&it[2..]).unwrap()).collect()
+}
+
+/// Gives the user `reader` what the chart grants by default, and these rules.
+pub(crate) async fn grant_reading(cluster: &TestCluster, more: &[Value]) {
+    let (group, app) = ("rbac.authorization.k8s.io", App::web(cluster));
+    let by_default = FOR_ROLLOUTS.split_once("{{- if .Values.api.readLogs }}").unwrap().0;
+    let rules = [rules(by_default).as_slice(), more].concat();
+    let role = json!({"kind": "ClusterRole", "rules": rules});
+    let binding = json!({"kind": "ClusterRoleBinding",
+        "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": "reader"},
+        "subjects": [{"apiGroup": group, "kind": "User", "name": "reader"}]});
+    for (plural, mut object) in [("clusterroles", role), ("clusterrolebindings", binding)] {
+        object["apiVersion"] = json!(format!("{group}/v1"));
+        object["metadata"] = json!({"name": "reader"});
+        app.send("POST", &format!("/apis/{group}/v1/{plural}"), object).await;
+    }
+    cluster.interfere(|_| Some(Interference::Impersonate("reader")));
+}
+
 /// Restarts the server with the rules of a template, and returns what they come to refuse.
 async fn confine(rig: &mut Rig, template: &str) -> Arc<Mutex<Vec<[String; 3]>>> {
-    let lines = template.lines().filter(|it| it.starts_with("- {apiGroups"));
-    let rules: Vec<Value> = lines.map(|it| serde_saphyr::from_str(&it[2..]).unwrap()).collect();
+    let rules = rules(template);
     let refused = Arc::new(Mutex::new(Vec::new()));
     let record = Arc::clone(&refused);
     rig.cluster("a").interfere(move |request| {
@@ -124,4 +146,66 @@ async fn with_the_role_for_releases_alone_each_view_names_what_it_lacks() {
         rollouts.list(&caller(), &RolloutQuery::default()).unwrap().gaps.is_empty().then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+async fn with_the_charts_defaults_buttons_and_logs_name_their_value_before_a_press() {
+    let rig = Rig::start(&["a"]).await;
+    let web = App::web(rig.cluster("a")).install().await;
+    grant_reading(web.cluster, &[]).await;
+    web.deploy("v2-crash").await;
+    let rollouts = rig.releases.rollouts().await.unwrap();
+    let detail = eventually("a broken Pod", async || {
+        Some(web.until(&rollouts, Stuck, "v2-crash").await).filter(|it| it.pods.counts.broken > 0)
+    })
+    .await;
+    for offer in [offer(&detail, Pause), offer(&detail, Rollback)] {
+        let refused = offer.refused.unwrap();
+        assert_eq!((refused.code, &*offer.seen), (ErrorCode::ClusterRefused, ""));
+        assert_eq!(
+            refused.message,
+            "The permission to `patch deployments` and `patch rollouts` in the namespace default of a \
+             is missing. Grant that permission to the account that Sluice uses there. In its own \
+             cluster, the chart's `api.changeRollouts` does."
+        );
+    }
+    let [lack] = &detail.lacks[..] else { panic!("{detail:?}") };
+    assert!(lack.contains("`get pods/log`") && lack.contains("`api.readLogs`"), "{lack}");
+}
+
+#[tokio::test]
+async fn only_the_buttons_that_the_cluster_denies_are_off_and_none_if_it_does_not_say() {
+    let cluster = TestCluster::start().await;
+    let web = App::web(&cluster).install().await;
+    let may_pause = json!({"apiGroups": ["rollouts.kruise.io"], "resources": ["rollouts"],
+        "resourceNames": ["web"], "verbs": ["patch"]});
+    grant_reading(&cluster, &[may_pause]).await;
+    web.deploy("v2").await;
+    let rollouts = watch(&cluster);
+    let detail = web.until(&rollouts, Approval, "v2").await;
+    let is_off = |detail| [Approve, Pause, Rollback].map(|it| offer(detail, it).refused.is_some());
+    assert_eq!(is_off(&detail), [true, false, true]);
+    let message = offer(&detail, Approve).refused.unwrap().message;
+    assert!(message.contains("`patch rollouts/status`") && !message.contains("chart"), "{message}");
+
+    let reviews = Arc::new(AtomicU32::new(0));
+    let count = Arc::clone(&reviews);
+    cluster.interfere(move |request| {
+        count.fetch_add(is_review(request).into(), Ordering::Relaxed);
+        Some(match is_review(request) {
+            true => Interference::Refuse(StatusCode::FORBIDDEN),
+            false => Interference::Impersonate("reader"),
+        })
+    });
+    let unasked = watch(&cluster);
+    let open = web.until(&unasked, Approval, "v2").await;
+    assert_eq!(is_off(&open), [false; 3]);
+    web.until(&unasked, Approval, "v2").await;
+    assert_eq!(reviews.load(Ordering::Relaxed), 3, "each permission is asked for once");
+
+    // A refusal that nobody foresaw has the cluster asked again at once.
+    cluster.interfere(|_| Some(Interference::Impersonate("reader")));
+    assert_eq!(web.refusal(&unasked, &offer(&open, Approve)).await, ErrorCode::ClusterRefused);
+    let after = web.until(&unasked, Approval, "v2").await;
+    assert_eq!(is_off(&after), [true, false, true]);
 }
