@@ -86,6 +86,16 @@ impl Session {
 
     /// All items of a collection, page by page.
     pub async fn list(&self, path: &str, object: &str) -> Result<Vec<Value>, VerbError> {
+        Ok(self.list_first(path, object, usize::MAX).await?.0)
+    }
+
+    /// The pages of a collection until they have `enough` items, and whether more follow.
+    pub async fn list_first(
+        &self,
+        path: &str,
+        object: &str,
+        enough: usize,
+    ) -> Result<(Vec<Value>, bool), VerbError> {
         let mut items = Vec::new();
         let mut next = String::new();
         loop {
@@ -96,8 +106,9 @@ impl Session {
                 items.extend(more);
             }
             match page["metadata"]["continue"].as_str().filter(|token| !token.is_empty()) {
+                Some(_) if items.len() >= enough => return Ok((items, true)),
                 Some(token) => next = format!("&continue={}", escaped(token)),
-                None => return Ok(items),
+                None => return Ok((items, false)),
             }
         }
     }

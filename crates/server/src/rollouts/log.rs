@@ -1,5 +1,7 @@
 //! The end of a container's log, as plain text of a bounded size.
 
+use std::collections::VecDeque;
+
 use axum::body::Body;
 use cluster::cached::event::one_line;
 use cluster::chain;
@@ -13,9 +15,9 @@ use verbs::session::escaped;
 
 use super::refusal::PATIENCE;
 
-/// How much is read to get to the end. The kubelet's own limit would cut off the last lines, which
-/// matter most.
-const READ_BYTES: usize = 4 << 20;
+/// How much of an answer's end is kept; more than is shown, because colours go. Only lines and time
+/// bound the answer: the kubelet's `limitBytes` would cut off the end, which matters most.
+const KEPT_BYTES: usize = 8 * LOG_BYTES;
 
 /// The error says why there is no log, in whole sentences. `remedy` is for a missing permission.
 pub(super) async fn read(
@@ -27,7 +29,7 @@ pub(super) async fn read(
 ) -> Result<ContainerLog, String> {
     let path = format!(
         "/api/v1/namespaces/{}/pods/{pod}/log?container={}&previous={previous}\
-         &tailLines={LOG_LINES}&limitBytes={READ_BYTES}",
+         &tailLines={LOG_LINES}",
         session.namespace,
         escaped(container),
     );
@@ -54,13 +56,12 @@ async fn fetch(session: &Session, path: &str) -> Result<(StatusCode, Vec<u8>), S
     let request = Request::get(path).header(header::ACCEPT, "application/json, */*");
     let request = request.body(kube::client::Body::empty()).map_err(|it| chain(&it))?;
     let (head, body) = session.client().send(request).await.map_err(|it| chain(&it))?.into_parts();
-    let (mut chunks, mut bytes) = (Body::new(body).into_data_stream(), Vec::new());
-    while bytes.len() < READ_BYTES
-        && let Some(chunk) = chunks.next().await
-    {
-        bytes.extend_from_slice(&chunk.map_err(|it| chain(&it))?);
+    let (mut chunks, mut bytes) = (Body::new(body).into_data_stream(), VecDeque::new());
+    while let Some(chunk) = chunks.next().await {
+        bytes.extend(&chunk.map_err(|it| chain(&it))?[..]);
+        bytes.drain(..bytes.len().saturating_sub(KEPT_BYTES));
     }
-    Ok((head.status, bytes))
+    Ok((head.status, bytes.into()))
 }
 
 /// The last lines, and whether there may be more.
@@ -70,7 +71,7 @@ fn tail(bytes: &[u8]) -> (String, bool) {
     let last = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
     let start = (last.len().saturating_sub(LOG_BYTES)..).find(|it| last.is_char_boundary(*it));
     let start = start.unwrap_or_default();
-    (last[start..].to_owned(), start > 0 || lines.len() >= LOG_LINES || bytes.len() >= READ_BYTES)
+    (last[start..].to_owned(), start > 0 || lines.len() >= LOG_LINES || bytes.len() >= KEPT_BYTES)
 }
 
 /// Removes colours, and what else a terminal or a browser would obey instead of showing.
@@ -111,6 +112,19 @@ mod tests {
         assert!(truncated && text.starts_with("1\n") && text.ends_with(&LOG_LINES.to_string()));
         let (text, truncated) = tail(format!("{}end", "é".repeat(LOG_BYTES)).as_bytes());
         assert!(truncated && text.ends_with("éend") && text.len() == LOG_BYTES - 1);
+    }
+
+    #[tokio::test]
+    async fn a_log_of_many_megabytes_keeps_its_end() {
+        let kubelet = async |uri: http::Uri| {
+            assert!(!uri.query().unwrap().contains("limitBytes"));
+            let lines = (0..80).map(|_| "x".repeat(64 << 10) + "\n").chain(["panic".to_owned()]);
+            Body::from_stream(futures::stream::iter(lines).map(Ok::<_, std::io::Error>))
+        };
+        let client = kube::Client::new(axum::Router::new().fallback(kubelet), "default");
+        let session = Session::new(client, "default", "a", cluster::Clock::system());
+        let log = read(&session, "web-0", "app", false, "").await.unwrap();
+        assert!(log.truncated && log.text.len() == LOG_BYTES && log.text.ends_with("x\npanic"));
     }
 
     proptest! {

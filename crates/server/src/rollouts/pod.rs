@@ -17,6 +17,9 @@ use verbs::{Session, VerbError};
 use super::detail::link_subject;
 use super::{Located, Rollouts, log, refusal};
 
+/// How many of a Pod's Events are read. A cluster lists them by name, so it can't be asked for the latest.
+const READ_EVENTS: usize = 500;
+
 /// A Pod, and the workload that must own it.
 #[derive(Clone, Copy)]
 pub(crate) struct PodAddress<'a> {
@@ -66,7 +69,8 @@ impl Rollouts {
 
         let mut lacks: Vec<_> = logs.iter().filter_map(|it| it.clone().err()).collect();
         lacks.dedup();
-        lacks.extend(events.clone().err());
+        let (events, lack) = events.unwrap_or_else(|lack| (Vec::new(), Some(lack)));
+        lacks.extend(lack);
         let mut command = vec!["logs", at.pod, "-c", &chosen.name];
         command.extend((chosen.restarts > 0).then_some("--previous"));
         Ok(PodReport {
@@ -77,7 +81,7 @@ impl Rollouts {
             read_at: self.now(),
             container: chosen.name.clone(),
             logs: logs.into_iter().flatten().collect(),
-            events: events.unwrap_or_default(),
+            events,
             command: session.commands.kubectl(namespace, &command),
             links: self.links(LinkSubject { pod: Some(at.pod), ..at.workload }),
             containers: containers.iter().map(|it| it.0.clone()).collect(),
@@ -190,13 +194,19 @@ fn choose<'a>(
     })
 }
 
-/// The error says why there are none.
-async fn events(session: &Session, cluster: &str, pod: &Value) -> Result<Vec<PodEvent>, String> {
+/// The latest, and a sentence if there may be later ones. The error says why there are none.
+async fn events(
+    session: &Session,
+    cluster: &str,
+    pod: &Value,
+) -> Result<(Vec<PodEvent>, Option<String>), String> {
     let about = escaped(&format!("involvedObject.uid={}", text(&pod["metadata"]["uid"])));
     let path = format!("/api/v1/namespaces/{}/events?fieldSelector={about}", session.namespace);
-    let listed = refusal::within(cluster, async { Ok(session.list(&path, "events").await) }).await;
+    let listed = async { Ok(session.list_first(&path, "events", READ_EVENTS).await) };
+    let listed = refusal::within(cluster, listed).await;
     let listed = listed.map_err(|late| format!("Its Events are not known. {}", late.detail))?;
-    let listed = listed.map_err(|it| refusal::lack("Its Events need", "list events", &it))?;
+    let (listed, has_more) =
+        listed.map_err(|it| refusal::lack("Its Events need", "list events", &it))?;
     let event = |it: &Value| {
         let times = [&it["series"]["lastObservedTime"], &it["lastTimestamp"], &it["eventTime"]];
         PodEvent {
@@ -210,7 +220,15 @@ async fn events(session: &Session, cluster: &str, pod: &Value) -> Result<Vec<Pod
     let mut events: Vec<_> = listed.iter().map(event).collect();
     events.sort_by_key(|it| std::cmp::Reverse(it.last));
     events.truncate(POD_EVENTS);
-    Ok(events)
+    let lack = has_more.then(|| {
+        let describe = ["describe", "pod", text(&pod["metadata"]["name"])];
+        format!(
+            "Only {} of its Events were read, so the latest may be missing. `{}` has all.",
+            listed.len(),
+            session.commands.kubectl(&session.namespace, &describe)
+        )
+    });
+    Ok((events, lack))
 }
 
 #[cfg(test)]
@@ -218,6 +236,18 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[tokio::test]
+    async fn endless_events_are_read_in_part_and_say_so() {
+        let page = json!({"metadata": {"continue": "more"}, "items": vec![json!({}); READ_EVENTS]});
+        let server = axum::Router::new().fallback(move || std::future::ready(page.to_string()));
+        let client = kube::Client::new(server, "default");
+        let session = Session::new(client, "default", "a", cluster::Clock::system());
+        let pod = json!({"metadata": {"name": "web-0", "uid": "1"}});
+        let (events, lack) = events(&session, "a", &pod).await.unwrap();
+        assert_eq!(events.len(), POD_EVENTS);
+        assert!(lack.unwrap().starts_with("Only 500 of its Events"));
+    }
 
     #[test]
     fn the_log_is_that_of_the_container_in_trouble() {
