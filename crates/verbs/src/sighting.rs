@@ -1,17 +1,19 @@
 //! A rollout as one person saw it, for callers that show it first and act later.
 
+use api::checks::{CHECK_ANNOTATION, CheckSpec, RolloutCheck};
 use api::progress::RolloutProgress;
 use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use serde_json::{Value, json};
 
 use crate::change::offer::Action;
+use crate::facts::decoded;
 use crate::facts::rollout::RolloutFacts;
 use crate::find::{FoundRollout, find, workload};
 use crate::list::ListedRollout;
-use crate::name::RolloutName;
+use crate::name::{self, RolloutName};
 use crate::view::{RolloutView, name_of};
 use crate::warning::{Warning, operator_silence};
-use crate::{Session, VerbError, diagnosis};
+use crate::{Session, VerbError, diagnosis, resource};
 
 /// A Rollout or StatefulsetRollout, with as much around it as the session may read.
 pub struct Sighting {
@@ -88,6 +90,18 @@ impl Sighting {
                 RolloutView::Steps(diagnosis::steps(session, &self.found, it).await.into())
             }
         }
+    }
+
+    /// The checks of the RolloutCheck that it names; none if there is no such object.
+    pub async fn checks(&self, session: &Session) -> Result<Vec<CheckSpec>, VerbError> {
+        let named = self.found.raw["metadata"]["annotations"][CHECK_ANNOTATION].as_str();
+        // The annotation is free text, and must not lead the request to another path.
+        let is_name = |it: &&str| matches!(name::object(it), Ok(RolloutName { kind: None, .. }));
+        let Some(name) = named.filter(is_name) else { return Ok(Vec::new()) };
+        let path = format!("{}/{name}", resource::rollout_checks(&session.namespace));
+        let title = format!("rolloutcheck {}/{name}", session.namespace);
+        let Some(object) = session.find(&path, &title).await? else { return Ok(Vec::new()) };
+        Ok(decoded::<RolloutCheck>(&object, "rolloutcheck")?.spec.checks)
     }
 
     /// A hash of all that the decision to take this action rests on. Counts, messages and times are

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow, named_enum};
+use super::{CheckDefinition, CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow, named_enum};
 
 /// A rollout with its steps, Pods, history and ways out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -31,6 +31,9 @@ pub struct RolloutDetail {
     /// Whether the release that `check` is about has ended.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub check_is_over: bool,
+    /// What the checks ask, as the RolloutCheck has it now.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub check_definitions: Vec<CheckDefinition>,
     /// "New" means the template's revision. It always has `suffixes` and `nodes`.
     pub pods: PodGrid,
     /// The revisions that the cluster keeps, newest first.

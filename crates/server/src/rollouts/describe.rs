@@ -2,8 +2,8 @@
 
 use release::ErrorCode;
 use release::model::{
-    Activity, CheckView, Moment, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutOffer,
-    RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
+    Activity, CheckDefinition, CheckView, Moment, OfferRefusal, PodGrid, RolloutAction,
+    RolloutDetail, RolloutOffer, RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
 };
 use verbs::activity::RolloutActivity;
 use verbs::change::offer::{Action, Offer, offers};
@@ -32,6 +32,7 @@ pub(super) struct Description {
     steps: Vec<RolloutStep>,
     check: Option<CheckView>,
     check_is_over: bool,
+    check_definitions: Vec<CheckDefinition>,
     pods: PodGrid,
     history: Vec<RolloutRevision>,
     offers: Vec<RolloutOffer>,
@@ -74,7 +75,14 @@ pub(super) async fn describe(
     offers.extend(lack.clone().filter(|_| brief.activity != Activity::Idle).map(unknown_rollback));
     let warnings = listed.summary.warnings().iter().map(|it| sentence(&it.sentence(session.now())));
     let check = listed.summary.check().map(|it| &it.status);
+    let mut lacks = Vec::from_iter(lack);
+    let asked = if check.is_some() { seen.checks(session).await } else { Ok(Vec::new()) };
+    let asked = asked.unwrap_or_else(|error| {
+        lacks.push(refusal::lack("The queries of its checks need", "get rolloutchecks", &error));
+        Vec::new()
+    });
     Ok(Description {
+        check_definitions: asked.into_iter().map(CheckDefinition::from).collect(),
         check: check.map(|it| CheckView {
             earliest_pass: it.wanted().and(it.earliest_pass).map(Moment::from),
             ..CheckView::new(it, percent.and(u8::try_from(it.watch.step).ok()))
@@ -86,7 +94,7 @@ pub(super) async fn describe(
         pods: workload.map(|it| grid(&it.name, revisions, is_troubled)).unwrap_or_default(),
         history: history.into_iter().map(revision).collect(),
         pod_command: session.commands.kubectl(&session.namespace, &["describe", "pod"]),
-        lacks: Vec::from_iter(lack),
+        lacks,
         brief,
         steps,
         offers,
@@ -110,6 +118,7 @@ impl Description {
             steps: self.steps.clone(),
             check: self.check.clone(),
             check_is_over: self.check_is_over,
+            check_definitions: self.check_definitions.clone(),
             pods: self.pods.clone(),
             history: self.history.clone(),
             offers: self.offers.clone(),

@@ -150,6 +150,7 @@ impl Rollouts {
             steps: Vec::new(),
             check: None,
             check_is_over: false,
+            check_definitions: Vec::new(),
             pods: PodGrid::default(),
             history: Vec::new(),
             offers: Vec::new(),

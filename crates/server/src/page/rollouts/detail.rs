@@ -69,7 +69,7 @@ impl<S: Site> DetailScreen<S> {
 
     fn checks(&self) -> Option<CheckTable<'_>> {
         let check = self.rollout.check.as_ref()?;
-        Some(CheckTable::new(&self.rollout.row.key.name, check, &[]))
+        Some(CheckTable::new(&self.rollout.row.key.name, check, &self.rollout.check_definitions))
     }
 
     fn is_current(&self, step: &RolloutStep) -> bool {

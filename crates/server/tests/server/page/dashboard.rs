@@ -192,7 +192,15 @@ async fn a_failed_check_has_its_chart_and_is_skipped_with_a_reason() {
         html.contains("step 1: Failed") && html.contains("<path class=\"limit\" d=\"M"),
         "{html}"
     );
+    assert!(html.contains("<code>sum(errors)</code>"), "{html}");
     assert!(html.contains("id=\"retry\"") && !html.contains("id=\"approve\""), "{html}");
+
+    let is_check = |it: &axum::extract::Request| it.uri().path().contains("/rolloutchecks/");
+    cluster
+        .interfere(move |it| is_check(it).then_some(Interference::Refuse(StatusCode::FORBIDDEN)));
+    let other = dashboard(&cluster, CONTEXT, URL).await;
+    let html = page_with(&other, WEB, "need the permission to get rolloutchecks").await;
+    assert!(html.contains("step 1: Failed") && !html.contains("<code>sum(errors)"), "{html}");
 
     // The step's Pod may still be starting, which changes what a skip would approve.
     let skip = format!("{WEB}/skipChecks");

@@ -6,6 +6,7 @@ use super::browser::{Browser, ENTER, ESCAPE};
 use super::dashboard::{dashboard, install, settled, upgrade};
 use super::journey::Input;
 use super::{Site, in_chromium};
+use crate::rollouts::{App, grant_reading};
 
 const PHONE: u32 = 375;
 const CLUSTER: &str = Site::CLUSTERS[1];
@@ -35,6 +36,51 @@ async fn a_helm_user_rolls_back_in_chromium() {
             roll_back(browser, &site, input).await;
         }
         approve_and_filter(browser, &site).await;
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs chromium, chromedriver and $SLUICE_AXE"]
+async fn a_rollouts_failed_check_is_retried_and_skipped_in_chromium() {
+    in_chromium(async |browser| {
+        let mut site = Site::start(|_| {}).await;
+        let cluster = site.rig.cluster(CLUSTER);
+        cluster
+            .services
+            .prometheus
+            .set("errors", |it| Some([9.0, 8.0][usize::from(it.at % 2 == 0)]));
+        let web = App::web(cluster).install().await;
+        web.add_check().await;
+        web.deploy("v2").await;
+        let path = format!("/rollouts/{CLUSTER}/default/rollout/web");
+        let has_failed = "$('#retry') && $('.checks caption').innerText.includes('Failed')";
+        browser.open(&site, &path).await;
+        browser.until(has_failed).await;
+        browser.until("$('.checks code').innerText == 'sum(errors)'").await;
+        browser.until("$('#rollback.primary') && $('#skipChecks') && !$('#approve')").await;
+        browser.inspect_down_to(PHONE, "rollout-checks").await;
+
+        // Each attempt has its own token.
+        let token = "$('#retry-form input').value";
+        let first = browser.eval(token).await;
+        browser.click("#retry").await;
+        browser.until(&format!("{has_failed} && {token} != {first}")).await;
+
+        Input::Keyboard.press(browser, "#skipChecks").await;
+        browser.sees("web: Skip the checks?").await;
+        browser.paste("#confirm [name=note][required]", "Known errors").await;
+        browser.inspect_down_to(PHONE, "rollout-skip-checks").await;
+        browser.keys(ENTER).await;
+        browser.until("!$('#confirm') && $('[aria-current=step]').innerText.includes('50%')").await;
+
+        grant_reading(cluster, &[]).await;
+        browser.client.goto("about:blank").await.unwrap();
+        let for_reader = dashboard(cluster, CLUSTER, &site.url).await;
+        site.serve_until(for_reader, || {});
+        browser.open(&site, &path).await;
+        browser.until("$('#retry[aria-disabled]') && $('#why-not code')").await;
+        browser.inspect_down_to(PHONE, "rollout-read-only").await;
     })
     .await;
 }

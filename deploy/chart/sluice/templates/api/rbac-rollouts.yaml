@@ -19,6 +19,7 @@ rules:
 - {apiGroups: [bedrock.operator.slack.com], resources: [statefulsetrollouts], verbs: [get, list, watch]}
 - {apiGroups: [rollouts.kruise.io], resources: [rollouts], verbs: [get, list, watch]}
 - {apiGroups: [rollouts.kruise.io], resources: [batchreleases], verbs: [get]}
+- {apiGroups: [sluice.dev], resources: [rolloutchecks], verbs: [get]}
 - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch]}
 - {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [get, list, watch]}
 - {apiGroups: [apps], resources: [controllerrevisions, replicasets], verbs: [get, list]}
