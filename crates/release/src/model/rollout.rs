@@ -51,7 +51,7 @@ pub struct RolloutRow {
     /// As kubectl names it: `deployment/web`.
     pub workload: String,
     pub activity: Activity,
-    /// A release's rollout that waits for an approval only does if its release does.
+    /// A release's rollout that waits for an approval, or is paused, only does if its release does.
     pub needs_you: bool,
     /// Since when it has been stuck, or waiting for an approval.
     #[serde(skip_serializing_if = "Option::is_none")]

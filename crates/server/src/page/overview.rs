@@ -113,7 +113,8 @@ impl OverviewScreen {
     /// The rollouts that are broken, which go before all releases, or those that only wait.
     fn urgent_rollouts(&self, broken: bool) -> Vec<&RolloutRow> {
         let all = self.rollouts.items.iter();
-        all.filter(|it| (it.activity != Activity::Approval) == broken).collect()
+        all.filter(|it| matches!(it.activity, Activity::Stuck | Activity::Unready) == broken)
+            .collect()
     }
 
     /// How many rollouts need a person besides those that are listed.

@@ -55,7 +55,7 @@ struct ServerContext {
 struct Located {
     entry: Entry,
     row: RolloutRow,
-    /// Whether an approval would have to come from a person.
+    /// Whether an approval or a resume would have to come from a person.
     is_manual: bool,
 }
 

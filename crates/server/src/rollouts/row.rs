@@ -38,9 +38,9 @@ pub(super) fn needs_somebody(
 ) -> bool {
     match activity {
         Activity::Stuck => true,
-        Activity::Approval => is_manual(),
+        Activity::Approval | Activity::Paused => is_manual(),
         Activity::Unready => entry.grace.is_none() && entry.rollout.brief.activity == activity,
-        Activity::Paused | Activity::Moving | Activity::Idle => false,
+        Activity::Moving | Activity::Idle => false,
     }
 }
 
@@ -68,6 +68,7 @@ impl Rollouts {
     }
 
     /// A release's rollout also waits for other clusters, for a freeze's end, or to go on by itself.
+    /// And a cancel leaves it paused.
     pub(super) fn is_manual(&self, at: Place<'_>) -> bool {
         let claim = self.claim(at).filter(|it| !it.retired);
         let Some((claim, server)) = claim.zip(self.server.as_ref()) else { return true };

@@ -9,7 +9,7 @@ use release::model::RolloutOffer;
 use serde_json::json;
 use tokio::sync::Barrier;
 
-use super::{App, actions, offer, watch};
+use super::{App, actions, offer, rows, watch};
 use crate::harness::{Interference, TestCluster, eventually, is_write};
 
 #[tokio::test]
@@ -34,6 +34,7 @@ async fn a_rollout_is_taken_through_its_steps_and_back() {
     // A step and many statuses later, the first page's Pause still means the same.
     web.press(&rollouts, &offer(&first, Pause)).await.unwrap();
     let paused = web.until(&rollouts, Paused, "v2").await;
+    assert!(paused.row.needs_you && rows(&rollouts)[0].needs_you);
     assert_eq!(web.refusal(&rollouts, &offer(&second, Pause)).await, RolloutChanged);
     web.press(&rollouts, &offer(&paused, Resume)).await.unwrap();
     let resumed = web.until(&rollouts, Approval, "v2").await;
