@@ -12,12 +12,15 @@ use serde_json::Value;
 use crate::Session;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
+use crate::warning::Warning;
 
 /// The warning Events of a namespace, and the worst problem of a workload's Pods.
 #[derive(Default)]
 pub(super) struct Evidence {
     events: Vec<CachedEvent>,
     pub(super) problem: Option<Box<PodProblem>>,
+    /// The cluster's reason for that problem, such as `CrashLoopBackOff`.
+    reason: Option<String>,
     /// Whether a Pod of the update revision cannot start. A failed probe is not enough: that is normal at first.
     pub(super) update_fails: bool,
     /// Whether a Pod keeps restarting, even if it is ready right now.
@@ -63,11 +66,15 @@ impl Evidence {
                 .pods
                 .iter()
                 .any(|pod| pod.revision == workload.update && pod.trouble.is_some());
+        let problem = problems.into_iter().flatten().min_by_key(|it| !it.is_error());
+        let pod =
+            problem.as_ref().and_then(|it| workload.pods.iter().find(|pod| pod.name == it.name()));
         Self {
             events,
+            reason: pod.and_then(|it| Some(it.trouble.as_ref()?.reason.clone())),
             update_fails,
             crash_loop: crash_loop(&workload.namespace, &workload.pods, now).is_some(),
-            problem: problems.into_iter().flatten().min_by_key(|it| !it.is_error()),
+            problem,
         }
     }
 
@@ -77,9 +84,15 @@ impl Evidence {
     }
 
     /// The problem in words, unless it is `reported` already. A starting Pod only counts if the rollout is `idle`.
-    pub(super) fn cause(&self, reported: &str, idle: bool) -> Option<String> {
-        let cause = self.problem.as_ref().filter(|it| idle || it.is_error())?.to_string();
-        (!reported.contains(&cause)).then_some(cause)
+    pub(super) fn cause(&self, reported: &str, idle: bool, warnings: &[Warning]) -> Option<String> {
+        let problem = self.problem.as_ref().filter(|it| idle || it.is_error())?;
+        // A status may be one restart behind, or name another Pod with the same fault. Only that of a
+        // silent operator may be about a fault that is over.
+        let is_alike = warnings.iter().all(|it| it.silent_since.is_none())
+            && PodProblem::reports_failed_start(reported)
+            && (reported.contains(&format!("Pod {} ", problem.name()))
+                || self.reason.as_ref().is_some_and(|it| reported.contains(&format!(": {it}"))));
+        Some(problem.to_string()).filter(|cause| !is_alike && !reported.contains(cause))
     }
 
     /// The last edit of a StatefulSet that the operator reverted, unless the rollout was changed since.
@@ -125,4 +138,57 @@ fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str
     owners
         .filter_map(|it| Some((it["time"].as_str()?.parse().ok()?, it["manager"].as_str()?)))
         .max()
+}
+
+#[cfg(test)]
+mod tests {
+    use engine::world::{Pod, PodPhase, Trouble};
+
+    use super::*;
+
+    #[test]
+    fn a_cause_is_not_told_again_in_other_words() {
+        let reason = "CrashLoopBackOff".to_owned();
+        let pod = Pod {
+            name: "web-1".into(),
+            uid: "uid".into(),
+            resource_version: "1".into(),
+            ordinal: 1,
+            node: None,
+            ip: None,
+            revision: "new".into(),
+            version: "v2".into(),
+            phase: PodPhase::Running,
+            ready_since: None,
+            unready_since: None,
+            created: Timestamp::UNIX_EPOCH,
+            deletion: None,
+            finalizers: Vec::new(),
+            trouble: Some(Trouble { reason: reason.clone(), message: "restarted 3 times".into() }),
+            warning: None,
+            restart: None,
+            init_container: None,
+        };
+        let evidence = Evidence {
+            problem: PodProblem::worst([&pod]),
+            reason: Some(reason),
+            ..Evidence::default()
+        };
+        let silence = [Warning {
+            reason: "OperatorSilent".into(),
+            message: String::new(),
+            silent_since: Some(Timestamp::UNIX_EPOCH),
+            command: None,
+        }];
+        for (reported, is_new) in [
+            ("Pod web-1 is not ready: CrashLoopBackOff: restarted 2 times", false),
+            ("Pod web-1 is not ready after container app ended with exit code 1", false),
+            ("Pod web-2 is not ready: CrashLoopBackOff: restarted 3 times", false),
+            ("Pod web-10 is not ready: Unschedulable", true),
+            ("Pod web-1 is not ready (node a)", true),
+        ] {
+            assert_eq!(evidence.cause(reported, false, &[]).is_some(), is_new, "{reported}");
+            assert!(evidence.cause(reported, false, &silence).is_some(), "{reported}");
+        }
+    }
 }

@@ -130,8 +130,10 @@ pub async fn percent(
         .conditions
         .get(ConditionKind::RolledBack)
         .filter(|_| reason != Some(Reason::RolledBack));
+    let blocked = all.blocked.as_ref().map_or("", |it| it.message.as_str());
+    let reported = format!("{} {blocked}", all.reason);
     view.diagnosis = Diagnosis {
-        cause: evidence.cause(&all.reason, reason == Some(Reason::Completed)),
+        cause: evidence.cause(&reported, reason == Some(Reason::Completed), &all.warnings),
         notes: reverted
             .into_iter()
             .chain(rolling_back.map(|it| it.message.clone()))
@@ -214,7 +216,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         _ => {}
     }
     view.diagnosis = Diagnosis {
-        cause: evidence.cause(&reported, all.state == RolloutState::Healthy),
+        cause: evidence.cause(&reported, all.state == RolloutState::Healthy, &all.warnings),
         notes,
         next,
     };
