@@ -8,6 +8,7 @@ pub mod access_limit;
 mod caller;
 mod claim;
 pub mod decide;
+pub mod figure;
 pub mod ids;
 pub mod limits;
 pub mod links;

@@ -2,6 +2,7 @@
 
 use super::reasons::or_roll_back;
 use super::{checks, clusters_of, freeze, operator, progress};
+use crate::figure::grouped;
 use crate::ids::{derived_uuid, sha256_hex};
 use crate::model::{
     Moment, ReasonCode, ReleaseEvent, ReleaseOutcome, ReleaseState, ReleaseVerb, StateReason,
@@ -96,7 +97,7 @@ pub(super) fn finish(target: &mut TargetRecord, outcome: ReleaseOutcome, reason:
 }
 
 pub(super) fn runs_on(version: &str, pods: u32) -> String {
-    format!("{version} runs on {pods} {}.", if pods == 1 { "Pod" } else { "Pods" })
+    format!("{version} runs on {} {}.", grouped(pods), if pods == 1 { "Pod" } else { "Pods" })
 }
 
 /// The version that a target's Pods are moving to.

@@ -40,6 +40,7 @@ use std::collections::BTreeMap;
 
 use engine::quantity::Percent;
 
+use crate::figure::grouped;
 use crate::record::TargetRecord;
 
 /// The start-up time in estimates, until a release has measured it.
@@ -89,6 +90,7 @@ fn progress(targets: &[&TargetRecord], percent: impl Fn(&TargetRecord) -> u8) ->
     let ready = sum(&|it| it.observed.updated_ready.min(it.observed.updated));
     let goal = sum(&|it| pods_at(percent(it), it.observed.replicas));
     let all = sum(&|it| it.observed.replicas);
+    let [ready, goal, all] = [ready, goal, all].map(grouped);
     match earlier_version(targets.iter().copied().filter(|it| it.rolling_back)) {
         Some(version) => format!("{ready} of {goal} Pods ready on {version}."),
         None => format!("{ready} of {goal} new Pods ready, {all} in all."),

@@ -10,6 +10,7 @@ use super::reasons::ReasonScope;
 use super::view::Viewer;
 use super::{pods, status};
 use crate::Claim;
+use crate::figure::grouped;
 use crate::live::{AnyRollout, FleetCache, NamespaceCache, Site, WorkloadObjects, cache_of};
 use crate::model::{
     AccessRole, Moment, PresentState, ReasonCode, ReleaseState, ReleaseView, StateReason,
@@ -61,7 +62,11 @@ impl Workload<'_> {
     }
 
     fn readiness(self) -> String {
-        format!("{} of {} ready", self.live.ready(), self.live.replicas().unwrap_or(0))
+        format!(
+            "{} of {} ready",
+            grouped(self.live.ready()),
+            grouped(self.live.replicas().unwrap_or(0))
+        )
     }
 
     /// Many Pods are broken, or none is ready. Those that are just starting don't count.

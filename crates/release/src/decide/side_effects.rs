@@ -3,6 +3,7 @@
 use super::advance::destination;
 use super::foreign::doubts;
 use super::{checks, freeze};
+use crate::figure::grouped;
 use crate::live::ObjectKind;
 use crate::model::{ReleaseState, ReleaseVerb, SideEffect, SideEffectKind};
 use crate::record::{ReleaseRecord, TargetRecord};
@@ -93,7 +94,10 @@ pub(super) fn of(
             false => Some(pods).zip(setup.replicas).filter(|_| after.observed.receipt.is_none()),
         };
         if let Some((from, to)) = scaling.filter(|(from, to)| from != to) {
-            add(Scales, format!("{name} in {cluster} is scaled: {from} → {to} Pods."));
+            add(
+                Scales,
+                format!("{name} in {cluster} is scaled: {} → {} Pods.", grouped(from), grouped(to)),
+            );
         }
     }
     effects

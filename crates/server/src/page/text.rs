@@ -5,6 +5,8 @@ use std::fmt::Display;
 use release::model::{
     Moment, ReasonCode, ReleaseOutcome, ReleaseState, StateReason, TargetView, Through,
 };
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::frame::Frame;
 use super::site::Site;
@@ -16,11 +18,7 @@ pub(super) const FEW_CLUSTERS: usize = 6;
 pub(super) trait Figure: Display + Copy + TryInto<u64> {
     /// `1,000`.
     fn grouped(self) -> String {
-        let mut digits = self.to_string();
-        for at in (1..digits.len().saturating_sub(2)).rev().step_by(3) {
-            digits.insert(at, ',');
-        }
-        digits
+        release::figure::grouped(self)
     }
 
     /// `1 Pod`, `1,000 Pods`.
@@ -62,6 +60,18 @@ impl TimeText for Moment {
             seconds => seconds.duration(),
         }
     }
+}
+
+/// The operator writes RFC 3339 into its messages. This writes those times as the server's own are.
+pub(super) fn readable_times(message: &str) -> String {
+    let word = |word: &str| {
+        let time = word.trim_end_matches([',', '.', ';', ':', ')']);
+        let moment = time.ends_with('Z').then(|| Moment::deserialize(Value::from(time)).ok());
+        moment
+            .flatten()
+            .map_or_else(|| word.to_owned(), |it| format!("{it}{}", &word[time.len()..]))
+    };
+    Vec::from_iter(message.split(' ').map(word)).join(" ")
 }
 
 /// How a state is drawn.
@@ -164,6 +174,17 @@ pub(super) fn short_commit(commit: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn times_are_written_for_people_unless_they_are_part_of_a_name() {
+        assert_eq!(
+            readable_times("at 2026-01-02T03:04:05Z and, since 2026-01-02T03:04:06.5Z; so"),
+            "at 2026-01-02 03:04:05 UTC and, since 2026-01-02 03:04:06 UTC; so"
+        );
+        for text in ["", " Z  é.", "app:2026-01-02T03:04:05Z", "2026-13-02T03:04:05Z"] {
+            assert_eq!(readable_times(text), text);
+        }
+    }
 
     #[test]
     fn numbers_are_written_for_people() {

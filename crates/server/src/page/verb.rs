@@ -138,7 +138,7 @@ impl ConfirmScreen {
         if self.verb == ReleaseVerb::Promote {
             let troubled = release.targets.iter().filter(|it| it.reason.code.is_pod_trouble());
             let words = troubled.take(1).map(|it| format!("{}: {}", it.cluster, it.reason.message));
-            facts.extend(words.map(|words| ("Trouble", words)));
+            facts.extend(words.map(|words| ("Trouble", text::readable_times(&words))));
             let restarts: u32 = release.targets.iter().map(|it| it.restarts).sum();
             facts.extend((restarts > 0).then(|| ("Restarts", format!("{restarts} of new Pods"))));
         }

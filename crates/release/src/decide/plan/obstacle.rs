@@ -6,6 +6,7 @@ use engine::front::rollout::Phase;
 use super::Planner;
 use crate::Refusal;
 use crate::decide::adopt::workload_of;
+use crate::figure::grouped;
 use crate::live::{AnyRollout, NamespaceCache, ObjectKind, WorkloadObjects};
 use crate::model::ReasonCode;
 use crate::record::TargetRecord;
@@ -104,7 +105,11 @@ impl Planner<'_> {
         (at_once == 0).then(|| {
             (
                 ReasonCode::BudgetExhausted,
-                format!("The budget {name} has no room now: {ready} of {replicas} Pods are ready"),
+                format!(
+                    "The budget {name} has no room now: {} of {} Pods are ready",
+                    grouped(ready),
+                    grouped(replicas)
+                ),
             )
         })
     }

@@ -232,12 +232,10 @@ fn a_restarted_canary_is_not_offered_until_its_probation_ends() {
 #[test]
 fn progress_counts_only_the_new_pods_that_are_ready() {
     let mut release = written(ServiceKind::StatefulSet);
-    let sixteen = json!({"spec": {"replicas": 16}});
-    let status = json!({"status": {"replicas": 16, "updatedReplicas": 1}});
-    let mut cache = cluster(&[
-        statefulset_rollout(&release, &status),
-        patched(workload("StatefulSet"), &sixteen),
-    ]);
+    let many = json!({"spec": {"replicas": 1_600}});
+    let status = json!({"status": {"replicas": 1_600, "updatedReplicas": 1}});
+    let mut cache =
+        cluster(&[statefulset_rollout(&release, &status), patched(workload("StatefulSet"), &many)]);
     let now = Moment::default();
     for (ready_since, ready) in [(None, 0), (Some(now.into()), 1)] {
         cache.own.pods = Some(pod_index([Pod { ready_since, ..pod(15) }]));
@@ -245,7 +243,7 @@ fn progress_counts_only_the_new_pods_that_are_ready() {
         observe::caches(&mut release, &fleet, &[], &ReleaseTimings::default(), now);
         advance(&before, &mut release, now);
         let viewer = Viewer { caller: &caller(), settings: &ReleaseSettings::new(""), now };
-        let expected = format!("{ready} of 1 new Pods ready, 16 in all.");
+        let expected = format!("{ready} of 16 new Pods ready, 1,600 in all.");
         assert_eq!(viewer.summary(&release).reason.message, expected);
     }
 }

@@ -6,6 +6,7 @@ use api::slack::RELEASE_URL;
 use bedrock::{IDENTITY_ANNOTATION, SERVICE_LABEL};
 use cluster::Kind;
 use cluster::watch::Watched;
+use release::figure::grouped;
 use release::model::{Activity, Moment};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -203,7 +204,7 @@ impl Brief {
         let [replicas, updated, ready] = counts.map(|it| u32::try_from(it).unwrap_or(0));
         let message = match (listed.activity, blocked) {
             (RolloutActivity::Unready, _) if ready < replicas => {
-                format!("{ready} of {replicas} Pods are ready")
+                format!("{} of {} Pods are ready", grouped(ready), grouped(replicas))
             }
             (RolloutActivity::Unready, _) => "a Pod has not stayed ready since it restarted".into(),
             (_, Some(blocked)) => blocked.message.clone(),

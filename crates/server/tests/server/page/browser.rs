@@ -231,6 +231,8 @@ impl Browser {
             }
             assert_eq!(self.eval(AXE_FINDINGS).await, json!([]), "{name}");
             assert_eq!(self.eval("$('html').scrollWidth").await, width, "{name} scrolls sideways");
+            let clock_wraps = "$('.live')?.offsetTop > $('.logo')?.offsetTop + 10";
+            assert_eq!(self.eval(clock_wraps).await, false, "{name}");
         }
         assert_eq!(self.console().await, [""; 0], "{name}");
     }

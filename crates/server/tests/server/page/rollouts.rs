@@ -106,6 +106,7 @@ async fn roll_back(browser: &Browser, site: &Site, input: Input) {
     browser.sees("Stuck at step 1 of 3").await;
     browser.until("/CrashLoopBackOff|crash/.test($('.now').innerText) && !$('#approve')").await;
     browser.sees("broken 1").await;
+    assert_eq!(browser.eval(r"$('main').innerText.match(/.*\dT\d\d:.*/)").await, json!(null));
     inspect("rollout").await;
 
     press("#broken a").await;
