@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use release::links::LinkSubject;
 use release::model::{
-    OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutRow,
+    Link, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutRow,
 };
 use release::{Caller, ErrorCode, LogScope, Refusal};
 use tokio::time::{Instant, sleep_until};
@@ -110,6 +110,12 @@ impl Rollouts {
                 refuse(offer, ErrorCode::ClusterRefused, message.clone());
             }
         }
+    }
+
+    /// The links for one of a rollout's Pods.
+    pub(crate) fn pod_links(&self, row: &RolloutRow, pod: &str) -> Vec<Link> {
+        let workload = row.workload.rsplit('/').next().unwrap_or_default();
+        self.links(LinkSubject { pod: Some(pod), ..link_subject(row, workload) })
     }
 
     async fn read(&self, row: &RolloutRow, edition: u64) -> Result<Arc<Description>, Refusal> {

@@ -37,7 +37,8 @@ pub(super) async fn show<S: Site>(
     frame: Frame<S>,
     Segments(key): Segments<RolloutKey>,
 ) -> Result<Response, Problem> {
-    let mut rollout = frame.server.rollouts().await?.detail(&frame.caller, &key).await?;
+    let rollouts = frame.server.rollouts().await?;
+    let mut rollout = rollouts.detail(&frame.caller, &key).await?;
     // The way on, the way back, the rest.
     rollout.offers.sort_by_key(|offer| match offer.action {
         RolloutAction::Resume | RolloutAction::Approve => 0,
@@ -48,7 +49,8 @@ pub(super) async fn show<S: Site>(
     let reports = rollout.may_read_logs.then(|| format!("{}/pods/", rollout.row.path()));
     let grid = std::mem::take(&mut rollout.pods);
     let pods = PodSection::new(grid, &frame.url, rollout.pod_command.clone())
-        .map(|pods| PodSection { cluster: key.cluster, reports, ..pods });
+        .map(|pods| PodSection { cluster: key.cluster, reports, ..pods })
+        .map(|pods| pods.with_links(|pod| rollouts.pod_links(&rollout.row, pod)));
     render(&DetailScreen { frame, rollout, pods })
 }
 

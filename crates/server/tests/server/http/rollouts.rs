@@ -155,6 +155,21 @@ async fn a_role_reaches_the_rollouts_that_the_manual_says(database: TestDatabase
 }
 
 #[tokio::test]
+async fn the_page_turns_off_the_buttons_that_a_role_does_not_allow() {
+    let api = start(TestDatabase::sqlite()).await;
+    let path = CART.strip_prefix("/v1").unwrap();
+    for (who, off) in [("admin", 0), ("viewer", 3)] {
+        let page = api.get(who, path).await;
+        let html = page.body.as_str().unwrap();
+        assert_eq!(html.matches(r#"aria-disabled="true""#).count(), off, "{html}");
+        assert_eq!(html.matches("release for the rollouts in shop").count(), off.min(1), "{html}");
+        assert_eq!(html.contains(r#"name="seen" value="""#), off > 0, "{html}");
+        let question = api.get(who, &format!("{path}/rollback")).await;
+        assert_eq!(question.status, if off > 0 { 403 } else { 200 });
+    }
+}
+
+#[tokio::test]
 async fn a_button_is_audited_once_and_so_is_its_refusal() {
     let api = start(TestDatabase::sqlite()).await;
     let offers = api.get("admin", CART).await.body["offers"].take();

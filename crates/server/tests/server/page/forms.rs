@@ -2,11 +2,13 @@
 
 use axum::body::{Body, to_bytes};
 use http::Request;
+use release::links::LinkTemplate;
 use release::model::{LaunchRequest, ReasonCode};
 use server::http::Server;
 use tower::ServiceExt;
 
-use crate::harness::{Rig, edited, eventually, request};
+use crate::harness::{Interference, Rig, edited, eventually, request};
+use crate::rollouts::App;
 
 /// Posts the form, or gets the page without one, and checks the answer.
 pub(super) async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: &str) -> String {
@@ -19,6 +21,13 @@ pub(super) async fn check(rig: &Rig, path: &str, form: &str, status: u16, text: 
         .unwrap();
     assert!(found == status && html.contains(text), "{path} {form}: {found}\n{html}");
     html
+}
+
+async fn page_with(rig: &Rig, path: &str, text: &str) -> String {
+    eventually(text, async || {
+        Some(check(rig, path, "", 200, "").await).filter(|it| it.contains(text))
+    })
+    .await
 }
 
 #[tokio::test]
@@ -195,4 +204,53 @@ async fn a_release_leads_to_the_log_of_its_broken_pod_and_its_rollout_leads_back
     let rollout = "/rollouts/lab/default/statefulsetrollout/db-dev";
     let html = check(&rig, rollout, "", 200, &format!("href=\"{release}\"")).await;
     assert!(!html.contains("rollback-form"), "{html}");
+}
+
+#[tokio::test]
+async fn a_rollout_and_its_broken_pod_have_the_links_of_the_settings() {
+    let link = |label: &str, rest| LinkTemplate {
+        label: label.into(),
+        url: format!("https://example.com/{rest}"),
+    };
+    let links = vec![
+        link("Graphs", "${cluster}/${namespace}/${workload}/${version}"),
+        link("Logs", "${workload}/${pod}"),
+        link("Owner", "${service}"),
+    ];
+    let rig = Rig::with(&["lab"], |it| it.links = links).await;
+    App::db(rig.cluster("lab")).install().await.deploy("crash").await;
+    let rollout = "/rollouts/lab/default/statefulsetrollout/db";
+    let html = page_with(&rig, rollout, "Events and log of").await;
+    let logs = r#"href="https://example.com/db/db-3" rel="noreferrer">Logs"#;
+    assert!(html.contains(r#"href="https://example.com/lab/default/db/crash""#), "{html}");
+    assert!(html.contains(logs) && !html.contains("Owner"), "{html}");
+    let html = check(&rig, &format!("{rollout}/pods/db-3"), "", 200, logs).await;
+    assert!(!html.contains("Graphs"), "{html}");
+}
+
+#[tokio::test]
+async fn a_canary_on_probation_in_one_cluster_makes_rollback_the_offer_and_does_not_follow() {
+    let rig = Rig::start(&["a", "b"]).await;
+    rig.install(request("db", "v1", &["a", "b"])).await;
+    rig.cluster("b").interfere(|it| {
+        let kills = Interference::Mutate("example.com/liveness", "simcluster.sluice.dev/liveness");
+        (it.method() != http::Method::GET).then_some(kills)
+    });
+    let probed = "pod_annotations: {example.com/liveness-fails-after: 5s}\n    containers:";
+    let id = rig.launch(edited(request("db", "v2", &["a", "b"]), "containers:", probed)).await.id;
+    let path = format!("/releases/{id}");
+    rig.until(&id, |it| it.targets[0].reason.code == ReasonCode::PhaseReached).await;
+
+    let html = page_with(&rig, &path, "It is ready, but on probation until").await;
+    assert!(html.contains("New Pods crash"), "{html}");
+    assert!(html.contains(r#"id="rollback" class="primary""#), "{html}");
+    assert!(html.contains(">Promote to 50%…<") && !html.contains("Waits for you"), "{html}");
+    let promote = format!("{path}/promote");
+    let html = check(&rig, &format!("{promote}?fromPhase=1"), "", 200, "Trouble</dt><dd>b: ").await;
+    assert!(html.contains("Now</dt><dd>a:") && html.contains("Later</dt><dd>b"), "{html}");
+
+    check(&rig, &promote, "fromPhase=1", 303, "").await;
+    let release = rig.until(&id, |it| it.targets[0].updated_replicas == 2).await;
+    assert_eq!(release.targets[1].reason.code, ReasonCode::PodsCrash);
+    assert_eq!(rig.cluster("b").pods_at("v2").await, 1);
 }
