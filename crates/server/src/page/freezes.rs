@@ -151,6 +151,22 @@ impl FreezesScreen<'_> {
 }
 
 impl LiftScreen {
+    fn question(&self) -> String {
+        format!("Lift the freeze of {}?", self.freeze.stage)
+    }
+
+    fn answer(&self) -> &'static str {
+        "Lift the freeze"
+    }
+
+    fn goes_back(&self) -> bool {
+        false
+    }
+
+    fn way_out(&self) -> &'static str {
+        "/freezes"
+    }
+
     fn command(&self) -> String {
         self.frame.command(&["freezes", "lift", &self.freeze.id], FormFields::default())
     }

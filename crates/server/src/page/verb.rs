@@ -102,6 +102,14 @@ impl ConfirmScreen {
         format!("{}: {}?", self.release.service, self.answer())
     }
 
+    fn goes_back(&self) -> bool {
+        self.verb == ReleaseVerb::Rollback
+    }
+
+    fn way_out(&self) -> String {
+        self.release.path()
+    }
+
     fn skips(&self) -> bool {
         self.request.to_phase > self.release.next_phase()
     }

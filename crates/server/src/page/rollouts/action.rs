@@ -84,7 +84,15 @@ fn request(form: &FormFields) -> Result<RolloutRequest, Problem> {
 
 impl<S: Site> ConfirmScreen<'_, S> {
     fn question(&self) -> String {
-        format!("{}: {}?", self.rollout.row.key.name, self.rollout.action_label(self.offer))
+        format!("{}: {}?", self.rollout.row.key.name, self.answer())
+    }
+
+    fn answer(&self) -> String {
+        self.rollout.action_label(self.offer)
+    }
+
+    fn way_out(&self) -> String {
+        self.rollout.row.path()
     }
 
     fn goes_back(&self) -> bool {
