@@ -741,6 +741,11 @@ spec:
                   names a RolloutCheck.
                 nullable: true
                 properties:
+                  answeredSince:
+                    description: The first of the looks that were answered without a break.
+                    format: date-time
+                    nullable: true
+                    type: string
                   at:
                     description: The time of the latest look; null before the first.
                     format: date-time
@@ -861,6 +866,18 @@ spec:
                   stableRevision:
                     description: The revision that it is compared with.
                     type: string
+                  stall:
+                    description: What a Rollout's progress deadline had counted when the checks stopped the Pods.
+                    properties:
+                      progress:
+                        description: A count of Pods that rises with progress.
+                        format: int64
+                        type: integer
+                      seconds:
+                        description: How long it was.
+                        format: int64
+                        type: integer
+                    type: object
                   startedAt:
                     description: Until when only the stable version ran.
                     format: date-time

@@ -115,7 +115,8 @@ impl Looker<'_> {
                 return Reading::not_configured(watch, why, now);
             }
         };
-        let (at, step) = (latest_look(&spec, now), triggers.caches.watched_step(&wanted));
+        let at = latest_look(&spec, now);
+        let (step, lacks_pods) = triggers.caches.watched_step(&wanted);
         let answers = match self.last.take().filter(|last| last.serves(&wanted, at)) {
             Some(last) => last.answers,
             None => {
@@ -134,7 +135,11 @@ impl Looker<'_> {
         };
         let look = judge(&spec, &step, &answers, at);
         self.last = Some(LastLook { wanted, at, answers });
-        Reading::new(watch, &spec, look, clock.now())
+        let mut reading = Reading::new(watch, &spec, look, clock.now());
+        if lacks_pods {
+            reading.hold_for_missing_pods();
+        }
+        reading
     }
 
     fn report_outages(&self, spec: &Spec, answers: &[Answer]) {

@@ -59,6 +59,13 @@ pub struct CheckStatus {
     pub earliest_pass_at: Option<Timestamp>,
     /// How many looks in a row were inconclusive or missed.
     pub inconclusive_looks: i64,
+    /// The first of the looks that were answered without a break.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::date_time")]
+    pub answered_since: Option<Timestamp>,
+    /// What a Rollout's progress deadline had counted when the checks stopped the Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stall: Option<Stall>,
     /// Set if somebody overrode the step's checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiver: Option<Waiver>,
@@ -69,6 +76,17 @@ pub struct CheckStatus {
     /// A value of sluice.dev/skip-check that was meant for an earlier release, until it is removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inherited_skip: Option<String>,
+}
+
+/// A time without progress.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, JsonSchema)]
+#[serde(default)]
+#[schemars(transform = schema::status)]
+pub struct Stall {
+    /// How long it was.
+    pub seconds: i64,
+    /// A count of Pods that rises with progress.
+    pub progress: i64,
 }
 
 /// An override.
@@ -137,6 +155,11 @@ impl CheckStatus {
             duration_seconds: narrow(self.duration_seconds),
             earliest_pass: self.earliest_pass_at,
             inconclusive_looks: narrow(self.inconclusive_looks),
+            answered_since: self.answered_since,
+            stall: self.stall.map(|it| gate::Stall {
+                seconds: narrow(it.seconds),
+                progress: narrow(it.progress),
+            }),
             waiver: self.waiver.clone().map(|Waiver { note }| gate::Waiver { note }),
             ended_at: self.ended_at,
             inherited_skip: self.inherited_skip.clone(),
@@ -196,6 +219,10 @@ impl From<&gate::CheckStatus> for CheckStatus {
             duration_seconds: status.duration_seconds.into(),
             earliest_pass_at: status.earliest_pass,
             inconclusive_looks: status.inconclusive_looks.into(),
+            answered_since: status.answered_since,
+            stall: status
+                .stall
+                .map(|it| Stall { seconds: it.seconds.into(), progress: it.progress.into() }),
             waiver: status.waiver.clone().map(|gate::Waiver { note }| Waiver { note }),
             ended_at: status.ended_at,
             inherited_skip: status.inherited_skip.clone(),

@@ -16,6 +16,7 @@ fn stored() -> Value {
         "state": "Decided", "since": "2026-01-01T10:01:00Z", "startedAt": "2026-01-01T10:00:00Z",
         "reachedAt": null, "retriedAt": "2026-01-01T10:01:00Z", "takenAt": "2026-01-01T10:10:30.25Z",
         "durationSeconds": 600, "earliestPassAt": "2026-01-01T10:14:00Z", "inconclusiveLooks": 1,
+        "answeredSince": "2026-01-01T10:02:00Z", "stall": {"seconds": 90, "progress": 3},
         "waiver": {"note": "known"}, "endedAt": "2026-01-01T10:20:00Z", "inheritedSkip": "v2/1",
     })
 }

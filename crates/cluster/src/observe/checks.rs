@@ -50,12 +50,13 @@ impl Caches {
         Some(Wanted { uid: Uid::from(uid), workload: workload.clone(), watch, spec })
     }
 
-    /// The step with its Pods as they are now.
-    pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> Step {
+    /// The step with its Pods as they are now, and whether the workload lacks any.
+    pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> (Step, bool) {
         let stores = self.lock();
-        let pods = Snapshot::of(&stores, workload).map(|it| watched_pods(&it, watch));
-        let pods = pods.unwrap_or_default();
-        Step { started_at: watch.started_at, reached_at: watch.reached_at, pods }
+        let workload = Snapshot::of(&stores, workload);
+        let pods = workload.as_ref().map(|it| watched_pods(it, watch)).unwrap_or_default();
+        let step = Step { started_at: watch.started_at, reached_at: watch.reached_at, pods };
+        (step, workload.as_ref().is_none_or(lacks_pods))
     }
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
@@ -64,20 +65,18 @@ impl Caches {
     }
 }
 
-/// A terminating stable Pod counts as unready until it has a successor. Without it, the eviction of the only
-/// stable Pod would skip every comparison, and so end the step.
 fn watched_pods(workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
+    let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none());
+    staying.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since())).collect()
+}
+
+/// Whether its controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.
+fn lacks_pods(workload: &Snapshot<'_>) -> bool {
     let daemons = u64::from(workload.seen.status.desired_number_scheduled);
     let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
+    let of_sets = workload.sets.iter().map(|set| u64::from(set.size)).sum();
     let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none()).count();
-    let is_short = u64::try_from(staying).is_ok_and(|staying| staying < replicas);
-    let pods = workload.pods.iter().filter_map(|seen| {
-        let stays = seen.pod.deletion.is_none();
-        let since = seen.serving_since().filter(|_| stays);
-        let pod = watch.pod(&seen.pod.name, &seen.pod.revision, since)?;
-        (stays || (is_short && !pod.updated)).then_some(pod)
-    });
-    pods.collect()
+    u64::try_from(staying).is_ok_and(|staying| staying < replicas.max(of_sets))
 }
 
 impl Stores {

@@ -8,7 +8,7 @@ use crate::analysis::{CheckResult, Reason, Verdict};
 /// How many looks of each check the status keeps.
 const KEPT_LOOKS: usize = 10;
 /// After how many missed looks a verdict no longer counts.
-const STALE_LOOKS: u32 = 3;
+pub(super) const STALE_LOOKS: u32 = 3;
 /// The longest note that is kept, in characters. An annotation can be far longer than an Event.
 const NOTE_LIMIT: usize = 500;
 
@@ -68,7 +68,8 @@ impl CheckStatus {
     }
 
     fn record(&mut self, reading: &Reading) {
-        let (at, verdict) = (reading.look.at, reading.look.verdict());
+        let look = self.without_outages(reading);
+        let (at, verdict) = (look.at, look.verdict());
         let mut before = std::mem::take(&mut self.checks);
         let record = |result: &CheckResult| {
             let same = before.iter_mut().find(|it| it.result.name == result.name);
@@ -79,7 +80,7 @@ impl CheckStatus {
             looks.drain(..looks.len().saturating_sub(KEPT_LOOKS));
             CheckRecord { result: result.clone(), looks }
         };
-        self.checks = reading.look.checks.iter().map(record).collect();
+        self.checks = look.checks.iter().map(record).collect();
         self.inconclusive_looks = match verdict {
             Verdict::Inconclusive if self.at == Some(at) => self.inconclusive_looks.max(1),
             Verdict::Inconclusive => self.inconclusive_looks.saturating_add(1),

@@ -7,6 +7,7 @@
 mod cause;
 mod follow;
 mod notice;
+mod skips;
 mod status;
 mod steps;
 mod watch;
@@ -14,6 +15,6 @@ mod watch;
 pub(crate) use cause::CheckCause;
 pub use notice::changed;
 pub(crate) use notice::{has_own_notice, notice};
-pub use status::{CheckRecord, CheckStatus, PastLook, State, Waiver};
+pub use status::{CheckRecord, CheckStatus, PastLook, Stall, State, Waiver};
 pub(crate) use steps::Release;
 pub use watch::{Checks, Reading, Request, Watch};

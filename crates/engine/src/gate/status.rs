@@ -41,12 +41,25 @@ pub struct CheckStatus {
     pub earliest_pass: Option<Timestamp>,
     /// How many looks in a row were inconclusive or missed.
     pub inconclusive_looks: u32,
+    /// The first of the looks that were answered without a break; `None` if the latest was not.
+    pub answered_since: Option<Timestamp>,
+    /// Only for a Rollout, from a hold until its next progress.
+    pub stall: Option<Stall>,
     /// Set if somebody overrode the step's checks.
     pub waiver: Option<Waiver>,
     /// When the release was over, including its rollback.
     pub ended_at: Option<Timestamp>,
     /// A value of the skip annotation that was meant for an earlier release or attempt, until it is removed.
     pub inherited_skip: Option<String>,
+}
+
+/// What the progress deadline had counted when the checks stopped the Pods.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Stall {
+    /// The time without progress, before the deadline's clock last started.
+    pub seconds: u32,
+    /// A count of Pods that rises with progress.
+    pub progress: u32,
 }
 
 /// An override.

@@ -53,6 +53,8 @@ impl CheckStatus {
                 .map_or_else(|| Spec::default().duration_seconds, |it| it.duration_seconds),
             earliest_pass: None,
             inconclusive_looks: 0,
+            answered_since: None,
+            stall: None,
             waiver: None,
             ended_at: None,
             inherited_skip: request.skip.clone().filter(of_revision),

@@ -15,6 +15,8 @@ pub(crate) enum Metrics {
     Bad,
     /// Prometheus has no series.
     Empty,
+    /// The same, with `onNoData: Skip`.
+    Idle,
     /// Prometheus does not answer.
     Unreachable,
     /// The task hangs, and reports nothing.
@@ -78,7 +80,8 @@ impl Looks {
             Metrics::Bad if updated > 0 => (Verdict::Failed, Reason::WorseThanStable),
             Metrics::Good if ripe => (Verdict::Passed, Reason::WithinLimit),
             Metrics::Empty if ripe => (Verdict::Inconclusive, Reason::NoData),
-            Metrics::Good | Metrics::Bad | Metrics::Empty => {
+            Metrics::Idle if ripe => (Verdict::Skipped, Reason::NoData),
+            Metrics::Good | Metrics::Bad | Metrics::Empty | Metrics::Idle => {
                 (Verdict::Watching, Reason::Collecting)
             }
         };

@@ -742,6 +742,11 @@ items:
                     names a RolloutCheck.
                   nullable: true
                   properties:
+                    answeredSince:
+                      description: The first of the looks that were answered without a break.
+                      format: date-time
+                      nullable: true
+                      type: string
                     at:
                       description: The time of the latest look; null before the first.
                       format: date-time
@@ -862,6 +867,18 @@ items:
                     stableRevision:
                       description: The revision that it is compared with.
                       type: string
+                    stall:
+                      description: What a Rollout's progress deadline had counted when the checks stopped the Pods.
+                      properties:
+                        progress:
+                          description: A count of Pods that rises with progress.
+                          format: int64
+                          type: integer
+                        seconds:
+                          description: How long it was.
+                          format: int64
+                          type: integer
+                      type: object
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time
@@ -1541,6 +1558,11 @@ items:
                     The verdict on the current or last step, if the annotation sluice.dev/check
                     names a RolloutCheck.
                   properties:
+                    answeredSince:
+                      description: The first of the looks that were answered without a break.
+                      format: date-time
+                      nullable: true
+                      type: string
                     at:
                       description: The time of the latest look; null before the first.
                       format: date-time
@@ -1661,6 +1683,18 @@ items:
                     stableRevision:
                       description: The revision that it is compared with.
                       type: string
+                    stall:
+                      description: What a Rollout's progress deadline had counted when the checks stopped the Pods.
+                      properties:
+                        progress:
+                          description: A count of Pods that rises with progress.
+                          format: int64
+                          type: integer
+                        seconds:
+                          description: How long it was.
+                          format: int64
+                          type: integer
+                      type: object
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time
@@ -2154,6 +2188,11 @@ items:
                     The verdict on the current or last step, if the annotation sluice.dev/check
                     names a RolloutCheck.
                   properties:
+                    answeredSince:
+                      description: The first of the looks that were answered without a break.
+                      format: date-time
+                      nullable: true
+                      type: string
                     at:
                       description: The time of the latest look; null before the first.
                       format: date-time
@@ -2274,6 +2313,18 @@ items:
                     stableRevision:
                       description: The revision that it is compared with.
                       type: string
+                    stall:
+                      description: What a Rollout's progress deadline had counted when the checks stopped the Pods.
+                      properties:
+                        progress:
+                          description: A count of Pods that rises with progress.
+                          format: int64
+                          type: integer
+                        seconds:
+                          description: How long it was.
+                          format: int64
+                          type: integer
+                      type: object
                     startedAt:
                       description: Until when only the stable version ran.
                       format: date-time

@@ -135,6 +135,35 @@ fn the_only_stable_pod_skips_no_comparison_by_shutting_down() {
 }
 
 #[test]
+fn the_only_stable_pod_skips_no_comparison_by_being_gone_for_a_while() {
+    const PODS: &str = "/api/v1/namespaces/default/pods";
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        let mut first = checked("app:v1", 2, 100);
+        // Otherwise the stable Pod's successor would be an updated one.
+        first["spec"]["versionLeak"] = json!("Prevent");
+        first["spec"]["progressDeadlineSeconds"] = json!(3600);
+        request(&harness, "POST", PERCENT, first).await;
+        until_done(&harness).await;
+        patch(&harness, checked("app:v2", 2, 50)).await;
+        wait(120).await;
+        let pods = list(&harness, PODS).await;
+        let stable = pods.iter().find(|pod| pod["spec"]["containers"][0]["image"] == "app:v1");
+        let path = format!("{PODS}/{}", stable.unwrap()["metadata"]["name"].as_str().unwrap());
+        // It leaves its StatefulSet, and keeps the name that its successor needs.
+        let leave = json!({"metadata": {"labels": null, "ownerReferences": null}});
+        request(&harness, "PATCH", &path, leave).await;
+        wait(120).await;
+        assert_eq!(status(&harness).await["check"]["verdict"], "Watching");
+        expect_verdict(&harness, "Inconclusive").await;
+        request(&harness, "DELETE", &path, json!({})).await;
+        expect_verdict(&harness, "Passed").await;
+    });
+}
+
+#[test]
 fn a_pause_stops_the_looks() {
     in_virtual_time(async {
         let (harness, services) = (Harness::start(1).await, healthy());

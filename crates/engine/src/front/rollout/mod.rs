@@ -24,6 +24,7 @@ mod batch_message;
 mod history;
 mod restore;
 mod stuck;
+mod stall;
 mod rollback;
 mod held;
 mod notice;

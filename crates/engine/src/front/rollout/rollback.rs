@@ -2,7 +2,7 @@
 
 use super::cause::Awaited;
 use super::status::ConditionKind;
-use super::{Action, Reconcile, check, health};
+use super::{Action, Reconcile, check, health, stall};
 use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
@@ -42,7 +42,13 @@ fn stuck(cx: &Reconcile<'_>) -> Option<String> {
     // After the operator was down, the deadline may have passed although the Pods came up long ago.
     let confirmed = match cx.waits.as_ref()? {
         Awaited::Health => true,
-        Awaited::Batch { .. } => cx.unhealthy.is_some() || cx.release()?.stuck,
+        Awaited::Batch { .. } if cx.unhealthy.is_some() => true,
+        Awaited::Batch { .. } => {
+            let release = cx.release()?;
+            // Its own deadline starts afresh after a hold. A stall rests on the Pods themselves.
+            let resumed = release.last_progress.is_some() && stall::counted(cx).is_positive();
+            release.stuck || resumed
+        }
         _ => false,
     };
     confirmed.then(|| stuck.message.clone())

@@ -2,37 +2,38 @@
 //!
 //! The condition `Stuck` exists while the release waits for something other than a user. Until it turns true,
 //! its `lastUpdateTime` is the time of the last progress, so nothing else has to be stored. While old Pods
-//! shut down, that time is the end of their grace period.
+//! shut down, that time is the end of their grace period. After a hold by checks, [`stall`] has the time before.
 
 use jiff::{SignedDuration, Timestamp};
 
 use super::status::{ConditionKind, Phase, Status};
-use super::{Reconcile, release};
+use super::{Reconcile, release, stall};
 use crate::explain::PodProblem;
 use crate::health::is_unproven;
 use crate::reason::Reason;
 
 /// Keeps the condition.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
+    let (kind, now) = (ConditionKind::Stuck, cx.now);
+    let position = |status: &Status| {
+        status.canary.as_ref().map(|it| (it.current_step, it.state, it.finalising))
+    };
+    let goes_on = position(&cx.status) == position(&cx.world.status);
+    let before = cx.status.condition(kind).filter(|_| goes_on).cloned();
     let Some(waits) = cx.waits.clone().filter(|_| !release::lacks_replicas(cx)) else {
         // Every scaling leaves the workload unobserved for a moment, which must not restart the clock.
         let unobserved = cx.workload().is_some_and(|workload| !workload.is_observed());
         let running = cx.status.phase == Some(Phase::Progressing) && !cx.world.rollout.paused;
         if !(unobserved && running) {
-            cx.status.remove_condition(ConditionKind::Stuck);
+            stall::note(cx, goes_on, before.as_ref(), None);
+            cx.status.remove_condition(kind);
         }
         return;
     };
     let limit = cx.world.rollout.progress_deadline;
-    let (kind, now) = (ConditionKind::Stuck, cx.now);
-    let position = |status: &Status| {
-        status.canary.as_ref().map(|it| (it.current_step, it.state, it.finalising))
-    };
-    let before =
-        cx.status.condition(kind).filter(|_| position(&cx.status) == position(&cx.world.status));
-    let progress = last_progress(cx);
+    let progress = last_progress(cx).max(stall::has_ended(cx).then_some(now));
     let latest = progress.map_or(now, |at| at.max(now));
-    let since = match before {
+    let since = match &before {
         None => latest,
         Some(before) => match progress.filter(|at| *at > before.updated) {
             Some(at) => at,
@@ -41,8 +42,10 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
             None => before.updated.min(latest),
         },
     };
+    stall::note(cx, goes_on, before.as_ref(), Some(since));
+    let left = limit - stall::counted(cx);
     let waits = cx.explain(waits);
-    if now.duration_since(since) >= limit {
+    if now.duration_since(since) >= left {
         let text = format!("no progress for {}: {waits}{}", words(limit), cause(cx));
         cx.status.set_condition(kind, true, Reason::ProgressDeadlineExceeded, text.clone(), now);
         if cx.world.status.condition(kind).is_none_or(|before| !before.holds) {
@@ -54,7 +57,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     if let Some(condition) = cx.status.conditions.iter_mut().find(|it| it.kind == kind) {
         condition.updated = since;
     }
-    cx.wake_at(since.checked_add(limit).ok());
+    cx.wake_at(since.checked_add(left).ok());
 }
 
 /// When the last Pod was updated or became ready. A Pod that comes back from a crash is no progress.
