@@ -150,8 +150,14 @@ impl CheckStatus {
     pub(crate) fn excuse(&mut self, why: &str) {
         if self.state != State::Decided {
             self.declare(Verdict::Skipped, Reason::NoData, why);
-            self.state = State::Decided;
+            (self.state, self.at, self.taken_at) = (State::Decided, None, None);
         }
+    }
+
+    /// Whether the step may end although neither a look nor a person has said so.
+    pub(crate) fn is_excused(&self) -> bool {
+        let unjudged = self.taken_at.is_none() && self.waiver.is_none();
+        self.state == State::Decided && self.verdict == Verdict::Skipped && unjudged
     }
 
     /// Stops the looks, or takes them up with a fresh one.

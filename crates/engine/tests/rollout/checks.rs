@@ -176,6 +176,65 @@ fn every_way_forward_waits_for_the_pass_and_is_then_taken() {
     }
 }
 
+const FROM_NOTHING: [(u32, Pause); 3] = [(0, Pause::Approval), MANUAL[0], MANUAL[2]];
+
+/// At the step of 0%, with the Pod of the next one, which has not passed.
+fn jumped_back() -> Cluster {
+    let mut cluster = reached(&FROM_NOTHING);
+    assert_eq!(check(&cluster).verdict, Verdict::Skipped);
+    cluster.approve();
+    until(&mut cluster, |check| check.watch.step == 2 && check.watch.reached_at.is_some());
+    cluster.jump(1);
+    with(&mut cluster, Metrics::Empty, 5);
+    cluster
+}
+
+#[test]
+fn a_detour_over_a_step_of_0_percent_does_not_spare_the_updated_pods_their_pass() {
+    let mut cluster = jumped_back();
+    cluster.jump(3);
+    cluster.run(30);
+    assert_eq!((check(&cluster).watch.step, cluster.updated()), (1, 1));
+    with(&mut cluster, Metrics::Good, 40);
+    released(&cluster, 2, true);
+}
+
+#[test]
+fn a_step_of_0_percent_is_checked_just_while_it_has_updated_pods() {
+    let mut cluster = jumped_back();
+    for (pod, verdict) in [(1, Verdict::Skipped), (2, Verdict::Inconclusive)] {
+        cluster.write(|work| work.pods = vec![pod, 1, 1, 1, 1]);
+        cluster.run(20);
+        assert_eq!(check(&cluster).verdict, verdict);
+    }
+}
+
+#[test]
+fn no_data_is_skipped_only_after_a_whole_window_of_answers() {
+    type Break = fn(&mut Cluster);
+    let breaks: [(Break, bool); 4] = [
+        (|it| with(it, Metrics::Empty, 20), false),
+        (|it| with(it, Metrics::Unreachable, 20), true),
+        (|it| with(it, Metrics::Silent, 20), true),
+        (
+            |it| {
+                apply(it, Event::Pause(true));
+                it.run(20);
+                apply(it, Event::Pause(false));
+            },
+            true,
+        ),
+    ];
+    for (index, (interrupt, waits)) in breaks.into_iter().enumerate() {
+        let mut cluster = reached(&MANUAL);
+        interrupt(&mut cluster);
+        with(&mut cluster, Metrics::Idle, if waits { 9 } else { 1 });
+        assert_eq!(check(&cluster).holds_step(), waits, "{index}");
+        cluster.run(2);
+        assert_eq!(check(&cluster).verdict, Verdict::Skipped, "{index}");
+    }
+}
+
 #[test]
 fn an_edit_of_later_steps_keeps_the_verdict() {
     let mut cluster = reached(&MANUAL);

@@ -63,7 +63,9 @@ fn passed(cluster: &Cluster, world: &World, decision: &Decision) {
     let revision = &workload.update_revision;
     let back = workload.in_rollback || world.status.history.finished.contains(revision);
     let exempt = |it: &engine::gate::Request| back || it.note.is_some();
-    if let Some(pods) = size(&release.plan).filter(|_| goes_on)
+    // A step of 0% may have Pods from before a jump back.
+    let pods = size(&release.plan).map(|pods| pods.max(workload.updated.min(1)));
+    if let Some(pods) = pods.filter(|pods| goes_on && *pods > 0)
         && !world.checks.request.as_ref().is_none_or(exempt)
     {
         let pods = pods.min(workload.replicas - 1);

@@ -19,6 +19,7 @@ mod ending;
 mod blocked;
 mod stuck;
 mod health;
+mod check_timing;
 mod checks;
 mod replay;
 mod stories;

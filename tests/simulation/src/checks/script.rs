@@ -96,10 +96,7 @@ impl Script {
             Some(kind) => {
                 let start = self.in_batches(kind);
                 objects.push((kind.path(), batches::script::workload(&start, image)));
-                let mut rollout = batches::script::rollout(&start);
-                // By default, a step is reached while `maxUnavailable` of its Pods still start.
-                rollout["spec"]["strategy"]["canary"]["failureThreshold"] = json!(0);
-                rollout
+                batches::script::rollout(&start)
             }
         };
         if self.annotated {

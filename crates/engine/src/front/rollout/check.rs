@@ -84,13 +84,18 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     } else if let Some(check) = cx.status.check.as_mut().filter(|_| entered.is_some()) {
         check.enter(index, request, now);
     }
-    let reached = release::has_reached(cx, index);
+    let reached = release::has_reached(cx, index) && !health::are_starting(cx, workload);
     let Some(check) = &mut cx.status.check else { return };
     if !workload.pod_template_hash.is_empty() {
         check.watch.pod_revision.clone_from(&workload.pod_template_hash);
     }
-    if entered.is_some_and(|step| step.replicas.of(workload.replicas) == 0) {
-        check.excuse("the step has no Pods.");
+    // A step of 0% has the Pods that a jump back has left, and they have not passed.
+    match planned.map(|step| step.replicas.of(workload.replicas).max(workload.updated)) {
+        Some(0) if entered.is_some() || workload.replicas > 0 => {
+            check.excuse("the step has no Pods.");
+        }
+        Some(1..) if check.is_excused() => check.enter(index, request, now),
+        _ => {}
     }
     if reached {
         check.reach(now);

@@ -62,6 +62,16 @@ pub(super) fn are_down(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     check(cx, workload).outage(|_| false).is_some()
 }
 
+/// Whether an updated Pod is on its way to being ready. `failureThreshold` tolerates it like one that fails, but
+/// the checks wait for it up to the deadline, so that they watch it as long as the others.
+pub(super) fn are_starting(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    workload.updated_pods.pods.iter().any(|pod| {
+        let waited = cx.now.duration_since(pod.unready_since.unwrap_or(pod.created));
+        let fails = pod.trouble.is_some() || pod.restart.is_some();
+        pod.ready_since.is_none() && !fails && waited < cx.world.rollout.progress_deadline
+    })
+}
+
 /// Whether a timed pause must go on, because restarted Pods have not been ready for all of it.
 pub(super) fn extends(
     cx: &mut Reconcile<'_>,
