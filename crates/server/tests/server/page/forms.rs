@@ -242,7 +242,8 @@ async fn a_canary_on_probation_in_one_cluster_makes_rollback_the_offer_and_does_
     rig.until(&id, |it| it.targets[0].reason.code == ReasonCode::PhaseReached).await;
 
     let html = page_with(&rig, &path, "It is ready, but on probation until").await;
-    assert!(html.contains("New Pods crash"), "{html}");
+    let headline = html.split_once(r#"<h2 id="now""#).unwrap().1.split_once("</h2>").unwrap().0;
+    assert!(headline.contains("Pods crash"), "{headline}");
     assert!(html.contains(r#"id="rollback" class="primary""#), "{html}");
     assert!(html.contains(">Promote to 50%…<") && !html.contains("Waits for you"), "{html}");
     let promote = format!("{path}/promote");

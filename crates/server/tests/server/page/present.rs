@@ -222,4 +222,5 @@ pub(super) async fn many_clusters(browser: &Browser) {
     browser.eval("$('[name=cluster]').value = 'c-150', $('[name=q]').value = ''").await;
     browser.click("[role=search] button").await;
     browser.until("document.title.includes('Cluster c-150') && $('#service-edge .s-held')").await;
+    browser.client.goto("about:blank").await.unwrap();
 }
