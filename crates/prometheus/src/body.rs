@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use engine::analysis::{Answer, Series};
 use jiff::Timestamp;
-use outbound::excerpt;
 use serde::Deserialize;
 use serde_json::json;
+
+use crate::secrets::Secrets;
 
 /// The body is not what `query_range` answers. The text quotes none of it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -44,11 +45,16 @@ struct RawSeries {
 /// # Errors
 /// It is something else, such as a proxy's page or the answer to an instant query.
 pub fn parse(body: &[u8]) -> Result<Answer, NotAnAnswer> {
+    parse_without(body, &Secrets::default())
+}
+
+/// As [`parse`], for the answer to a request that carried `secrets`.
+pub(crate) fn parse_without(body: &[u8], secrets: &Secrets) -> Result<Answer, NotAnAnswer> {
     let body: Body = serde_json::from_slice(body).map_err(|error| {
         let what = if error.is_data() { "unexpected JSON" } else { "no JSON" };
         NotAnAnswer(format!("{what} at line {}, column {}", error.line(), error.column()))
     })?;
-    let line = |text: String| excerpt(text.as_bytes());
+    let line = |text: String| secrets.excerpt(&text);
     match (body.status.as_str(), body.data) {
         ("success", Some(data)) if data.result_type == "matrix" => {
             let series = data.result.into_iter().flatten().map(RawSeries::read);

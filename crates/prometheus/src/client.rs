@@ -9,11 +9,12 @@ use engine::analysis::Answer;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use jiff::{SignedDuration, Timestamp};
-use outbound::{Client, Secret, excerpt};
+use outbound::{Client, Secret};
 use tokio::sync::Semaphore;
 use url::{Url, form_urlencoded};
 
-use crate::body::parse;
+use crate::body::parse_without;
+use crate::secrets::Secrets;
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
 /// Many times the answer for 200 Pods.
@@ -93,11 +94,11 @@ impl Prometheus {
         for header in &self.headers {
             request = request.header(&header.0, header.value(namespace));
         }
-        let authorization = self.credentials.as_ref().map(Credentials::header).transpose()?;
-        if let Some(value) = &authorization {
-            request = request.header(AUTHORIZATION, value);
+        if let Some(credentials) = &self.credentials {
+            request = request.header(AUTHORIZATION, credentials.header()?);
         }
         let request = request.body(form).map_err(|error| error.to_string())?;
+        let secrets = Secrets::of(request.headers());
         let response = self.client.send(request, TIMEOUT).await.map_err(|error| match error {
             outbound::Error::TooLarge(_) => {
                 format!("{error}; make the query give one series per Pod")
@@ -105,25 +106,14 @@ impl Prometheus {
             _ => error.to_string(),
         })?;
         let (status, body) = (response.status(), response.body());
-        if status.is_success() {
-            return parse(body).map_err(|error| format!("{error}; check --prometheus-url"));
-        }
-        let body = self.redacted(body, authorization.as_ref());
-        match parse(body.as_bytes()) {
+        match parse_without(body, &secrets) {
+            answer if status.is_success() => {
+                answer.map_err(|error| format!("{error}; check --prometheus-url"))
+            }
             Ok(answer @ Answer::BadQuery(_)) => Ok(answer),
             Ok(Answer::Unreachable(words)) => Err(refusal(status, &words)),
-            _ => Err(refusal(status, &excerpt(body.as_bytes()))),
+            _ => Err(refusal(status, &secrets.excerpt(&String::from_utf8_lossy(body)))),
         }
-    }
-
-    /// Errors end up in statuses, and a proxy's error page may echo the request.
-    fn redacted(&self, body: &[u8], authorization: Option<&HeaderValue>) -> String {
-        let sent = authorization.and_then(|it| Some(it.to_str().ok()?.split_once(' ')?.1));
-        // A shorter value is a tenant's name rather than a key, and may be part of any word.
-        let keys =
-            self.headers.iter().filter_map(|it| it.1.to_str().ok()).filter(|it| it.len() >= 16);
-        let text = String::from_utf8_lossy(body).into_owned();
-        keys.chain(sent).fold(text, |text, secret| text.replace(secret, "[redacted]"))
     }
 }
 

@@ -7,6 +7,7 @@ mod body;
 mod client;
 mod history;
 mod look;
+mod secrets;
 mod urls;
 
 pub use body::{NotAnAnswer, parse, render};

@@ -87,6 +87,31 @@ async fn a_refusal_has_its_remedy_and_never_repeats_a_secret() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn no_warning_or_error_repeats_a_secret_however_it_is_written() {
+    let late = format!("{}sesame", "x".repeat(196));
+    for echo in ["sesame", r"\u0073esame", "dXNlcjpzZXNhbWU=", "key-of-the-team-shop", &late] {
+        let data = r#"{"resultType": "matrix", "result": [{"metric": {"pod": "sesame-0"}}]}"#;
+        let warning = format!(r#"{{"status": "success", "data": {data}, "warnings": ["{echo}"]}}"#);
+        let error = format!(r#"{{"status": "error", "errorType": "bad_data", "error": "{echo}"}}"#);
+        for (status, body) in [(200, &warning), (200, &error), (400, &error)] {
+            let (mut prometheus, _) = answering(status, body);
+            prometheus.credentials = Some(Credentials::Basic(Secret::value("user:sesame")));
+            prometheus.headers = vec!["X-Key=key-of-the-team-$namespace".parse().unwrap()];
+            let words = match ask(&prometheus).await {
+                Answer::Series { series, warnings } => {
+                    assert_eq!(series[0].labels["pod"], "sesame-0", "data stays as it is");
+                    warnings.concat()
+                }
+                Answer::BadQuery(words) => words,
+                other => panic!("{other:?}"),
+            };
+            let rest = words.trim_start_matches('x');
+            assert!(rest == "[redacted]" || rest == "[red", "{status} {body}: {words}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_silent_server_is_given_fifteen_seconds() {
     let client = Client::over(Router::new().fallback(std::future::pending::<()>));
     let prometheus = Prometheus::new(client, "http://prometheus.invalid".parse().unwrap());
