@@ -50,7 +50,7 @@ impl CheckHistory {
 /// The series of several answers. Those with equal labels are one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Samples {
-    series: BTreeMap<BTreeMap<String, String>, Vec<(Timestamp, f64)>>,
+    series: BTreeMap<BTreeMap<String, String>, BTreeMap<Timestamp, f64>>,
     warnings: BTreeSet<String>,
 }
 
@@ -58,7 +58,8 @@ impl Samples {
     /// The samples of an answer, or else the answer.
     pub(crate) fn of(answer: Answer) -> Result<Self, Answer> {
         let Answer::Series { series, warnings } = answer else { return Err(answer) };
-        let series = series.into_iter().map(|it| (it.labels, it.points)).collect();
+        let series =
+            series.into_iter().map(|it| (it.labels, it.points.into_iter().collect())).collect();
         Ok(Self { series, warnings: warnings.into_iter().collect() })
     }
 
@@ -69,8 +70,20 @@ impl Samples {
         self.warnings.extend(other.warnings);
     }
 
+    /// The samples at the times of `range`.
+    pub(crate) fn within(&self, range: Range) -> Self {
+        let mut part = self.clone();
+        part.series.retain(|_, points| {
+            points.retain(|at, _| (range.start..=range.end).contains(at));
+            !points.is_empty()
+        });
+        part
+    }
+
     pub(crate) fn into_answer(self) -> Answer {
-        let series = self.series.into_iter().map(|(labels, points)| Series { labels, points });
+        let series = self.series.into_iter();
+        let series =
+            series.map(|(labels, points)| Series { labels, points: Vec::from_iter(points) });
         Answer::Series { series: series.collect(), warnings: self.warnings.into_iter().collect() }
     }
 }

@@ -1,6 +1,6 @@
 //! One look: when it is taken, and the answers to all of its checks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::analysis::{Answer, Check, Pod, Query, Source, Spec, Step, Variables, needs_answer};
 use futures::future::{join_all, try_join, try_join_all};
@@ -9,6 +9,11 @@ use jiff::Timestamp;
 use crate::client::{Prometheus, Range};
 use crate::history::{CheckHistory, History, Samples};
 use crate::urls::{self, Urls};
+
+/// What one check may cost at one look, as long as its window alone needs no more.
+const REQUESTS: usize = 10;
+/// The most sample times of one request. For 200 Pods, that is about half of the largest answer.
+const LONGEST_RANGE: i64 = 300;
 
 /// Where checks get their data. By default there is nowhere, and they are `NotConfigured`.
 #[derive(Clone, Debug, Default)]
@@ -97,16 +102,45 @@ impl Asking<'_> {
         let range = |(start, end)| Range { start, end, step: spec.interval() };
         // A release's first look can precede its start. It has no window, but shows whether the query works.
         let window = if at < step.started_at { (at, at) } else { spec.window(step.started_at, at) };
-        let window = self.samples(&step.pods, range(window));
-        let Some(history) = history.filter(|_| at >= step.started_at) else { return window.await };
+        let window = range(window);
+        let Some(history) = history.filter(|_| at >= step.started_at) else {
+            return self.samples(&self.queries(&step.pods), window).await;
+        };
 
         let before = range(spec.history(step.started_at));
         let anyone = Pod { name: "pod".to_owned(), updated: false, ready_since: None };
         let missing = history.missing(self.queries(&[anyone]), before, &step.pods);
-        let (earlier, window) = try_join(self.samples(&missing, before), window).await?;
+        let (earlier, window) = self.both(&missing, before, window).await?;
         let mut all = history.with(missing, earlier);
         all.add(window);
         Ok(all)
+    }
+
+    /// The history of the `missing` Pods, and the window of all. If that would take too many requests, those
+    /// that name a missing Pod ask for both at once, and so for the samples between them too.
+    async fn both(
+        &self,
+        missing: &[Pod],
+        before: Range,
+        window: Range,
+    ) -> Result<(Samples, Samples), Answer> {
+        let pods = &self.question.step.pods;
+        let (of_missing, of_all) = (self.queries(missing), self.queries(pods));
+        let whole = Range { start: before.start, ..window };
+        let length = whole.end.duration_since(whole.start).as_secs() / whole.step.as_secs();
+        if of_missing.len() + of_all.len() <= REQUESTS || length >= LONGEST_RANGE {
+            let earlier = self.samples(&of_missing, before);
+            return try_join(earlier, self.samples(&of_all, window)).await;
+        }
+        let names = BTreeSet::from_iter(missing.iter().map(|pod| &pod.name));
+        let mut pods = pods.clone();
+        pods.sort_by_key(|pod| !names.contains(&pod.name));
+        let queries = self.queries(&pods);
+        let (long, short) = queries.split_at(of_missing.len());
+        let (long, mut recent) =
+            try_join(self.samples(long, whole), self.samples(short, window)).await?;
+        recent.add(long.within(window));
+        Ok((long.within(before), recent))
     }
 
     fn queries(&self, pods: &[Pod]) -> Vec<String> {
@@ -114,8 +148,8 @@ impl Asking<'_> {
     }
 
     /// Ends with the first request that fails, so an outage costs a large fleet one timeout.
-    async fn samples(&self, pods: &[Pod], range: Range) -> Result<Samples, Answer> {
-        let (namespace, queries) = (self.question.variables.namespace, self.queries(pods));
+    async fn samples(&self, queries: &[String], range: Range) -> Result<Samples, Answer> {
+        let namespace = self.question.variables.namespace;
         let requests = queries.iter().map(|query| async move {
             Samples::of(self.prometheus.query_range(namespace, query, range).await)
         });

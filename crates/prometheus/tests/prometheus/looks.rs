@@ -59,6 +59,23 @@ async fn a_thousand_pods_take_ten_requests_and_then_five() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn up_to_two_thousand_pods_take_ten_requests_for_the_same_samples() {
+    let (mut stage, spec) = (Stage::new(), comparison("cpu{$pods}"));
+    let times = Vec::from_iter((-30..0).chain(11..=20));
+    for (pods, expect) in [(1250, 7), (1250, 7), (1251, 8), (2000, 10), (2000, 10)] {
+        let (answer, requests) = stage.look(&spec, pods, START + 1200).await;
+        assert_eq!((minutes(&answer, pods as usize), requests), (times.clone(), expect), "{pods}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_history_long_ago_has_requests_of_its_own() {
+    let (answer, requests) =
+        Stage::new().look(&comparison("cpu{$pods}"), 1001, START + 270 * 60).await;
+    assert_eq!((minutes(&answer, 1001), requests), ((-30..0).chain(261..=270).collect(), 12));
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_history_is_asked_for_again_for_a_new_pod_or_another_query() {
     let mut stage = Stage::new();
     for (text, pods, expect) in
