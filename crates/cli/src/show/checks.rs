@@ -1,7 +1,8 @@
-//! The table of a step's checks.
+//! The table of a step's checks, and the time that they take.
 
 use api::checks::CheckReport;
-use engine::analysis::{Number, Reason, Verdict};
+use engine::analysis::{Check, Number, Reason, Spec, Verdict};
+use verbs::view::age::span;
 
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};
@@ -20,6 +21,18 @@ pub(crate) fn table<'a>(checks: impl IntoIterator<Item = &'a CheckReport>, paint
         text.push('\n');
     }
     text
+}
+
+/// What a plan says after a RolloutCheck's name. `step` is the word for one.
+pub(crate) fn timing(spec: &Spec, step: &str) -> String {
+    let names = Vec::from_iter(spec.checks.iter().map(|it| it.name.as_str())).join(", ");
+    let time = span(spec.time_per_step().as_secs());
+    let mut words =
+        format!("({names}) holds each {step} for about {time} after its Pods are ready");
+    if spec.checks.iter().all(Check::is_comparison) {
+        words += &format!("; a {step} that leaves no stable Pod is not checked");
+    }
+    words
 }
 
 /// The colour of a verdict. A skip never looks like a pass.

@@ -1,6 +1,8 @@
 //! A summary of the objects that a launch writes.
 
+use api::checks::RolloutCheck;
 use bedrock::Objects;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::counted;
@@ -23,9 +25,17 @@ pub(crate) fn summary(
         .iter()
         .flat_map(|(objects, phases)| objects.all().map(move |object| row(object, phases)))
         .collect();
+    let times = planned.iter().filter_map(|(objects, _)| check_time(objects.check.as_ref()?));
     super::lines([format!("A launch in {stage} writes to {cluster}:"), String::new()])
         + &columns(paint, &["KIND", "NAMESPACE", "NAME", "DETAILS"], &rows)
+        + &super::lines(times.flat_map(|time| [String::new(), time]))
         + "\n-o yaml prints the objects. `sluice launch --dry-run` compares them with what runs.\n"
+}
+
+fn check_time(object: &Value) -> Option<String> {
+    let spec = RolloutCheck::deserialize(object).ok()?.spec.to_engine().ok()?;
+    let name = plain(&object["metadata"]["name"]);
+    Some(format!("RolloutCheck {name} {}.", super::checks::timing(&spec, "phase")))
 }
 
 fn details(object: &Value, phases: &[u8]) -> String {

@@ -71,10 +71,13 @@ async fn what_is_unambiguous_may_be_left_out_and_errors_list_the_choices() {
     stack.write("other.yaml", FILE);
     stack.write("broken.yaml", &FILE.replace("service_name", "servicename"));
     stack.write("host.yaml", &FILE.replace("priorityClassName: small", "hostPID: true"));
+    let check = "check: {checks: [{name: cpu, query: 'rate(cpu{$pods}[2m])'}]}, phases";
+    stack.write("checked.yaml", &FILE.replace("phases", check));
     stack.write("map.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}");
     for (arguments, code, says) in [
         ("-f bedrock.yaml --service web --image web:1", 0, "in prod writes to eu-1"),
         ("-f bedrock.yaml map.yaml --stage dev", 0, "autoscaled Pods"),
+        ("-f checked.yaml --service web", 0, "web-prod (cpu) holds each phase for about 13m after"),
         ("-f bedrock.yaml", 2, "give --stage NAME, with one of: dev, prod"),
         ("-f bedrock.yaml --stage prod", 2, "give --cluster NAME, with one of: eu-1, us-1"),
         ("-f bedrock.yaml --stage qa", 2, "no stage \"qa\"; give --stage with one of: dev, prod"),

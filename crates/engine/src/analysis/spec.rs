@@ -125,6 +125,12 @@ impl Spec {
         range.saturating_add(SignedDuration::from_secs(self.warm_up_seconds.into()))
     }
 
+    /// About how long a step is watched after its Pods are ready.
+    pub fn time_per_step(&self) -> SignedDuration {
+        let settling = self.checks.iter().map(|check| self.settling(check)).max();
+        settling.unwrap_or_default().saturating_add(self.duration())
+    }
+
     /// The latest time of a look that is not after `time`.
     pub fn look_at_or_before(&self, time: Timestamp) -> Timestamp {
         self.grid().time(self.grid().at_or_before(time))

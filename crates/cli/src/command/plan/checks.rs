@@ -3,8 +3,9 @@
 use api::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
 use serde::Serialize;
 use serde_json::Value;
-use verbs::view::age::span;
 use verbs::{Session, resource};
+
+use crate::show;
 
 /// The checks of a planned rollout.
 #[derive(Debug, Serialize)]
@@ -70,19 +71,7 @@ fn timing(object: Value) -> Result<(i64, String), String> {
         serde_json::from_value(object).map_err(|it| invalid(it.to_string()))?;
     let spec =
         check.spec.to_engine().map_err(|it| invalid(format!("{}: {}", it.path, it.message)))?;
-    let settling = spec.checks.iter().map(|it| spec.settling(it)).max().unwrap_or_default();
-    let seconds = settling.saturating_add(spec.duration()).as_secs();
-    let names = Vec::from_iter(spec.checks.iter().map(|it| it.name.as_str())).join(", ");
-    let last = if spec.checks.iter().all(|it| it.is_comparison()) {
-        "; a step that leaves no stable Pod is not checked"
-    } else {
-        ""
-    };
-    let words = format!(
-        "({names}) holds each step for about {} after its Pods are ready{last}",
-        span(seconds)
-    );
-    Ok((seconds, words))
+    Ok((spec.time_per_step().as_secs(), show::checks::timing(&spec, "step")))
 }
 
 #[cfg(test)]

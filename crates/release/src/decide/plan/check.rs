@@ -47,10 +47,9 @@ impl Planner<'_> {
     pub(super) fn check_seconds(&self, target: &TargetRecord) -> u32 {
         let check = self.stage.orchestration.check.as_ref().filter(|_| !target.has_no_phases());
         let Some(spec) = check.and_then(|it| it.spec().to_engine().ok()) else { return 0 };
-        let settling = spec.checks.iter().map(|it| spec.settling(it)).max().unwrap_or_default();
         // At the last phase, no stable Pod is left to compare with.
         let compares_only = spec.checks.iter().all(engine::analysis::Check::is_comparison);
         let phases = crate::decide::narrow(self.release.phases.len()) - u32::from(compares_only);
-        crate::decide::narrow((spec.duration() + settling).as_secs()).saturating_mul(phases)
+        crate::decide::narrow(spec.time_per_step().as_secs()).saturating_mul(phases)
     }
 }
