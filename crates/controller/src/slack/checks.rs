@@ -1,6 +1,6 @@
 //! Describes the checks of either resource for Slack.
 
-use engine::analysis::{CheckResult, Verdict};
+use engine::analysis::{CheckResult, Number, Verdict};
 use engine::gate::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
@@ -45,8 +45,13 @@ pub(super) fn lines(
 
 fn line(result: &CheckResult) -> CheckLine {
     let numbers = [("updated", result.updated), ("stable", result.stable), ("limit", result.limit)];
+    let digits = result.updated.zip(result.limit).map(|(it, limit)| it.digits_apart(limit));
+    let written = |number: Number| match digits {
+        Some(digits) => format!("{number:.digits$}"),
+        None => number.to_string(),
+    };
     let numbers =
-        numbers.iter().filter_map(|(what, number)| Some(format!("{what} {}", (*number)?)));
+        numbers.iter().filter_map(|(what, it)| Some(format!("{what} {}", written((*it)?))));
     let numbers = Vec::from_iter(numbers).join(", ");
     let detail = match (result.verdict, result.reason.name()) {
         (Verdict::Passed | Verdict::Watching, _) => numbers,
@@ -54,4 +59,23 @@ fn line(result: &CheckResult) -> CheckLine {
         (_, reason) => format!("{reason}: {numbers}"),
     };
     CheckLine { name: result.name.clone(), verdict: result.verdict.name().to_owned(), detail }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_beyond_its_limit_is_not_rounded_to_it() {
+        let result = CheckResult {
+            name: "success".to_owned(),
+            verdict: Verdict::Failed,
+            reason: engine::analysis::Reason::BeyondLimit,
+            updated: Number::new(0.998_712_345),
+            stable: None,
+            limit: Number::new(0.999),
+            message: String::new(),
+        };
+        assert_eq!(line(&result).detail, "BeyondLimit: updated 0.9987, limit 0.999");
+    }
 }
