@@ -32,7 +32,7 @@ struct RangeQuery {
     step: usize,
 }
 
-/// A client that reaches the stand-in, which knows the Pods of the session's namespace.
+/// A client that reaches the stand-in, which knows the Pods of the session's cluster.
 pub(crate) fn stand_in(session: &Session) -> Client {
     Client::over(
         Router::new().route("/api/v1/query_range", post(answer)).with_state(session.clone()),
@@ -44,8 +44,7 @@ async fn answer(State(session): State<Session>, form: String) -> Json<Value> {
     // A form is encoded like the query of an address.
     let asked = format!("/?{form}").parse().ok().and_then(|uri| Query::try_from_uri(&uri).ok());
     let Some(Query(asked)) = asked else { return Json(error("bad_data", "not a range query")) };
-    let path = format!("/api/v1/namespaces/{}/pods", session.namespace);
-    Json(match session.list(&path, "pods").await {
+    Json(match session.list("/api/v1/pods", "pods").await {
         Ok(pods) => json!({
             "status": "success",
             "data": {"resultType": "matrix", "result": series(&asked, &pods)},
@@ -60,6 +59,7 @@ fn series(asked: &RangeQuery, pods: &[Value]) -> Vec<Value> {
     let of_pod = |pod: &Value| {
         let (metric, usual, factor) = METRICS.into_iter().find(|it| words.contains(it.0))?;
         let name = pod["metadata"]["name"].as_str().filter(|name| words.contains(name))?;
+        pod["metadata"]["namespace"].as_str().filter(|namespace| words.contains(namespace))?;
         let created: Timestamp = pod["metadata"]["creationTimestamp"].as_str()?.parse().ok()?;
         let image = pod["spec"]["containers"][0]["image"].as_str()?;
         let level = if image.contains(SLUGGISH) { usual * factor } else { usual };
@@ -78,4 +78,26 @@ fn noise(sample: impl Hash) -> f64 {
     let mut hasher = DefaultHasher::new();
     sample.hash(&mut hasher);
     0.95 + 0.1 * f64::from(hasher.finish() as u8) / f64::from(u8::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use fakeapi::FakeApi;
+
+    use super::*;
+
+    /// The clusters of the demo's release server are namespaces.
+    #[tokio::test]
+    async fn a_query_gets_the_pods_of_the_namespace_that_it_names() {
+        let pod = |namespace| {
+            json!({"spec": {"containers": [{"image": "web:v1"}]}, "metadata": {
+                "namespace": namespace, "name": "web-0", "creationTimestamp": "1970-01-01T00:00:00Z"}})
+        };
+        let api =
+            FakeApi::default().with("/api/v1/pods", &json!({"items": [pod("lab"), pod("eu-1")]}));
+        let query = "pod:cpu_cores:used{namespace=%22lab%22,pod=~%22web-0%22}";
+        let form = format!("query={query}&start=0&end=60&step=60");
+        let Json(body) = answer(State(api.session()), form).await;
+        assert_eq!(body["data"]["result"].as_array().map(Vec::len), Some(1), "{body}");
+    }
 }
