@@ -3,8 +3,8 @@
 use api::checks::{API_VERSION, PLURAL};
 use cluster::Front;
 use cluster::observe::checks::{Calls, calls};
-use engine::analysis::{Pod, Spec, Step, Variables};
-use engine::gate::{CheckStatus, Watch};
+use engine::analysis::{Pod, Spec, Step, Variables, Verdict};
+use engine::gate::{CheckStatus, State, Watch};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -80,6 +80,11 @@ impl Watched {
         let WorkloadFacts { namespace, name, update, .. } = &self.workload;
         let revision = self.status.as_ref().map_or(update, |it| &it.watch.revision);
         Variables { namespace, name, revision }
+    }
+
+    /// The step's verdict, if no look can change it any more.
+    pub fn decided(&self) -> Option<Verdict> {
+        self.status.as_ref().filter(|it| it.state == State::Decided).map(|it| it.verdict)
     }
 
     /// What the operator's calls to URLs were answered, by check.

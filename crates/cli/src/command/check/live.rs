@@ -62,6 +62,13 @@ pub(super) async fn run(
     let mut notes = Vec::from_iter(note(&basis));
     let answers = asker.answers(&watched, &mut notes).await;
     let look = judge(spec, &step, &answers, at);
+    if let Some(verdict) = watched.decided().filter(|it| *it != look.verdict()) {
+        notes.push(format!(
+            "The step's verdict stays {}, whatever this look says; `{} get` shows why.",
+            verdict.name(),
+            crate::invocation::program()
+        ));
+    }
     if let Some(directory) = &flags.save {
         notes.push(save::write(directory, &check, &asker, answers).await?);
     }
@@ -72,8 +79,8 @@ pub(super) async fn run(
         notes,
         warnings: warnings.into_iter().flatten().collect(),
     };
-    out.document(flags.output.into(), &report, |paint| report.text(paint))?;
-    Ok(exit(look.verdict()))
+    let printed = out.document(flags.output.into(), &report, |paint| report.text(paint));
+    exit(look.verdict(), printed)
 }
 
 async fn read(

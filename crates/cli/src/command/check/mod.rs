@@ -7,6 +7,7 @@ mod save;
 #[cfg(test)]
 mod tests;
 
+use std::io;
 use std::path::PathBuf;
 
 use api::checks::LookReport;
@@ -44,7 +45,7 @@ Exit codes:
 pub(crate) struct CheckArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
-    #[arg(required_unless_present = "pods", conflicts_with_all = ["pods", "answer"])]
+    #[arg(required_unless_present_any = ["pods", "answer"], conflicts_with_all = ["pods", "answer"])]
     name: Option<RolloutName>,
 
     /// One RolloutCheck in YAML or JSON, instead of the one that the rollout names; - is standard input
@@ -61,6 +62,7 @@ pub(crate) struct CheckArgs {
 
     /// Offline: the body of a query_range response; one for each check with a query
     #[arg(long, value_name = "CHECK=FILE", value_parser = offline::answer, num_args = 1..)]
+    #[arg(requires = "pods")]
     answer: Vec<(String, PathBuf)>,
 
     /// Output format
@@ -87,20 +89,24 @@ pub(crate) async fn run(flags: &CheckArgs, out: &mut Out) -> CommandResult {
         (None, Some(file), Some(pods)) => {
             let look = offline::run(&file.spec, pods, &flags.answer)?;
             let report = LookReport::from(&look);
-            out.document(flags.output.into(), &report, |paint| words(&report, paint))?;
-            Ok(exit(look.verdict()))
+            let printed = out.document(flags.output.into(), &report, |paint| words(&report, paint));
+            exit(look.verdict(), printed)
         }
         _ => Err(Failure::Usage("name a rollout, or give -f and --pods".to_owned())),
     }
 }
 
-fn exit(verdict: Verdict) -> Exit {
-    match verdict {
+/// The code is the verdict, so a closed pipe must not turn it into a pass, nor a full disk into a failure.
+fn exit(verdict: Verdict, printed: io::Result<()>) -> CommandResult {
+    if let Some(error) = printed.err().filter(|it| it.kind() != io::ErrorKind::BrokenPipe) {
+        return Err(Failure::Usage(Failure::Output(error).to_string()));
+    }
+    Ok(match verdict {
         Verdict::Passed | Verdict::Skipped => Exit::Done,
         Verdict::Failed => Exit::Failed,
         Verdict::Inconclusive => Exit::Blocked,
         Verdict::Watching => Exit::TimedOut,
-    }
+    })
 }
 
 /// Here exit code 1 says that the version is bad, so no mistake in the input may end with it.

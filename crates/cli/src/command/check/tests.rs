@@ -130,6 +130,14 @@ async fn each_verdict_and_each_bad_file_has_its_exit_code() {
     }
 }
 
+#[test]
+fn output_that_cannot_be_written_never_looks_like_another_verdict() {
+    let closed = exit(Verdict::Failed, Err(io::ErrorKind::BrokenPipe.into()));
+    assert_eq!(closed.unwrap(), Exit::Failed);
+    let full = exit(Verdict::Passed, Err(io::ErrorKind::StorageFull.into()));
+    assert_eq!(full.unwrap_err().exit(), Exit::Usage);
+}
+
 #[tokio::test]
 async fn each_query_needs_exactly_one_answer() {
     let directory = step_files("other", &"");
@@ -205,13 +213,24 @@ async fn a_release_without_checks_is_judged_by_its_pods_revisions() {
     assert!(text.contains("The operator does not check this release"), "{text}");
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_checked_release_is_judged_by_its_status_and_replays_to_the_same_result() {
-    let status = json!({"name": "web", "step": 50, "state": "Looking", "verdict": "Watching", "checks": [],
+/// `status.check` of a step from `aaa` to `bbb`.
+fn status(state: &str, verdict: &str) -> Value {
+    json!({"name": "web", "step": 50, "state": state, "verdict": verdict, "checks": [],
         "revision": "tester-bbb", "podRevision": "tester-bbb", "stableRevision": "tester-aaa",
         "since": "2026-11-29T11:30:00Z", "startedAt": "2026-11-29T11:30:00Z",
-        "reachedAt": "2026-11-29T11:40:00.5Z", "durationSeconds": 600, "inconclusiveLooks": 0});
-    let api = cluster(&json!([cpu()]), &["aaa", "bbb", "aaa"], status);
+        "reachedAt": "2026-11-29T11:40:00.5Z", "durationSeconds": 600, "inconclusiveLooks": 0})
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_good_look_at_a_failed_step_says_that_the_failure_stands() {
+    let api = cluster(&json!([cpu()]), &["aaa", "bbb"], status("Decided", "Failed"));
+    let (code, text) = live(&api, |_| 1.0, &[]).await;
+    assert!(code == 0 && text.contains("The step's verdict stays Failed"), "{text}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_checked_release_is_judged_by_its_status_and_replays_to_the_same_result() {
+    let api = cluster(&json!([cpu()]), &["aaa", "bbb", "aaa"], status("Looking", "Watching"));
     // Three high samples, which would fail a replay that had nothing before this look's window.
     let bump = |it: Sample<'_>| {
         if it.pod == "tester-1" && (NOON - 600..NOON - 420).contains(&it.at) { 1.5 } else { 1.0 }
