@@ -26,6 +26,7 @@ fn check(arguments: &[&str], code: i32, says: &str) {
 #[test]
 fn each_end_has_its_exit_code_and_says_why() {
     check(&["--help"], 0, "5  not found or forbidden");
+    check(&["check", "--answer", "cpu=cpu.json"], 2, "--pods <FILE>");
     check(&["crds"], 0, "kind: CustomResourceDefinition");
     check(&["install"], 0, "kind: ClusterRole\n");
     check(&["get"], 2, "<NAME>");
@@ -120,60 +121,48 @@ fn a_reader_that_has_seen_enough_is_no_failure() {
     assert_eq!(String::from_utf8_lossy(&ended.stderr), "");
 }
 
+/// Plays a story to its end, and returns the last view of its rollout.
+fn demo(story: &[&str]) -> serde_json::Value {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut command = sluice(&["demo", "--once", "--start-up=100ms", "-o", "json"]);
+    let ended = command.args(story).current_dir(&folder).output().expect("the binary starts");
+    let [text, errors] = [&ended.stdout, &ended.stderr].map(|it| String::from_utf8_lossy(it));
+    assert_eq!(ended.status.code(), Some(0), "{text}{errors}");
+    assert!(!folder.path().join("sluice.kubeconfig").exists(), "it leads nowhere any more");
+    text.parse().expect("one JSON document")
+}
+
 #[test]
 fn the_demo_ends_with_every_pod_at_the_second_version() {
-    let folder = tempfile::tempdir().unwrap();
-    let ended = sluice(&["demo", "--once", "--start-up=100ms", "-o", "json"])
-        .current_dir(folder.path())
-        .output()
-        .unwrap();
-    let (text, errors) = (String::from_utf8(ended.stdout).unwrap(), ended.stderr);
-    assert_eq!(ended.status.code(), Some(0), "{text}{}", String::from_utf8_lossy(&errors));
-    let view: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let view = demo(&[]);
     assert_eq!(view["phase"], "RolloutDone");
     let revisions = view["revisions"].as_array().unwrap();
-    assert_eq!(revisions.len(), 1, "{text}");
+    assert_eq!(revisions.len(), 1, "{view}");
     assert_eq!(
         (&revisions[0]["version"], revisions[0]["pods"].as_array().unwrap().len()),
         (&"v2".into(), 20)
     );
-    assert!(!folder.path().join("sluice.kubeconfig").exists(), "it leads nowhere any more");
 }
 
 #[test]
 fn the_demo_of_batches_ends_with_every_pod_at_the_second_version_and_nothing_held() {
-    let folder = tempfile::tempdir().unwrap();
-    let ended = sluice(&["demo", "batches", "--once", "--start-up=100ms", "-o", "json"])
-        .current_dir(folder.path())
-        .output()
-        .unwrap();
-    let (text, errors) = (String::from_utf8(ended.stdout).unwrap(), ended.stderr);
-    assert_eq!(ended.status.code(), Some(0), "{text}{}", String::from_utf8_lossy(&errors));
-    let view: serde_json::Value = serde_json::from_str(&text).unwrap();
-    assert_eq!((&view["kind"], &view["phase"]), (&"Rollout".into(), &"Healthy".into()), "{text}");
+    let view = demo(&["batches"]);
+    assert_eq!((&view["kind"], &view["phase"]), (&"Rollout".into(), &"Healthy".into()), "{view}");
     let revisions = view["revisions"].as_array().unwrap();
-    assert_eq!(revisions.len(), 1, "{text}");
+    assert_eq!(revisions.len(), 1, "{view}");
     let pods = revisions[0]["pods"].as_array().unwrap();
     assert_eq!((&revisions[0]["version"], pods.len()), (&"v2".into(), 20));
     // One Pod in the first step, nine more in the second, the rest in the third.
     let in_batch = |batch: u64| pods.iter().filter(|pod| pod["batch"] == batch).count();
-    assert_eq!([in_batch(1), in_batch(2), in_batch(3)], [1, 9, 10], "{text}");
-    assert!(!folder.path().join("sluice.kubeconfig").exists(), "it leads nowhere any more");
+    assert_eq!([in_batch(1), in_batch(2), in_batch(3)], [1, 9, 10], "{view}");
 }
 
 #[test]
 fn the_demo_of_checks_ends_with_a_failed_check_and_every_pod_back_at_the_first_version() {
-    let folder = tempfile::tempdir().unwrap();
-    let ended = sluice(&["demo", "checks", "--once", "--start-up=100ms", "-o", "json"])
-        .current_dir(folder.path())
-        .output()
-        .unwrap();
-    let (text, errors) = (String::from_utf8(ended.stdout).unwrap(), ended.stderr);
-    assert_eq!(ended.status.code(), Some(0), "{text}{}", String::from_utf8_lossy(&errors));
-    let view: serde_json::Value = serde_json::from_str(&text).unwrap();
+    let view = demo(&["checks"]);
     let checks = view["check"]["checks"].as_array().unwrap().iter();
     let failed =
         Vec::from_iter(checks.filter(|it| it["verdict"] == "Failed").map(|it| &it["name"]));
-    assert_eq!(failed, ["latency"], "{text}");
-    assert_eq!((&view["version"], &view["updatedReplicas"]), (&"v1".into(), &10.into()), "{text}");
+    assert_eq!(failed, ["latency"], "{view}");
+    assert_eq!((&view["version"], &view["updatedReplicas"]), (&"v1".into(), &10.into()), "{view}");
 }

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "helpers of tests may panic too")]
 
 mod backup;
+mod checks;
 mod dashboard;
 mod demo;
 mod freezes;

@@ -129,6 +129,7 @@ impl Stack {
             "operator --leader-elect=false --reconcile-interval 100ms \
              --metrics-bind-address 0 --health-probe-bind-address 0",
         );
+        command.env("SLUICE_CHECK_ALLOW", "127.0.0.1");
         command.env("SLUICE_BAPI_ALLOW", "127.0.0.1").env("SLUICE_BEDROCK_SECRET_FILE", "secret");
         Running::start(command)
     }
