@@ -2,9 +2,9 @@
 
 use api::checks::{API_VERSION, PLURAL};
 use cluster::Front;
-use cluster::observe::checks::{Calls, calls};
-use engine::analysis::{Pod, Spec, Step, Variables, Verdict};
-use engine::gate::{CheckStatus, State, Watch};
+use cluster::observe::checks::{Calls, calls, lacks_pods};
+use engine::analysis::{Look, Pod, Spec, Step, Variables, Verdict};
+use engine::gate::{CheckStatus, Reading, State, Watch};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -100,6 +100,18 @@ impl Watched {
         };
         let (started_at, reached_at) = (watch.started_at, watch.reached_at);
         Some((Step { started_at, reached_at, pods: self.pods_of(watch) }, Basis::Status))
+    }
+
+    /// The look as the operator would record it, which holds some of the checks that the samples alone skip.
+    pub fn as_recorded(&self, spec: &Spec, look: Look) -> Look {
+        let Some(mut status) = self.status.clone() else { return look };
+        let WorkloadFacts { sets, pods, read_at, .. } = &self.workload;
+        let mut reading = Reading::new(status.watch.clone(), spec, look, *read_at);
+        if lacks_pods(self.workload.replicas().into(), sets, pods) {
+            reading.hold_for_missing_pods();
+        }
+        // The looks that follow a decision are not missed.
+        if status.state == State::Decided { reading.look } else { status.without_outages(&reading) }
     }
 
     /// The name, revision and start of warm-up of each Pod that is not being deleted.

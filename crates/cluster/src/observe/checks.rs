@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use engine::analysis::{Pod, Spec, Step};
 use engine::gate::{CheckRecord, CheckStatus, Watch};
-use engine::world::Uid;
+use engine::world::{self, Uid};
 use jiff::Timestamp;
 
+use crate::cached::CachedReplicaSet;
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::subject::{Front, Subject, WorkloadKey};
@@ -56,7 +57,7 @@ impl Caches {
         let workload = Snapshot::of(&stores, workload);
         let pods = workload.as_ref().map(|it| watched_pods(it, watch)).unwrap_or_default();
         let step = Step { started_at: watch.started_at, reached_at: watch.reached_at, pods };
-        (step, workload.as_ref().is_none_or(lacks_pods))
+        (step, workload.as_ref().is_none_or(is_short))
     }
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
@@ -70,12 +71,20 @@ fn watched_pods(workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
     staying.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since())).collect()
 }
 
-/// Whether its controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.
-fn lacks_pods(workload: &Snapshot<'_>) -> bool {
+fn is_short(workload: &Snapshot<'_>) -> bool {
     let daemons = u64::from(workload.seen.status.desired_number_scheduled);
     let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
-    let of_sets = workload.sets.iter().map(|set| u64::from(set.size)).sum();
-    let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none()).count();
+    lacks_pods(replicas, workload.sets.iter().copied(), workload.pods.iter().map(|seen| &seen.pod))
+}
+
+/// Whether a workload's controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.
+pub fn lacks_pods<'a>(
+    replicas: u64,
+    sets: impl IntoIterator<Item = &'a CachedReplicaSet>,
+    pods: impl IntoIterator<Item = &'a world::Pod>,
+) -> bool {
+    let of_sets = sets.into_iter().map(|set| u64::from(set.size)).sum();
+    let staying = pods.into_iter().filter(|pod| pod.deletion.is_none()).count();
     u64::try_from(staying).is_ok_and(|staying| staying < replicas.max(of_sets))
 }
 

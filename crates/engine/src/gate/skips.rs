@@ -28,7 +28,7 @@ impl Reading {
 impl CheckStatus {
     /// The look of `reading`, in which `onNoData: Skip` counts only if the whole window was answered. Prometheus
     /// has no samples of the time when it was down, and that may have been while nobody looked.
-    pub(super) fn without_outages(&mut self, reading: &Reading) -> Look {
+    pub fn without_outages(&mut self, reading: &Reading) -> Look {
         let mut look = reading.look.clone();
         let interval = |duration: u32| SignedDuration::from_secs((duration / 10).max(1).into());
         let patience = interval(self.duration_seconds.max(reading.duration_seconds));

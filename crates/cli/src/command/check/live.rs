@@ -61,7 +61,7 @@ pub(super) async fn run(
     let asker = Asker { sources, spec, step: &step, variables: watched.variables(), at };
     let mut notes = Vec::from_iter(note(&basis));
     let answers = asker.answers(&watched, &mut notes).await;
-    let look = judge(spec, &step, &answers, at);
+    let look = watched.as_recorded(spec, judge(spec, &step, &answers, at));
     if let Some(verdict) = watched.decided().filter(|it| *it != look.verdict()) {
         notes.push(format!(
             "The step's verdict stays {}, whatever this look says; `{} get` shows why.",

@@ -153,7 +153,8 @@ async fn each_query_needs_exactly_one_answer() {
     }
 }
 
-/// `tester` with these checks and this `status.check`. Pod N has the Nth revision, and is ready since 11:40.
+/// `tester` with these checks and this `status.check`. Pod N has the Nth revision, and is ready since 11:40. It
+/// terminates if the revision ends with `-`.
 fn cluster(checks: &Value, revisions: &[&str], status: Value) -> FakeApi {
     let mut rollout = fakeapi::rollout();
     rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "web"});
@@ -162,7 +163,8 @@ fn cluster(checks: &Value, revisions: &[&str], status: Value) -> FakeApi {
         json!({
             "metadata": {"name": format!("tester-{ordinal}"), "namespace": "default", "uid": "u",
                 "resourceVersion": "5", "creationTimestamp": "2026-11-29T11:39:00Z",
-                "labels": {"controller-revision-hash": format!("tester-{revision}")},
+                "labels": {"controller-revision-hash": format!("tester-{}", revision.trim_end_matches('-'))},
+                "deletionTimestamp": revision.ends_with('-').then_some("2026-11-29T11:59:00Z"),
                 "ownerReferences": [{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "tester",
                     "uid": "u-set", "controller": true}]},
             "spec": {"containers": [{"name": "a", "image": "tester:v1"}]},
@@ -219,6 +221,27 @@ fn status(state: &str, verdict: &str) -> Value {
         "revision": "tester-bbb", "podRevision": "tester-bbb", "stableRevision": "tester-aaa",
         "since": "2026-11-29T11:30:00Z", "startedAt": "2026-11-29T11:30:00Z",
         "reachedAt": "2026-11-29T11:40:00.5Z", "durationSeconds": 600, "inconclusiveLooks": 0})
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_comparison_is_not_skipped_until_a_terminating_stable_pod_has_a_successor() {
+    for (revisions, code, expect) in [
+        (&["aaa-", "bbb", "bbb", "bbb"][..], 3, "waits for the Pods that the workload lacks"),
+        (&["aaa-", "bbb", "bbb", "bbb", "bbb"], 0, "Skipped (NoStablePods)"),
+    ] {
+        let api = cluster(&json!([cpu()]), revisions, status("Looking", "Watching"));
+        let (found, text) = live(&api, |_| 1.0, &[]).await;
+        assert!(found == code && text.contains(expect), "{revisions:?}: {found} {text}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_check_without_data_is_not_skipped_after_missed_looks() {
+    let checks = json!([{"name": "idle", "query": "idle{$pods}", "onNoData": "Skip"}]);
+    for (status, code) in [(status("Looking", "Watching"), 4), (status("Decided", "Skipped"), 0)] {
+        let (found, text) = live(&cluster(&checks, &["aaa", "bbb"], status), |_| 1.0, &[]).await;
+        assert_eq!(found, code, "{text}");
+    }
 }
 
 #[tokio::test(start_paused = true)]
