@@ -135,6 +135,10 @@ impl From<ClientError> for Failure {
         };
         let mut message = printable(&format!("{} ({})", problem.detail, problem.code));
         message.extend(remedy.map(|remedy| format!("\n  {}", printable(remedy))));
+        if matches!(problem.code, ErrorCode::ClusterFailed | ErrorCode::NothingReached) {
+            message +=
+                "\n  `sluice releases show` gives the cause, and the commands that you can use.";
+        }
         match problem.status {
             _ if problem.code == ErrorCode::Frozen => Self::Blocked(message),
             401 | 403 | 404 => Self::NotFound(message),

@@ -45,10 +45,10 @@ async fn a_failed_check_ends_a_wait_and_is_skipped_phase_by_phase() {
     stack.check("check shop-dev --check-allow 127.0.0.1", 1, "Failed (BeyondLimit)").await;
 
     let promote = |phase, flags| format!("releases promote shop/dev --from-phase {phase} {flags}");
-    stack.check(&promote(50, ""), 1, "--skip-checks").await;
+    stack.check(&promote(50, ""), 1, "`sluice releases show` gives the cause").await;
     stack.check(&promote(50, "--skip-checks"), 2, "--note").await;
     let skip = "--skip-checks --note known --wait";
     stack.check(&promote(50, skip), 1, "smoke at 100%: Failed").await;
     stack.check(&promote(100, skip), 0, "v2: succeeded").await;
-    stack.check("releases show shop/dev", 0, "with the note: known").await;
+    stack.check("releases show shop/dev", 0, "with the note: local: known").await;
 }
