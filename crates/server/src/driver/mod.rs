@@ -312,7 +312,7 @@ impl ReleaseDriver {
                 now,
             );
             advance(before, &mut release, now);
-            checks::act(release, now)
+            checks::act(release, &service.fleet().caches(), claims, service.settings(), now)
         };
         if step(cached) == *cached {
             return Ok(());

@@ -1,34 +1,53 @@
 //! `promote: Automatic` and `on_failure: RollBack`: the verbs that the server asks for itself. They
 //! go through the same function as a person's, with the same refusals and events.
 
-use crate::Caller;
+use crate::decide::ownership::Ownership;
+use crate::decide::view::Viewer;
 use crate::decide::{clusters_of, freeze, verb};
+use crate::live::FleetCache;
 use crate::model::{
-    CheckVerdict, Moment, ReasonCode, ReleaseOutcome, ReleasePolicy, ReleaseState, ReleaseVerb,
-    Through, VerbRequest,
+    AccessRole, CheckVerdict, Moment, ReasonCode, ReleaseOutcome, ReleasePolicy, ReleaseState,
+    ReleaseVerb, Through, VerbRequest,
 };
 use crate::record::{ReleaseRecord, TargetRecord};
+use crate::{Caller, Claim, ReleaseSettings};
 
-/// Promotes or rolls back a release that has just been advanced, if its policy says so.
-pub fn act(release: ReleaseRecord, now: Moment) -> ReleaseRecord {
+/// Promotes or rolls back a release that has just been advanced, if its policy says so. `claims` are
+/// those on its workload.
+pub fn act(
+    release: ReleaseRecord,
+    fleet: &FleetCache,
+    claims: &[Claim],
+    settings: &ReleaseSettings,
+    now: Moment,
+) -> ReleaseRecord {
     // The requests that the database has lost may have said otherwise.
     if release.targets.iter().any(TargetRecord::is_ahead) {
         return release;
     }
-    let Some((verb, request)) = rollback(&release).or_else(|| promotion(&release, now)) else {
-        return release;
-    };
     let server = Caller::unrestricted("sluice", Through::System);
-    // Without a way back in any cluster, the failure stays for a person.
-    verb::apply(&release, verb, &request, &server, now).map_or(release, |it| it.release)
+    let viewer = Viewer { caller: &server, settings, now };
+    let ownership = Ownership::of(&release, claims, fleet, viewer, AccessRole::Release);
+    let wanted = rollback(&release, ownership).or_else(|| promotion(&release, now));
+    // What is refused, such as a rollback without a way back in any cluster, stays for a person.
+    let effect = wanted.and_then(|(verb, request)| {
+        let effect = verb::apply(&release, verb, &request, &server, now).ok()?;
+        ownership.check_verb(verb, &effect.results).is_ok().then_some(effect)
+    });
+    effect.map_or(release, |it| it.release)
 }
 
-fn rollback(release: &ReleaseRecord) -> Option<(ReleaseVerb, VerbRequest)> {
+fn rollback(
+    release: &ReleaseRecord,
+    ownership: Ownership<'_>,
+) -> Option<(ReleaseVerb, VerbRequest)> {
     release.details.policy.as_ref().filter(|it| it.rolls_back())?;
     let failed = release.unfinished().find(|it| is_bad_version(it))?;
     // What a person has changed or kept in a cluster takes a person's rollback.
     let is_left = |it: &TargetRecord| {
-        it.observed.foreign.is_some() || it.outcome == Some(ReleaseOutcome::Cancelled)
+        it.observed.foreign.is_some()
+            || it.outcome == Some(ReleaseOutcome::Cancelled)
+            || !ownership.reaches(ownership.site(&it.cluster))
     };
     let chosen = release.targets.iter().filter(|it| !is_left(it) && !release.spares(it));
     let clusters = match release.targets.iter().any(is_left) {

@@ -5,11 +5,10 @@ use serde_json::{Value, json};
 
 use super::fixtures::{cluster, condition, launched, patched, rollout, workload};
 use super::observe::{stamped, statefulset_rollout, written};
-use crate::ErrorCode;
 use crate::decide::advance::advance;
 use crate::decide::checks::{self, CheckWrite};
 use crate::decide::observe;
-use crate::live::{AnyRollout, LiveObject, LiveRollout};
+use crate::live::{AnyRollout, FleetCache, LiveObject, LiveRollout};
 use crate::model::CheckVerdict::{self, Passed, Skipped, Watching};
 use crate::model::ReleaseState::{Blocked, Done, Failed, Held, Paused, Running, Waiting};
 use crate::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
@@ -18,6 +17,7 @@ use crate::model::{
 };
 use crate::record::{AttemptResult, ClusterReport, ForeignChange, Freeze, ReleaseRecord, Sighting};
 use crate::settings::ReleaseTimings;
+use crate::{Claim, ErrorCode, ReleaseSettings};
 
 fn with_policy(mut release: ReleaseRecord, on_failure: OnFailure) -> ReleaseRecord {
     let policy = ReleasePolicy { promote: Promotion::Automatic, on_failure, checks: Vec::new() };
@@ -38,7 +38,13 @@ impl ReleaseRecord {
         let before = self.clone();
         change(self);
         advance(&before, self, Moment::default());
-        *self = checks::act(self.clone(), Moment::default());
+        *self = checks::act(
+            self.clone(),
+            &FleetCache::new(),
+            &[],
+            &ReleaseSettings::new(""),
+            Moment::default(),
+        );
     }
 
     /// The operator of the cluster at `index` has this verdict on the target's phase.
@@ -186,6 +192,32 @@ fn a_rollback_by_itself_is_for_bad_pods_and_spares_what_people_did() {
         let settled = release.clone();
         release.tick(|_| {});
         assert_eq!(release, settled, "{code:?}");
+    }
+}
+
+#[test]
+fn the_server_writes_nothing_by_itself_to_a_workload_that_went_to_another_service() {
+    let claim = Claim {
+        service: "other".into(),
+        stage: "dev".into(),
+        cluster: "b".into(),
+        namespace: None,
+        retired: false,
+    };
+    let (claims, fleet) = ([claim], FleetCache::new());
+    for (verdict, rolling_back) in [(CheckVerdict::Failed, [true, false]), (Passed, [false; 2])] {
+        // Without a policy, the verdicts come in before the server may act on them.
+        let mut release = automatic(OnFailure::RollBack);
+        let policy = release.details.policy.take();
+        release.judged(1, Passed);
+        release.judged(0, verdict);
+        release.details.policy = policy;
+
+        let (settings, now) = (ReleaseSettings::new(""), Moment::default());
+        assert_ne!(checks::act(release.clone(), &fleet, &[], &settings, now), release);
+        let after = checks::act(release, &fleet, &claims, &settings, now);
+        assert_eq!(Vec::from_iter(after.targets.iter().map(|it| it.rolling_back)), rolling_back);
+        assert_eq!(after.phase(), 1, "{verdict}");
     }
 }
 
