@@ -58,6 +58,7 @@ pub(crate) const MODULE_ORDER: &[(&str, &[&str])] = &[
             "model",
             "access_limit",
             "limits",
+            "figure",
         ],
     ),
 ];
