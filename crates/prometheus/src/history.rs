@@ -58,6 +58,10 @@ impl Samples {
     /// The samples of an answer, or else the answer.
     pub(crate) fn of(answer: Answer) -> Result<Self, Answer> {
         let Answer::Series { series, warnings } = answer else { return Err(answer) };
+        // Merged, a series that comes twice would hide one of its values. The analysis refuses it.
+        if BTreeSet::from_iter(series.iter().map(|it| &it.labels)).len() < series.len() {
+            return Err(Answer::Series { series, warnings });
+        }
         let series =
             series.into_iter().map(|it| (it.labels, it.points.into_iter().collect())).collect();
         Ok(Self { series, warnings: warnings.into_iter().collect() })
@@ -85,5 +89,20 @@ impl Samples {
         let series =
             series.map(|(labels, points)| Series { labels, points: Vec::from_iter(points) });
         Answer::Series { series: series.collect(), warnings: self.warnings.into_iter().collect() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_series_that_comes_twice_in_one_answer_is_not_merged() {
+        let labels = BTreeMap::from([("pod".to_owned(), "web-0".to_owned())]);
+        let series =
+            |value| Series { labels: labels.clone(), points: vec![(Timestamp::UNIX_EPOCH, value)] };
+        let answer =
+            Answer::Series { series: vec![series(9.0), series(1.0)], warnings: Vec::new() };
+        assert_eq!(Samples::of(answer.clone()).unwrap_err(), answer);
     }
 }
