@@ -81,6 +81,7 @@ fn each_mistake_in_a_check_is_told_once_at_its_field() {
         ("url: 'ftp://a'", ".url: must begin with"),
         ("url: 'http:///a'", ".url: has no host"),
         ("url: 'http://me:pass@a'", ".url: holds credentials"),
+        ("url: 'http://a:99999/'", ".url: has a port above"),
         ("url: 'http://a/b c'", ".url: has a space"),
         ("url: 'http://a/$pods'", ".url: has $pods"),
         ("url: 'http://a/$version'", ".url: has the unknown variable"),
@@ -128,6 +129,10 @@ fn what_is_probably_not_meant_is_a_warning() {
         "{checks: [{name: a, url: 'http://a/${name}'}]}",
         "warning: spec.checks[0].url: has ${name}",
     );
+    only(
+        "{checks: [{name: a, query: 'a{pod=~\"$pods\"}', max: 1}]}",
+        "warning: spec.checks[0].query: has $pods in quotes",
+    );
 }
 
 #[test]
@@ -140,9 +145,11 @@ fn an_annotation_that_cannot_work_is_a_warning() {
         all.map(|it| it.message).collect()
     };
     assert_eq!(warnings(json!({"annotations": {"sluice.dev/check": "web.eu"}})), [""; 0]);
+    assert_eq!(warnings(json!({"annotations": {"sluice.dev/skip-check": "abc/2"}})), [""; 0]);
     for (metadata, expect) in [
         (json!({"annotations": {"sluice.dev/check": "shop/web"}}), "every step will be held"),
         (json!({"annotations": {"sluice.dev/checks": "web"}}), "did you mean \"sluice.dev/check\""),
+        (json!({"annotations": {"sluice.dev/skip-check": "true"}}), "skips nothing"),
         (json!({"labels": {"sluice.dev/check": "web"}}), "no effect as a label"),
     ] {
         let found = warnings(metadata);

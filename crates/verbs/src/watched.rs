@@ -1,6 +1,5 @@
 //! What a look at a rollout's metrics needs from the cluster: its RolloutCheck, and its step with the Pods.
 
-use api::checks::{API_VERSION, PLURAL};
 use cluster::Front;
 use cluster::observe::checks::{Calls, calls, lacks_pods};
 use engine::analysis::{Look, Pod, Spec, Step, Variables, Verdict};
@@ -13,12 +12,12 @@ use crate::facts::steps::StepsFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::session::escaped;
-use crate::{Session, VerbError};
+use crate::{Session, VerbError, resource};
 
 /// Reads a RolloutCheck of the session's namespace.
 pub async fn rollout_check(session: &Session, name: &str) -> Result<Value, VerbError> {
     let namespace = &session.namespace;
-    let path = format!("/apis/{API_VERSION}/namespaces/{namespace}/{PLURAL}/{}", escaped(name));
+    let path = format!("{}/{}", resource::rollout_checks(namespace), escaped(name));
     session.get(&path, &format!("rolloutcheck {namespace}/{name}")).await
 }
 

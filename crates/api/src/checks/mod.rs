@@ -10,8 +10,8 @@ mod validate;
 
 pub use report::{CheckReport, LookReport};
 pub use spec::{CheckSpec, FIELDS, OnNoData, RolloutCheck, RolloutCheckSpec, Worse};
-pub(crate) use validate::impossible_name;
-pub use validate::validate;
+pub(crate) use validate::impossible_waiver;
+pub use validate::{impossible_name, validate};
 
 /// The API group.
 pub const GROUP: &str = "sluice.dev";

@@ -1,5 +1,6 @@
 //! Validates a `RolloutCheck`, for the webhook, `lint`, `sluice check` and `bedrock.yaml` alike.
 
+use std::num::IntErrorKind;
 use std::sync::LazyLock;
 
 use engine::analysis::{Check, PODS, VARIABLES, variables_in};
@@ -12,6 +13,7 @@ use super::{
     API_VERSION, CHECK_ANNOTATION, CheckSpec, KIND, RolloutCheck, RolloutCheckSpec, Worse,
 };
 use crate::finding::{Finding, Severity};
+use crate::gate::SKIP_ANNOTATION;
 use crate::structural;
 use crate::update_rules::label::{is_dns_label, is_dns_name};
 use crate::update_rules::quoted;
@@ -60,7 +62,7 @@ pub fn validate(object: &Value) -> Vec<Finding> {
 }
 
 /// Warns of a rollout's annotation that no RolloutCheck can match. An error would also stop a rollback.
-pub(crate) fn impossible_name(rollout: &Value) -> Option<Finding> {
+pub fn impossible_name(rollout: &Value) -> Option<Finding> {
     let name = rollout["metadata"]["annotations"][CHECK_ANNOTATION].as_str()?;
     (!is_dns_name(name)).then(|| {
         let message = format!(
@@ -69,6 +71,19 @@ pub(crate) fn impossible_name(rollout: &Value) -> Option<Finding> {
             quoted(name)
         );
         Finding::warning(format!("metadata.annotations.{CHECK_ANNOTATION}"), message)
+    })
+}
+
+/// Warns of a waiver that names no step, such as `true`.
+pub(crate) fn impossible_waiver(rollout: &Value) -> Option<Finding> {
+    let waiver = rollout["metadata"]["annotations"][SKIP_ANNOTATION].as_str()?;
+    let names_step = waiver.rsplit_once('/').is_some_and(|(_, step)| step.parse::<u32>().is_ok());
+    (!names_step).then(|| {
+        let message = format!(
+            "is {}, which skips nothing because it is not REVISION/STEP; use `sluice approve --skip-checks`",
+            quoted(waiver)
+        );
+        Finding::warning(format!("metadata.annotations.{SKIP_ANNOTATION}"), message)
     })
 }
 
@@ -197,6 +212,10 @@ impl Fields<'_> {
         {
             let message = format!("has ${{{name}}}, which Sluice does not replace; write ${name}");
             self.add(Severity::Warning, field, message);
+        } else if ["\"$pods", "'$pods"].iter().any(|it| text.contains(it)) {
+            let message =
+                "has $pods in quotes, but it stands for whole label matchers; write metric{$pods}";
+            self.add(Severity::Warning, field, message.to_owned());
         }
     }
 
@@ -257,6 +276,7 @@ impl Fields<'_> {
             Some(host) if host.contains('@') => {
                 "holds credentials, which are never sent; remove them"
             }
+            Some(host) if has_bad_port(host) => "has a port above 65535",
             Some(_) if url.contains(char::is_whitespace) => "has a space in it; write %20",
             Some(_) if has_pods(url) => "has $pods, which only a query can use; remove it",
             Some(_) => return,
@@ -273,6 +293,11 @@ fn numbers(check: &CheckSpec) -> [(&'static str, Option<f64>); 4] {
         ("max", check.max),
         ("min", check.min),
     ]
+}
+
+fn has_bad_port(host: &str) -> bool {
+    let port = host.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
+    matches!(port, Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow)
 }
 
 fn has_pods(text: &str) -> bool {

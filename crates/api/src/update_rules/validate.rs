@@ -99,6 +99,7 @@ fn check(rollout: &Value, no_choice: Option<String>, no_effect: Option<String>) 
     findings.extend(keys.filter_map(|(key, _)| misspelt(key)));
     findings.extend(as_labels(rollout, ""));
     findings.extend(checks::impossible_name(rollout));
+    findings.extend(checks::impossible_waiver(rollout));
     findings
 }
 

@@ -1,5 +1,6 @@
 //! Turns remedies into commands.
 
+use api::checks::impossible_name;
 use api::update_rules::{ANNOTATIONS, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
@@ -159,7 +160,7 @@ impl<'a> NextSteps<'a> {
                 let object = format!("rolloutcheck/{}", check.status.watch.name);
                 match check.status.worst().map(|it| it.reason) {
                     Some(BadQuery) => self.kubectl("correct the query", &["edit", &object]),
-                    Some(NotConfigured) => {
+                    Some(NotConfigured) if impossible_name(&self.found.raw).is_none() => {
                         self.kubectl("see what the checks need", &["get", &object, "-o", "yaml"]);
                     }
                     Some(NoData) => {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::checks::{CHECK_ANNOTATION, LookReport};
+use api::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
 use engine::analysis::{Answer, Check, Source, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
@@ -96,7 +96,13 @@ async fn read(
     let annotated = found.raw["metadata"]["annotations"][CHECK_ANNOTATION].as_str();
     let check = match (file, annotated) {
         (Some(file), _) => file,
-        (None, Some(name)) => ValidCheck::of(&rollout_check(session, name).await.map_err(unread)?)?,
+        (None, Some(name)) => {
+            if let Some(finding) = impossible_name(&found.raw) {
+                let (title, message) = (found.title(), finding.message);
+                return Err(Failure::NotFound(format!("{title}: {CHECK_ANNOTATION} {message}")));
+            }
+            ValidCheck::of(&rollout_check(session, name).await.map_err(unread)?)?
+        }
         (None, None) => {
             return Err(Failure::Usage(format!(
                 "{} has no annotation {CHECK_ANNOTATION}; give a RolloutCheck with -f",

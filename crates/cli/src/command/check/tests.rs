@@ -274,6 +274,17 @@ async fn a_checked_release_is_judged_by_its_status_and_replays_to_the_same_resul
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_annotation_that_is_no_name_is_not_looked_up() {
+    for name in ["", "../web"] {
+        let mut rollout = fakeapi::rollout();
+        rollout["metadata"]["annotations"] = json!({"sluice.dev/check": name});
+        let api = cluster(&json!([cpu()]), &["bbb"], Value::Null).with(ROLLOUT, &rollout);
+        let (code, text) = live(&api, |_| 1.0, &[]).await;
+        assert!(code == 5 && text.contains("no RolloutCheck can be called"), "{code} {text}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn what_cannot_be_read_never_ends_like_a_failed_check() {
     let status =
         |code| json!({"kind": "Status", "status": "Failure", "code": code, "message": "no"});
