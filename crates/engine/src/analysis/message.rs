@@ -56,8 +56,13 @@ impl Remark<'_> {
 
     fn numbers(&self, check: &Check, measured: &Measured<'_>) -> String {
         if let (None, Some(Breaches { count, of })) = (check.query(), measured.breaches) {
+            if count == 0 {
+                return format!("was good in {of} of {of} calls");
+            }
             let latest = if measured.updated > 0.0 { "a breach" } else { "good" };
-            return format!("reported a breach in {count} of {of} calls; the latest was {latest}");
+            return format!(
+                "reported a breach (412, 500 or 503) in {count} of {of} calls; the latest was {latest}"
+            );
         }
         let [updated, limit] = [measured.updated, measured.limit]
             .map(|it| Number::reported(it).unwrap_or(Number::ZERO));

@@ -5,7 +5,7 @@ use api::bedrock::pod_version;
 use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
-use engine::front::rollout::{BatchMessage, Phase, StepState};
+use engine::front::rollout::{BatchMessage, Phase, Reason, StepState};
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
@@ -133,7 +133,11 @@ impl StepsSummary {
             step_state: canary.state,
             step,
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
-            waits_for: waits_for(&state, canary.batch.as_ref()),
+            waits_for: waits_for(
+                &state,
+                canary.batch.as_ref(),
+                held(&status).and_then(|it| it.known_reason()),
+            ),
             remedy: state.remedy(&format!(
                 "rollout/{name} -n {}",
                 meta.namespace.as_deref().unwrap_or("default")
@@ -242,8 +246,11 @@ impl StepsSummary {
 }
 
 /// What it waits for; for Pods, with what its BatchRelease says of them.
-fn waits_for(state: &RolloutState, batch: Option<&BatchMessage>) -> String {
+fn waits_for(state: &RolloutState, batch: Option<&BatchMessage>, held: Option<Reason>) -> String {
     let why = match state {
+        RolloutState::Updating(step) if held == Some(Reason::CheckInconclusive) => {
+            return format!("the checks of step {step}, before more Pods move");
+        }
         RolloutState::Updating(step) | RolloutState::Approved(step) => {
             batch.filter(|it| i64::from(it.step) == *step).and_then(|it| it.detail.as_ref())
         }
@@ -334,7 +341,7 @@ mod tests {
     #[test]
     fn adds_the_batch_releases_detail_for_the_current_step() {
         let check = |state: &RolloutState, said: &str, expect: &str| {
-            assert_eq!(waits_for(state, BatchMessage::parse(said).as_ref()), expect);
+            assert_eq!(waits_for(state, BatchMessage::parse(said).as_ref(), None), expect);
         };
         let said =
             "BatchRelease is at state Upgrading, rollout-id web-v2, step 2, web-x is not ready";
@@ -347,5 +354,11 @@ mod tests {
         );
         check(&RolloutState::Updating(1), said, "the Pods of step 1");
         check(&RolloutState::Approval(2), said, "an approval of step 2");
+    }
+
+    #[test]
+    fn pods_that_the_checks_hold_are_not_what_it_waits_for() {
+        let said = waits_for(&RolloutState::Updating(2), None, Some(Reason::CheckInconclusive));
+        assert_eq!(said, "the checks of step 2, before more Pods move");
     }
 }
