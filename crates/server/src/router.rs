@@ -4,7 +4,7 @@ use axum::response::{IntoResponse, Response};
 use axum::{Extension, Router};
 use http::{StatusCode, Uri};
 
-use crate::http::{Dashboard, RequestId, Server, not_found};
+use crate::http::{Dashboard, RequestId, Server, is_of_api, not_found};
 use crate::page;
 
 impl Server {
@@ -23,13 +23,13 @@ impl Dashboard {
 
 /// JSON under `/v1`, and a page elsewhere.
 async fn unknown_path(id: Extension<RequestId>, uri: Uri) -> Response {
-    if uri.path().split('/').find(|part| !part.is_empty()) == Some("v1") {
+    if is_of_api(&uri) {
         return not_found(&uri).into_response();
     }
     unknown_page(id, uri).await
 }
 
 async fn unknown_page(Extension(id): Extension<RequestId>, uri: Uri) -> Response {
-    let page = page::problem_page(&not_found(&uri).with_remedy("Check the address."), id);
+    let page = page::problem_page(&not_found(&uri), id);
     (StatusCode::NOT_FOUND, page).into_response()
 }

@@ -42,9 +42,15 @@ pub(super) fn internal() -> Problem {
         .with_remedy(advice(ErrorCode::Internal))
 }
 
+pub(crate) fn is_of_api(uri: &Uri) -> bool {
+    uri.path().split('/').find(|part| !part.is_empty()) == Some("v1")
+}
+
 pub(crate) fn not_found(uri: &Uri) -> Problem {
+    let remedy =
+        if is_of_api(uri) { "/openapi.json lists the routes." } else { "Check the address." };
     Problem::new(ErrorCode::NotFound, format!("There is nothing at {}.", uri.path()))
-        .with_remedy("/openapi.json lists the routes.")
+        .with_remedy(remedy)
 }
 
 pub(super) async fn method_not_allowed(method: Method, uri: Uri) -> Problem {

@@ -30,7 +30,7 @@ use http::StatusCode;
 use tokio::sync::watch;
 
 pub use dashboard::Dashboard;
-pub(crate) use errors::not_found;
+pub(crate) use errors::{is_of_api, not_found};
 pub(crate) use extract::{RequestId, Segments};
 pub(crate) use query::Filters;
 pub use text::{printable, summary};

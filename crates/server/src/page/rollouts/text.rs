@@ -12,6 +12,9 @@ pub(in crate::page) trait RowText {
     fn path(&self) -> String;
     fn class(&self) -> &'static str;
     fn label(&self) -> String;
+    /// False also if its workload can't be read, where "0 of 0" would be wrong.
+    fn has_pods(&self) -> bool;
+    fn pods(&self) -> String;
     /// Its version, state and Pods, as one sentence.
     fn summary(&self) -> String;
     /// Why it stands where it does; empty if there is nothing to say.
@@ -46,16 +49,32 @@ impl RowText for RolloutRow {
         }
     }
 
+    fn has_pods(&self) -> bool {
+        self.replicas > 0 || self.ready > 0
+    }
+
+    fn pods(&self) -> String {
+        if !self.has_pods() {
+            return "none seen".to_owned();
+        }
+        let [updated, all, ready] =
+            [self.updated, self.replicas, self.ready].map(|it| it.grouped());
+        format!("{updated} of {all} updated, {ready} ready")
+    }
+
     fn summary(&self) -> String {
         let version = (!self.version.is_empty()).then(|| format!("{}: ", self.version));
         let (version, label) = (version.unwrap_or_default(), self.label());
+        if !self.has_pods() {
+            return format!("{version}{label}, {}.", self.progress);
+        }
         let (ready, all) = (self.ready.grouped(), self.replicas.counted("Pod"));
         format!("{version}{label}, {}, {ready} of {all} ready.", self.progress)
     }
 
     fn explanation(&self) -> String {
         // Its own message would only repeat that it waits.
-        if self.activity == Activity::Approval {
+        if self.activity == Activity::Approval && self.has_pods() {
             let (updated, all) = (self.updated.grouped(), self.replicas.counted("Pod"));
             return format!("{} is on {updated} of {all}.", self.version);
         }

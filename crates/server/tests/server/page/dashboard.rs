@@ -155,6 +155,18 @@ async fn a_person_who_may_only_read_is_told_once_what_the_buttons_lack() {
 }
 
 #[tokio::test]
+async fn pods_are_not_counted_if_their_workload_cannot_be_read() {
+    let (cluster, ..) = waiting().await;
+    let refusal = || Interference::Refuse(StatusCode::FORBIDDEN);
+    cluster.interfere(move |it| it.uri().path().contains("/deployments").then(refusal));
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    for (path, text) in [("/rollouts", "waits for approval"), (WEB, "none seen")] {
+        let html = page_with(&site, path, text).await;
+        assert!(!html.contains(" of 0"), "{html}");
+    }
+}
+
+#[tokio::test]
 async fn the_approval_of_a_statefulsetrollout_asks_how_far() {
     let cluster = TestCluster::start().await;
     let example = include_str!("../../../../cli/src/demo/percent/bedrock-tester.yaml");
