@@ -106,6 +106,18 @@ fn no_pod_moves_without_a_look_and_neither_deadline_nor_helm_gives_up() {
 }
 
 #[test]
+fn an_outage_is_not_taken_for_an_idle_service() {
+    let mut cluster = reached(VersionLeak::Report, 25);
+    with(&mut cluster, Metrics::Unreachable, 20);
+    with(&mut cluster, Metrics::Idle, 8);
+    stands(&cluster, Phase::InProgress, Reason::WaitingForChecks, 1);
+    // `with` would ask for a pass.
+    cluster.run(4, &mut |_, _, _| {});
+    stands(&cluster, Phase::Done, Reason::Completed, 1);
+    assert_eq!(check(&cluster).verdict, Verdict::Skipped);
+}
+
+#[test]
 fn pods_that_do_not_come_up_miss_the_deadline_without_prometheus_too() {
     let mut cluster = changed(VersionLeak::Report, 50);
     cluster.template("bad");
