@@ -13,7 +13,6 @@ use crate::page::fields::FormFields;
 use crate::page::frame::{Frame, render};
 use crate::page::prelude::*;
 use crate::page::site::Site;
-use crate::page::text::Figure;
 use crate::rollouts::path;
 
 #[derive(Template)]
