@@ -7,7 +7,7 @@ use bedrock::{SERVICE_LABEL, workload_name};
 
 use super::listed;
 use super::view::Viewer;
-use crate::live::{FleetCache, LiveMetadata, NamespaceCache, Site, aliases};
+use crate::live::{FleetCache, LiveMetadata, NamespaceCache, Site, WorkloadObjects, aliases};
 use crate::model::{AccessRole, ClusterResult, KeptWorkload, ReleaseVerb, TakesEffect};
 use crate::record::ReleaseRecord;
 use crate::{Claim, ErrorCode, Refusal};
@@ -50,6 +50,21 @@ impl<'a> Ownership<'a> {
     /// Whether the caller may see what is there under the workload's name.
     pub fn reaches(self, site: Site<'_>) -> bool {
         self.barrier(site).is_none()
+    }
+
+    /// The one of [these](NamespaceCache::workloads) that exists, if the caller may see it. The
+    /// overview asks this for every workload of the fleet, so it looks up no name again.
+    pub(super) fn visible<'b>(
+        self,
+        site: Site<'_>,
+        workloads: [WorkloadObjects<'b>; 2],
+    ) -> Option<WorkloadObjects<'b>>
+    where
+        'b: 'a,
+    {
+        let live = workloads.into_iter().find(|it| it.source().is_some())?;
+        let holders = workloads.iter().filter_map(|it| Some(it.source()?.metadata));
+        self.claimed(site).or_else(|| self.held(site.cluster, holders)).is_none().then_some(live)
     }
 
     /// Where the service has its workload in a cluster. Until a launch, that is the cluster's own
@@ -150,15 +165,25 @@ impl<'a> Ownership<'a> {
     }
 
     fn barrier(self, site: Site<'_>) -> Option<Barrier<'a>> {
-        let cluster = site.cluster;
+        let holders = site.cache(self.fleet).map(|it| it.holders(&self.name()));
+        self.claimed(site).or_else(|| self.held(site.cluster, holders?.into_iter()))
+    }
+
+    fn claimed(self, site: Site<'_>) -> Option<Barrier<'a>> {
         let mut others = self.claims.iter().filter(|it| !it.retired && it.service != self.service);
         // A cluster has one claim on a name, for all its namespaces.
-        let is_here = |it: &Claim| it.cluster == cluster || site.is_same(it.into(), self.fleet);
-        if let Some(claim) = others.find(|it| is_here(it)) {
-            return Some(Barrier::Claimed(claim));
-        }
-        let objects = site.cache(self.fleet)?.holders(&self.name());
-        let mut labelled = objects.iter().filter_map(|object| object.owner());
+        let is_here =
+            |it: &Claim| it.cluster == site.cluster || site.is_same(it.into(), self.fleet);
+        others.find(|it| is_here(it)).map(Barrier::Claimed)
+    }
+
+    /// What the [holders](NamespaceCache::holders) of the name say against it.
+    fn held(
+        self,
+        cluster: &str,
+        mut holders: impl Iterator<Item = &'a LiveMetadata> + Clone,
+    ) -> Option<Barrier<'a>> {
+        let mut labelled = holders.clone().filter_map(LiveMetadata::owner);
         let other = labelled.find(|(service, _)| {
             *service != self.service
                 && !self.claim_of(service, cluster).is_some_and(|it| it.retired)
@@ -166,7 +191,7 @@ impl<'a> Ownership<'a> {
         if let Some((service, stage)) = other {
             return Some(Barrier::Labelled { service, stage });
         }
-        let in_reach = self.may_adopt() || objects.iter().all(|it| self.has_written(cluster, it));
+        let in_reach = self.may_adopt() || holders.all(|it| self.has_written(cluster, it));
         (!in_reach).then_some(Barrier::UnknownStage)
     }
 

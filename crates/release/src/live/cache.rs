@@ -118,18 +118,19 @@ impl NamespaceCache {
         WorkloadObjects { kind, rollout, workload, pods }
     }
 
+    /// What has this name, for each kind.
+    pub(crate) fn workloads(&self, name: &str) -> [WorkloadObjects<'_>; 2] {
+        [ServiceKind::StatefulSet, ServiceKind::Deployment].map(|kind| self.workload(name, kind))
+    }
+
     /// The workload of this name, of either kind.
     pub fn find(&self, name: &str) -> Option<WorkloadObjects<'_>> {
-        [ServiceKind::StatefulSet, ServiceKind::Deployment]
-            .into_iter()
-            .map(|kind| self.workload(name, kind))
-            .find(|live| live.source().is_some())
+        self.workloads(name).into_iter().find(|live| live.source().is_some())
     }
 
     /// The objects that say whose a name is: those with a Pod template, or else any others.
     pub(crate) fn holders(&self, name: &str) -> Vec<&LiveMetadata> {
-        let kinds = [ServiceKind::StatefulSet, ServiceKind::Deployment];
-        let sources = kinds.into_iter().filter_map(|kind| self.workload(name, kind).source());
+        let sources = self.workloads(name).into_iter().filter_map(WorkloadObjects::source);
         let mut holders: Vec<_> = sources.map(|it| it.metadata).collect();
         if holders.is_empty() {
             holders.extend(get(&self.rollouts, name).map(|it| &it.common.metadata));

@@ -158,8 +158,7 @@ impl<'a> Survey<'a> {
             }
             let (site, target) = (ownership.site(cluster), targets.get(cluster).copied());
             let cache = site.cache(self.fleet);
-            let live = cache.and_then(|cache| cache.find(&name));
-            let live = live.filter(|_| ownership.reaches(site));
+            let live = cache.and_then(|cache| ownership.visible(site, cache.workloads(&name)));
             let is_expected = || {
                 named.is_some_and(|it| it.contains(cluster)) || ownership.claim(cluster).is_some()
             };
