@@ -281,6 +281,11 @@ impl Env {
     pub async fn orphan(&self, kind: Kind, name: &str) -> Outcome {
         let options = json!({"propagationPolicy": "Orphan"});
         self.send("DELETE", &self.path(kind, name), "application/json", &options).await?;
+        self.until_gone(kind, name).await
+    }
+
+    /// Waits until there is no such object.
+    pub(crate) async fn until_gone(&self, kind: Kind, name: &str) -> Outcome {
         let mut patience = self.patience(self.limit(60));
         while self.get(kind, name).await.is_ok() {
             patience.rest(|| format!("{} {name} is gone", kind.1)).await?;

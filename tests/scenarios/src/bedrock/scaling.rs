@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::env::{BUDGETS, Env, Outcome, ROLLOUTS, SETS, ensure, same};
+use crate::env::{BUDGETS, Env, Outcome, PODS, ROLLOUTS, SETS, ensure, same};
 use crate::kit::{DONE, budget, condition, phase, rollout};
 
 const MERGE: &str = "application/merge-patch+json";
@@ -126,8 +126,16 @@ pub(crate) async fn specified_replicas_are_restored(env: Env) -> Outcome {
     let web = env.deploy(rollout("web").replicas(3)).await?;
     let before = web.pods().await?;
     env.patch_sub(SETS, "web", "scale", MERGE, &json!({"spec": {"replicas": 5}})).await?;
-    let back = |s: &Value| s["spec"]["replicas"] == 3 && s["status"]["replicas"] == 3;
+    let back = |s: &Value| {
+        s["spec"]["replicas"] == 3
+            && s["status"]["replicas"] == 3
+            && s["status"]["observedGeneration"] == s["metadata"]["generation"]
+    };
     env.until(SETS, "web", env.limit(60), "three again", back).await?;
+    // The set's controller may have created them meanwhile, and not counted them yet.
+    for surplus in ["web-3", "web-4"] {
+        env.until_gone(PODS, surplus).await?;
+    }
     web.done().await?;
     web.only_moved(&before, &[]).await
 }
