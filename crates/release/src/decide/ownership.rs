@@ -52,8 +52,8 @@ impl<'a> Ownership<'a> {
         self.barrier(site).is_none()
     }
 
-    /// The one of [these](NamespaceCache::workloads) that exists, if the caller may see it. The
-    /// overview asks this for every workload of the fleet, so it looks up no name again.
+    /// The StatefulSet or Deployment that exists, if the caller may see it. Unlike [`Self::reaches`],
+    /// it does not search the caches again, which the overview would do for the whole fleet.
     pub(super) fn visible<'b>(
         self,
         site: Site<'_>,
@@ -64,7 +64,9 @@ impl<'a> Ownership<'a> {
     {
         let live = workloads.into_iter().find(|it| it.source().is_some())?;
         let holders = workloads.iter().filter_map(|it| Some(it.source()?.metadata));
-        self.claimed(site).or_else(|| self.held(site.cluster, holders)).is_none().then_some(live)
+        let barrier =
+            self.claim_barrier(site).or_else(|| self.object_barrier(site.cluster, holders));
+        barrier.is_none().then_some(live)
     }
 
     /// Where the service has its workload in a cluster. Until a launch, that is the cluster's own
@@ -166,10 +168,11 @@ impl<'a> Ownership<'a> {
 
     fn barrier(self, site: Site<'_>) -> Option<Barrier<'a>> {
         let holders = site.cache(self.fleet).map(|it| it.holders(&self.name()));
-        self.claimed(site).or_else(|| self.held(site.cluster, holders?.into_iter()))
+        self.claim_barrier(site).or_else(|| self.object_barrier(site.cluster, holders?.into_iter()))
     }
 
-    fn claimed(self, site: Site<'_>) -> Option<Barrier<'a>> {
+    /// Another service's claim on the name.
+    fn claim_barrier(self, site: Site<'_>) -> Option<Barrier<'a>> {
         let mut others = self.claims.iter().filter(|it| !it.retired && it.service != self.service);
         // A cluster has one claim on a name, for all its namespaces.
         let is_here =
@@ -177,8 +180,8 @@ impl<'a> Ownership<'a> {
         others.find(|it| is_here(it)).map(Barrier::Claimed)
     }
 
-    /// What the [holders](NamespaceCache::holders) of the name say against it.
-    fn held(
+    /// The objects that have the name belong to another service, or the caller may not adopt them.
+    fn object_barrier(
         self,
         cluster: &str,
         mut holders: impl Iterator<Item = &'a LiveMetadata> + Clone,

@@ -118,7 +118,7 @@ impl NamespaceCache {
         WorkloadObjects { kind, rollout, workload, pods }
     }
 
-    /// What has this name, for each kind.
+    /// The objects of this name, as a StatefulSet and as a Deployment.
     pub(crate) fn workloads(&self, name: &str) -> [WorkloadObjects<'_>; 2] {
         [ServiceKind::StatefulSet, ServiceKind::Deployment].map(|kind| self.workload(name, kind))
     }
