@@ -132,7 +132,7 @@ pub(crate) async fn specified_replicas_are_restored(env: Env) -> Outcome {
             && s["status"]["observedGeneration"] == s["metadata"]["generation"]
     };
     env.until(SETS, "web", env.limit(60), "three again", back).await?;
-    // The set's controller may have created them meanwhile, and not counted them yet.
+    // The set's controller may have created surplus Pods, and not counted them yet.
     for surplus in ["web-3", "web-4"] {
         env.until_gone(PODS, surplus).await?;
     }

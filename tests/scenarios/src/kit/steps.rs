@@ -231,11 +231,7 @@ impl Steps {
 
     /// Waits until it is gone.
     pub(crate) async fn gone(&self) -> Outcome {
-        let mut patience = self.env.patience(self.env.limit(60));
-        while self.env.get(RELEASED, "web").await.is_ok() {
-            patience.rest(|| "the Rollout is gone".to_owned()).await?;
-        }
-        Ok(())
+        self.env.until_gone(RELEASED, "web").await
     }
 
     /// Waits until all Pods run this image.
