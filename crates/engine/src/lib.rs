@@ -27,6 +27,7 @@ pub mod history;
 pub mod checkpoint;
 pub mod gate;
 pub mod rollback;
+pub mod traffic;
 pub mod front;
 pub mod mover;
 pub mod admit;

@@ -151,6 +151,12 @@ names!(
         WorkloadNotFound,
         /// The release has no revision to go back to.
         NoStableRevision,
+        /// The operator may not read or write Services and routes.
+        TrafficForbidden,
+        /// The Service, Ingress or HTTPRoute of `trafficRoutings` does not exist.
+        TrafficTargetNotFound,
+        /// The Service or route cannot express what the steps ask for.
+        CannotRoute,
         /// A BatchRelease is starting.
         Beginning,
         /// The workload is being taken over.
@@ -231,11 +237,12 @@ impl Reason {
             | OtherDomainDown => Effect::BlocksBriefly,
             UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
             | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
-            | PodsRestarting | PodsNotReady | DomainLabelMissing | CheckInconclusive => Effect::Blocks,
+            | PodsRestarting | PodsNotReady | DomainLabelMissing | CheckInconclusive
+            | TrafficTargetNotFound => Effect::Blocks,
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
-            | InvalidAnnotation | CheckFailed => Effect::BlocksUntilFixed,
+            | InvalidAnnotation | CheckFailed | TrafficForbidden | CannotRoute => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | ProgressDeadlineExceeded
@@ -303,7 +310,8 @@ impl Reason {
             | CannotWriteWorkload | WorkloadNotFound | NoStableRevision | Beginning | TakingOver
             | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
             | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | WaitingForNodes
-            | WaitingForChecks | Self::None => return Option::None,
+            | WaitingForChecks | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | Self::None => return Option::None,
         })
     }
 }

@@ -5,6 +5,18 @@ pub mod rollout;
 pub mod statefulset_rollout;
 pub mod batch_release;
 
+/// Where the new Pods of a release come from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Style {
+    /// They replace the workload's old Pods, batch by batch.
+    #[default]
+    Partition,
+    /// A second Deployment runs them, until the user's own is updated at the end.
+    Canary,
+    /// The workload runs them beside all its old Pods, which go at the end.
+    BlueGreen,
+}
+
 /// An Event about a batched release.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {

@@ -82,6 +82,8 @@ pub(crate) fn led(kind: Kind, replicas: u32, sizes: &[IntOrPercent]) -> Led {
         hash: "plan".into(),
         marked_hash: None,
         not_served: None,
+        style: Default::default(),
+        traffic: None,
         rival: None,
     };
     let status = rollout::Status::default();
@@ -131,6 +133,7 @@ impl Led {
             release: self.exists().then(|| self.release()),
             other_manager: None,
             label_contested: false,
+            network: None,
             checks: Default::default(),
             evidence: Default::default(),
             settings: rollout::RolloutSettings::default(),

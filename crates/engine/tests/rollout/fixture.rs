@@ -41,6 +41,8 @@ pub(crate) fn rollout() -> StepRollout {
         hash: "plan".to_owned(),
         marked_hash: Some("plan".to_owned()),
         not_served: None,
+        style: Default::default(),
+        traffic: None,
         rival: None,
     }
 }
@@ -89,6 +91,7 @@ pub(crate) fn healthy() -> World {
         domain: None,
         last_domain: None,
         check: None,
+        traffic: None,
         history: history("hash-v1"),
         observed_generation: 2,
         phase: Some(Phase::Healthy),
@@ -103,6 +106,7 @@ pub(crate) fn healthy() -> World {
         release: None,
         other_manager: None,
         label_contested: false,
+        network: None,
         checks: Default::default(),
         evidence: Default::default(),
         settings: RolloutSettings::default(),
@@ -154,6 +158,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
         domain: None,
         last_domain: None,
         check: None,
+        traffic: None,
         history: history("hash-v2"),
         observed_generation: 2,
         phase: Some(Phase::Progressing),

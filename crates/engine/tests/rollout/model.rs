@@ -183,6 +183,7 @@ impl Cluster {
             }),
             other_manager: None,
             label_contested: false,
+            network: None,
             checks: self.task.checks.clone(),
             evidence: Evidence { checkpoint: self.checkpoint.clone(), ..Evidence::default() },
             settings: self.settings,
@@ -248,6 +249,7 @@ impl Cluster {
                 rollout.finalizer = true;
                 rollout.marked_hash = Some(rollout.hash.clone());
             }
+            Action::Route(..) => unreachable!("the model routes no traffic"),
             Action::RollBack => {
                 let stable = self.status.history.stable().expect("there is a way back");
                 self.change(stable[1..].parse().expect("a template"));

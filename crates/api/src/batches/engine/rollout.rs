@@ -48,6 +48,8 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepR
         hash: plan_hash(&spec.strategy),
         marked_hash: annotations.and_then(|all| all.get(PLAN_HASH)).cloned(),
         not_served: not_served(&spec.workload_ref, &spec.strategy),
+        style: Default::default(),
+        traffic: None,
         rival,
     }
 }
@@ -109,6 +111,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::to_engine),
+        traffic: None,
     }
 }
 

@@ -57,6 +57,7 @@ impl Writer<'_> {
                 let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
+            Action::Route(..) => unreachable!("no Rollout routes traffic"),
             Action::RollBack => self.roll_back().await,
             Action::RemoveFinalizer => self.remove_finalizer().await,
             Action::Label => {

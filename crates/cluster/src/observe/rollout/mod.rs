@@ -109,6 +109,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         release: release.map(|release| read_release(&stores, release, &rollout)),
         other_manager: None,
         label_contested: false,
+        network: None,
         evidence,
         checks: stores.checks(&rollout.metadata),
         settings: *settings,

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use crate::checkpoint::Checkpoint;
 use crate::front::Notice;
+use crate::traffic::{Routing, Targets};
 use crate::world::Uid;
 
 use super::status::Status;
@@ -51,6 +52,8 @@ pub enum Action {
     Promote(Policy),
     /// Delete the BatchRelease of this UID.
     Delete(Uid),
+    /// Make these Services and routes say this, in an order in which no route names a missing Service.
+    Route(Targets, Routing),
     /// Put the stable template back into the workload, as `sluice abort` does.
     RollBack,
     /// Hand the workload back, under the resourceVersion that was read. Removes any remaining hold, and the
@@ -70,6 +73,7 @@ impl Action {
             Self::RemoveFinalizer => "forget",
             Self::Label => "label",
             Self::Hold => "hold",
+            Self::Route(..) => "route",
             Self::RollBack => "roll-back",
             Self::Create(_) => "create-release",
             Self::Update(_) => "update-release",

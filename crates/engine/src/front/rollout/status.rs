@@ -10,6 +10,7 @@ use crate::gate::CheckStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
+use crate::traffic::TrafficStatus;
 
 /// The state that a Rollout reports and keeps between reconciles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,6 +35,8 @@ pub struct Status {
     pub last_domain: Option<String>,
     /// `check`: the verdict on the step, if the Rollout names a RolloutCheck.
     pub check: Option<CheckStatus>,
+    /// `traffic`: what the release has changed about Services and routes.
+    pub traffic: Option<TrafficStatus>,
 }
 
 /// `status.canaryStatus`.

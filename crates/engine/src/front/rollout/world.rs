@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::checkpoint::Checkpoint;
+use crate::front::Style;
 use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
 use crate::gate::Checks;
@@ -12,6 +13,7 @@ use crate::label;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 use crate::rollback::OnFailure;
+use crate::traffic::{Network, TrafficSpec};
 use crate::world::{CreateFailure, Pod, Uid};
 
 use super::status::Status;
@@ -27,6 +29,8 @@ pub struct World {
     pub workload: Option<WorkloadSummary>,
     /// The BatchRelease of its name; `None` while there is none.
     pub release: Option<OwnedRelease>,
+    /// Its Services and routes; `None` if it routes no traffic, or they have not been read yet.
+    pub network: Option<Network>,
     /// Describes another release manager running on this cluster: that of OpenKruise Rollouts.
     pub other_manager: Option<String>,
     /// Whether the operator recently had to restore the webhook's label on the workload more than once.
@@ -89,6 +93,10 @@ pub struct StepRollout {
     pub on_failure: OnFailure,
     /// Annotation `rollouts.kruise.io/rollback-in-batch`.
     pub rollback_in_batch: bool,
+    /// The style in effect, which is `Partition` for a kind that has no canary style.
+    pub style: Style,
+    /// `trafficRoutings`.
+    pub traffic: Option<TrafficSpec>,
     /// The steps; or why there are none that could be followed.
     pub steps: Result<Vec<Step>, String>,
     /// `failureThreshold`; `None` for the workload's maxUnavailable.
@@ -97,7 +105,7 @@ pub struct StepRollout {
     pub hash: String,
     /// The current value of the annotation `rollouts.kruise.io/hash`.
     pub marked_hash: Option<String>,
-    /// Describes any unsupported feature in the spec (traffic routing, canary style, blue-green).
+    /// Describes any unsupported feature in the spec, such as routing through Istio.
     pub not_served: Option<String>,
     /// Another Rollout that manages the workload: one that is releasing it or handing it back, or else the
     /// oldest that is not disabled.

@@ -1,0 +1,136 @@
+//! Traffic routing as values: what a Rollout asks for, what its status records, and what the cluster shows.
+//!
+//! The front of `Rollout` changes the recorded [`Routing`] one part at a time. The Services and routes are
+//! then made to say just that, whenever they say something else.
+
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+
+use crate::names::names;
+use crate::reason::Reason;
+
+/// The entry of `trafficRoutings`, and the routing of each step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TrafficSpec {
+    /// The user's objects.
+    pub targets: Targets,
+    /// How long proxies get to follow a change.
+    pub grace: SignedDuration,
+    /// One entry for each step; `None` for a step that is not routed.
+    pub steps: Vec<Option<Split>>,
+}
+
+/// The user's objects that carry the traffic, in the Rollout's namespace.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Targets {
+    /// The stable Service.
+    pub service: String,
+    /// The Ingress that leads to it.
+    pub ingress: Option<IngressTarget>,
+    /// The HTTPRoute that leads to it.
+    pub http_route: Option<String>,
+}
+
+/// An Ingress, and which annotations its controller reads.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IngressTarget {
+    /// Its name.
+    pub name: String,
+    /// `classType`.
+    pub class: IngressClass,
+}
+
+names!(
+    /// `ingress.classType`.
+    #[derive(Default)]
+    IngressClass {
+        /// ingress-nginx, and the controllers that read its annotations.
+        #[default]
+        Nginx = "nginx",
+        /// Higress.
+        Higress = "higress",
+        /// Alibaba Cloud's Application Load Balancer.
+        AliyunAlb = "aliyun-alb",
+        /// Alibaba Cloud's Microservices Engine.
+        Mse = "mse",
+    }
+);
+
+/// What a release has changed about the traffic. The default is nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Routing {
+    /// The value of the revision label in the stable Service's selector.
+    pub pin: Option<String>,
+    /// What the canary Service selects; `None` where there is no such Service.
+    pub canary: Option<CanaryPods>,
+    /// What the routes send to the canary Service; `None` where they are the user's own.
+    pub split: Option<Split>,
+}
+
+/// The Pods behind the canary Service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CanaryPods {
+    /// Those with this value of the revision label.
+    Revision(String),
+    /// Those of every revision, while too few stable Pods are left to take all traffic back.
+    All,
+}
+
+/// Which requests go to the canary Service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Split {
+    /// Their share in percent; `None` where only matches select them.
+    pub weight: Option<u8>,
+    /// The step, from 1, whose `matches` and `requestHeaderModifier` apply; `None` for a plain share.
+    pub rules_of: Option<u32>,
+}
+
+impl Split {
+    /// No request at all.
+    pub const CLOSED: Self = Self::share(0);
+
+    /// A plain share.
+    pub const fn share(weight: u8) -> Self {
+        Self { weight: Some(weight), rules_of: None }
+    }
+}
+
+/// `status.traffic`. It exists for as long as a release has changed anything.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TrafficStatus {
+    /// The objects that were changed. They are restored even if the spec names others by then.
+    pub targets: Targets,
+    /// What they should say.
+    pub routing: Routing,
+    /// Since when they have said it. The grace period counts from here.
+    pub applied: Option<Timestamp>,
+}
+
+/// The Services and routes of a Rollout: those in `status.traffic`, or else those in its spec.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Network {
+    /// Whether writing the recorded routing, or the default where there is none, would change nothing. An
+    /// object that is missing needs no write, unless it is one that Sluice creates.
+    pub in_sync: bool,
+    /// What the objects say by themselves, for a Rollout that has lost its status.
+    pub found: Routing,
+    /// Why traffic cannot be routed as the steps ask.
+    pub problem: Option<TrafficProblem>,
+    /// What a Gateway has yet to confirm of the HTTPRoute's latest generation, in words.
+    pub unconfirmed: Option<String>,
+    /// The ready Pods that the stable Service selects without a pin, by their revision label. Terminating
+    /// Pods don't count.
+    pub stable_pods: BTreeMap<String, u32>,
+    /// The same for the canary Service, whose selector has the labels of `patchPodTemplateMetadata`.
+    pub canary_pods: BTreeMap<String, u32>,
+}
+
+/// Something about the Services or routes that a user must fix.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TrafficProblem {
+    /// [`Reason::TrafficForbidden`], [`Reason::TrafficTargetNotFound`] or [`Reason::CannotRoute`].
+    pub reason: Reason,
+    /// The object, the cause and the remedy.
+    pub message: String,
+}
