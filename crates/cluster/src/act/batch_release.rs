@@ -34,7 +34,7 @@ use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::replica_sets::{self, NAMES};
 use crate::workload::{
-    TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch, window_patch,
+    HoldChoice, TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch, window_patch,
 };
 
 /// How many Pods are labelled at once.
@@ -118,7 +118,9 @@ impl Writer<'_> {
             stable: body.stable_revision.as_deref(),
             update: &body.workload.update_revision,
         };
-        let adapter = live.workload.kind.holding_adapter(&live.object, observed.min_ready_gate);
+        let style = observed.world.release.style;
+        let choice = HoldChoice { style, min_ready_gate: observed.min_ready_gate };
+        let adapter = live.workload.kind.holding_adapter(&live.object, choice);
         let patch = adapter.patcher.take(&live.object, &take);
         self.patch(&object(live), patch).await;
     }

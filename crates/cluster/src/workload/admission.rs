@@ -1,8 +1,10 @@
 //! Looks up a workload's Rollout and BatchRelease in the caches, for the webhook.
 
+use api::batches::engine::rollout::engine_rollout;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
 use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
 use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
+use engine::front::Style;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -19,6 +21,8 @@ use crate::subject::WorkloadKey;
 pub struct AdmissionContext {
     /// Who has a release of it.
     pub around: Owners,
+    /// The style of the Rollout that leads it.
+    pub style: Style,
     /// Deployments: whether a ReplicaSet of it has Pods.
     pub running: Option<bool>,
     /// Deployments: pod-template-hash of the ReplicaSet to go back to from `new`.
@@ -42,6 +46,7 @@ pub fn admission_context(
         let why = format!("not yet listed: {}", waiting.join(", "));
         return AdmissionContext {
             around: Owners::Unknown(why),
+            style: Style::default(),
             running: None,
             stable_revision: None,
             finished_revision: None,
@@ -57,7 +62,9 @@ pub fn admission_context(
         workload.kind.adapter(old).reader.before(&sets, old, new);
     let finished_revision = leader.and_then(|leader| finished_revision(leader, &sets, old, new));
     let stable_revision = finished_revision.clone().or(stable);
-    AdmissionContext { around, running, stable_revision, finished_revision, misjudged }
+    let rollout = leader.and_then(|leader| leader.object.as_ref().ok());
+    let style = rollout.map(|it| engine_rollout(it, None).style).unwrap_or_default();
+    AdmissionContext { around, style, running, stable_revision, finished_revision, misjudged }
 }
 
 /// A rollback gives the stable ReplicaSet the highest revision number. Until the aborted Pods are gone, only

@@ -46,6 +46,7 @@ use std::collections::BTreeSet;
 
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
 use engine::admit::workload::UpdateMode;
+use engine::front::Style;
 use engine::front::batch_release::{Control, HoldBy, Original, TargetWorkload};
 use engine::quantity::IntOrPercent;
 use engine::world::{Claim, PodManagement, Strategy, Uid, Workload};
@@ -58,6 +59,15 @@ use crate::kind::Kind;
 /// A partition above every ordinal that a set can be scaled to.
 pub const ABOVE_ALL: u32 = 32767;
 
+/// What picks the adapter for a new hold.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct HoldChoice {
+    /// The style of the Rollout or BatchRelease.
+    pub style: Style,
+    /// The gate `MinReadySecondsStrategy`.
+    pub min_ready_gate: bool,
+}
+
 /// The parameters of a hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HoldRequest<'a> {
@@ -68,8 +78,8 @@ pub struct HoldRequest<'a> {
     pub stable_revision: Option<&'a str>,
     /// Kinds that have one: the partition. [`ABOVE_ALL`] before anything has moved.
     pub partition: u32,
-    /// The gate `MinReadySecondsStrategy`.
-    pub min_ready_gate: bool,
+    /// Which hold.
+    pub choice: HoldChoice,
     /// The user has paused the workload, so the release has to wait.
     pub user_paused: bool,
     /// Deployments: all Pods run the template already, and only the rollout id is new.
@@ -83,7 +93,7 @@ impl<'a> HoldRequest<'a> {
             rollout,
             stable_revision: None,
             partition: ABOVE_ALL,
-            min_ready_gate: false,
+            choice: HoldChoice::default(),
             user_paused: false,
             unchanged: false,
         }
@@ -99,8 +109,8 @@ pub struct KeepHeld {
     pub mark: bool,
     /// Control-info and its companion annotations have to stay.
     pub control: bool,
-    /// The gate `MinReadySecondsStrategy`.
-    pub min_ready_gate: bool,
+    /// Which hold, if a restart needs a new one.
+    pub choice: HoldChoice,
     /// Deployments: its controller would take ready Pods for unhealthy, and remove them before broken ones.
     pub misjudged: bool,
 }
@@ -267,8 +277,8 @@ struct Variant {
     /// Must give the same answer from the hold to the hand back, unless the adapters understand each other's
     /// annotations.
     applies: fn(&Value) -> bool,
-    /// Whether it sets a new hold on this object, given the gate `MinReadySecondsStrategy`.
-    starts: fn(&Value, bool) -> bool,
+    /// Whether it sets a new hold on this object.
+    starts: fn(&Value, HoldChoice) -> bool,
     adapter: Adapter,
 }
 
@@ -291,8 +301,8 @@ impl Kind {
     }
 
     /// The adapter that holds this object, or else the one that would start to.
-    pub(crate) fn holding_adapter(self, object: &Value, min_ready_gate: bool) -> Adapter {
-        self.first_adapter(|it| (it.applies)(object) || (it.starts)(object, min_ready_gate))
+    pub(crate) fn holding_adapter(self, object: &Value, choice: HoldChoice) -> Adapter {
+        self.first_adapter(|it| (it.applies)(object) || (it.starts)(object, choice))
     }
 
     fn first_adapter(self, fits: impl Fn(&&Variant) -> bool) -> Adapter {
@@ -314,7 +324,7 @@ impl Kind {
 
     /// The patch that holds a change.
     pub fn hold(self, object: &Value, by: &HoldRequest<'_>) -> Value {
-        let adapter = self.first_adapter(|variant| (variant.starts)(object, by.min_ready_gate));
+        let adapter = self.first_adapter(|variant| (variant.starts)(object, by.choice));
         let mut patch = adapter.patcher.hold(object, by);
         // Without the label, the next write could remove the hold and the webhook would not see it.
         if label(object, WORKLOAD_TYPE).is_none() {
@@ -326,14 +336,13 @@ impl Kind {
     /// The patch that restores the hold that an update from `old` to `new` would lift.
     pub fn keep_held(self, old: &Value, new: &Value, keep: KeepHeld) -> Value {
         // A new template needs a new hold if it arrives between the hand-back and the removal of the mark.
-        self.holding_adapter(old, keep.min_ready_gate && keep.restart)
-            .patcher
-            .keep_held(old, new, keep)
+        let choice = if keep.restart { keep.choice } else { HoldChoice::default() };
+        self.holding_adapter(old, choice).patcher.keep_held(old, new, keep)
     }
 
     /// Why an update that has to be held must be refused instead, with the remedy.
-    pub fn refusal(self, old: &Value, new: &Value, min_ready_gate: bool) -> Option<String> {
-        self.holding_adapter(old, min_ready_gate).patcher.refusal(old, new)
+    pub fn refusal(self, old: &Value, new: &Value, choice: HoldChoice) -> Option<String> {
+        self.holding_adapter(old, choice).patcher.refusal(old, new)
     }
 
     /// Whether `new`, which is about to be held, is paused by its user. A pause that comes with a release's mark

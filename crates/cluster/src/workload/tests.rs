@@ -11,8 +11,13 @@ use engine::world::Strategy;
 use serde_json::Map;
 
 const KEPT: &str = r#"{"rollingStyle":"Partition","rollingUpdate":{"maxSurge":1},"partition":0}"#;
-const ALL: KeepHeld =
-    KeepHeld { restart: false, mark: true, control: true, min_ready_gate: false, misjudged: false };
+const ALL: KeepHeld = KeepHeld {
+    restart: false,
+    mark: true,
+    control: true,
+    choice: HoldChoice { style: Style::Partition, min_ready_gate: false },
+    misjudged: false,
+};
 
 fn object(spec: Value) -> Value {
     json!({"metadata": {"name": "web", "labels": {}, "annotations": {}}, "spec": spec})

@@ -5,7 +5,7 @@
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
 use cluster::kind::RevisionSource;
 use cluster::workload::{
-    HoldRequest, KeepHeld, admission_context, annotation, difference, template_differs,
+    HoldChoice, HoldRequest, KeepHeld, admission_context, annotation, difference, template_differs,
 };
 use cluster::{Key, Kind, WorkloadKey, ownership};
 use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as decide};
@@ -56,9 +56,10 @@ fn hold(admission: &Webhook, workload: &WorkloadKey, old: &Value, new: &Value) -
         return ReviewResult::default();
     }
     let min_ready_gate = admission.gates.min_ready_seconds_strategy;
+    let choice = HoldChoice { style: around.style, min_ready_gate };
     let verdict = decide(&asked, &around.around);
     if matches!(verdict, WorkloadVerdict::Hold { .. } | WorkloadVerdict::KeepHeld { .. })
-        && let Some(why) = kind.refusal(old, new, min_ready_gate)
+        && let Some(why) = kind.refusal(old, new, choice)
     {
         return ReviewResult::invalid(format!("{workload} is released in batches, and {why}"));
     }
@@ -70,7 +71,7 @@ fn hold(admission: &Webhook, workload: &WorkloadKey, old: &Value, new: &Value) -
             let stable_revision = around.stable_revision.as_deref();
             let by = HoldRequest {
                 stable_revision,
-                min_ready_gate,
+                choice,
                 user_paused: kind.is_paused_by_user(old, sent),
                 unchanged: !asked.template && stable_revision.is_none(),
                 ..HoldRequest::before(&rollout)
@@ -79,8 +80,7 @@ fn hold(admission: &Webhook, workload: &WorkloadKey, old: &Value, new: &Value) -
             ReviewResult { warnings, ..changed(&kind.hold(new, &by), "held") }
         }
         WorkloadVerdict::KeepHeld { restart, mark, control } => {
-            let keep =
-                KeepHeld { restart, mark, control, min_ready_gate, misjudged: around.misjudged };
+            let keep = KeepHeld { restart, mark, control, choice, misjudged: around.misjudged };
             let mut change = kind.keep_held(old, new, keep);
             if let Some(stable) = around.finished_revision.filter(|_| restart) {
                 // The hand-back of a rollback has removed the label, but not yet the mark.

@@ -48,7 +48,7 @@ fn what_was_taken_is_given_back_however_wrong_the_plan_has_become() {
         let never = taken.body(|body| body.control = Control::Free);
         crate::said::check(&never, "Completed: -");
     };
-    check(|release| release.other_style = Some("Canary".into()));
+    check(|release| release.other_style = Some("Rolling".into()));
     check(|release| release.batches.clear());
     check(|release| release.plan_error = Some("step 2 has no replicas".into()));
 }

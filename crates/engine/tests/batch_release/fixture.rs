@@ -60,6 +60,7 @@ fn release(kind: &str) -> Release {
         immediate: true,
         plan_hash: "plan".into(),
         plan_error: None,
+        style: engine::front::Style::Partition,
         other_style: None,
         rollback_in_batches: false,
         paused: false,

@@ -170,7 +170,7 @@ pub(crate) async fn an_unreleasable_workload_is_reported_and_left_alone(env: Env
     let table = [
         ("kind", names("ReplicaSet", "web"), "not of a kind"),
         ("missing", names("Deployment", "other"), "does not exist"),
-        ("style", style("Canary"), "Canary is not supported"),
+        ("style", style("Rolling"), "Rolling is not supported"),
         ("empty", plan(json!([])), "nothing to release"),
         ("size", plan(json!([{"canaryReplicas": "0%"}])), "step 1 updates no Pods"),
     ];

@@ -1,6 +1,6 @@
 //! Converts a `BatchRelease` to and from the engine's types.
 
-use engine::front::batch_release as inner;
+use engine::front::{Style, batch_release as inner};
 use engine::health::Probation;
 use engine::reason::Reason;
 use engine::world::Uid;
@@ -41,7 +41,8 @@ pub fn engine_release(
         failure_threshold,
         plan_hash: release_plan_hash(plan),
         plan_error,
-        other_style: other_style(resource),
+        style: style(resource).unwrap_or_default(),
+        other_style: style(resource).err(),
         rollback_in_batches: says(ROLLBACK_IN_BATCH),
         paused: says(PAUSED),
         immediate: plan.finalizing_policy.as_deref() != Some("WaitResume"),
@@ -54,18 +55,19 @@ pub fn engine_release(
     }
 }
 
-/// The requested style, unless it is Partition. With no style set, a flag can request a canary
-/// Deployment.
-fn other_style(resource: &BatchRelease) -> Option<String> {
+/// The style in effect, or the requested one if the workload's kind lacks it. With no style set, a flag can
+/// request a canary Deployment. Other kinds ignore that request, as they do in a Rollout.
+fn style(resource: &BatchRelease) -> Result<Style, String> {
     let plan = &resource.spec.release_plan;
-    let kind = resource.spec.workload_ref.as_ref().map(|workload| workload.kind.as_str());
-    match plan.rolling_style.as_deref().unwrap_or_default() {
-        "" if kind == Some("Deployment") && plan.enable_extra_workload_for_canary == Some(true) => {
-            Some("Canary".to_owned())
-        }
-        "" => None,
-        style if style.eq_ignore_ascii_case("Partition") => None,
-        style => Some(style.to_owned()),
+    let kind = resource.spec.workload_ref.as_ref().map_or("", |workload| workload.kind.as_str());
+    let extra = plan.enable_extra_workload_for_canary == Some(true);
+    match (plan.rolling_style.as_deref().unwrap_or_default(), kind) {
+        ("", "Deployment") if extra => Ok(Style::Canary),
+        ("Canary", "Deployment") => Ok(Style::Canary),
+        ("BlueGreen", "Deployment" | "CloneSet") => Ok(Style::BlueGreen),
+        ("" | "Canary", _) => Ok(Style::Partition),
+        (style, _) if style.eq_ignore_ascii_case("Partition") => Ok(Style::Partition),
+        (style, _) => Err(style.to_owned()),
     }
 }
 
@@ -232,16 +234,24 @@ mod tests {
     }
 
     #[test]
-    fn only_batches_by_partition_are_of_this_style() {
-        let check = |plan: Value, expect: Option<&str>| {
-            assert_eq!(release(plan.clone()).other_style.as_deref(), expect, "{plan}");
-        };
-        check(json!({}), None);
-        check(json!({"rollingStyle": "partition"}), None);
-        check(json!({"rollingStyle": "Canary"}), Some("Canary"));
-        check(json!({"rollingStyle": "BlueGreen"}), Some("BlueGreen"));
-        check(json!({"enableExtraWorkloadForCanary": true}), Some("Canary"));
-        check(json!({"enableExtraWorkloadForCanary": true, "rollingStyle": "Partition"}), None);
+    fn the_style_depends_on_the_plan_and_the_kind() {
+        let extra = "enableExtraWorkloadForCanary";
+        for (kind, plan, expect) in [
+            ("Deployment", json!({}), Ok(Style::Partition)),
+            ("Deployment", json!({"rollingStyle": "partition"}), Ok(Style::Partition)),
+            ("Deployment", json!({"rollingStyle": "Canary"}), Ok(Style::Canary)),
+            ("Deployment", json!({extra: true}), Ok(Style::Canary)),
+            ("Deployment", json!({extra: true, "rollingStyle": "Partition"}), Ok(Style::Partition)),
+            ("Deployment", json!({"rollingStyle": "BlueGreen"}), Ok(Style::BlueGreen)),
+            ("Deployment", json!({"rollingStyle": "Rolling"}), Err("Rolling")),
+            ("CloneSet", json!({"rollingStyle": "Canary"}), Ok(Style::Partition)),
+            ("CloneSet", json!({"rollingStyle": "BlueGreen"}), Ok(Style::BlueGreen)),
+            ("DaemonSet", json!({"rollingStyle": "BlueGreen"}), Err("BlueGreen")),
+        ] {
+            let mut release = resource(plan.clone());
+            release.spec.workload_ref.as_mut().unwrap().kind = kind.to_owned();
+            assert_eq!(style(&release), expect.map_err(str::to_owned), "{kind} {plan}");
+        }
     }
 
     fn full() -> inner::Status {

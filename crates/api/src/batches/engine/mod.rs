@@ -5,6 +5,7 @@
 
 pub mod batch_release;
 pub mod rollout;
+mod style;
 
 use std::collections::BTreeMap;
 

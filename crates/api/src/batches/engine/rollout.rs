@@ -13,6 +13,7 @@ use super::super::plan::{StepPause, StepPlan, plan_hash, release_plan_hash};
 use super::super::replicas::IntOrString;
 use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
 use super::super::rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
+use super::style::ReleaseStyle;
 use super::{narrow, says_true, times};
 use crate::bedrock::PROGRESS_DEADLINE_SECONDS;
 use crate::gate::CheckStatus;
@@ -226,9 +227,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
     let asked = read_plan(release, plan);
     let as_written = asked.is_some()
         && release.spec.workload_ref.as_ref() == Some(&rollout.spec.workload_ref)
-        && plan.rolling_style.as_deref() == Some(STYLE)
-        && plan.enable_extra_workload_for_canary == Some(false)
-        && plan.patch_pod_template_metadata.is_none();
+        && ReleaseStyle::of(rollout).is_in(plan);
     inner::OwnedRelease {
         uid: Uid(uid),
         ours,
@@ -273,8 +272,6 @@ fn condition<'a>(
 ) -> Option<&'a RolloutCondition> {
     all.iter().find(|it| it.type_ == kind && it.status == status)
 }
-
-const STYLE: &str = "Partition";
 
 /// `None` if the plan contains an invalid count.
 fn read_plan(release: &BatchRelease, plan: &ReleasePlanSpec) -> Option<inner::ReleasePlan> {
@@ -334,18 +331,19 @@ pub fn new_release(rollout: &Rollout, plan: &inner::ReleasePlan) -> Value {
         },
         "spec": {
             "workloadRef": rollout.spec.workload_ref,
-            "releasePlan": without_nulls(release_plan(plan)),
+            "releasePlan": without_nulls(release_plan(rollout, plan, &Value::Null)),
         },
     })
 }
 
-/// The merge patch that sets a BatchRelease to this plan.
-pub fn release_patch(rollout: &Rollout, plan: &inner::ReleasePlan) -> Value {
+/// The merge patch that sets a BatchRelease to this plan. `pod_metadata` is its present
+/// `patchPodTemplateMetadata`.
+pub fn release_patch(rollout: &Rollout, plan: &inner::ReleasePlan, pod_metadata: &Value) -> Value {
     json!({
         "metadata": { "annotations": annotations(plan) },
         "spec": {
             "workloadRef": rollout.spec.workload_ref,
-            "releasePlan": release_plan(plan),
+            "releasePlan": release_plan(rollout, plan, pod_metadata),
         },
     })
 }
@@ -375,7 +373,8 @@ fn annotations(plan: &inner::ReleasePlan) -> Value {
 }
 
 /// Unset values are null, so that a merge patch removes them.
-fn release_plan(plan: &inner::ReleasePlan) -> Value {
+fn release_plan(rollout: &Rollout, plan: &inner::ReleasePlan, pod_metadata: &Value) -> Value {
+    let style = ReleaseStyle::of(rollout);
     let batches: Vec<Value> = plan
         .batches
         .iter()
@@ -388,9 +387,9 @@ fn release_plan(plan: &inner::ReleasePlan) -> Value {
         "rolloutID": id,
         "failureThreshold": plan.failure_threshold.map(IntOrString::from),
         "finalizingPolicy": plan.policy.map(policy_name),
-        "patchPodTemplateMetadata": null,
-        "rollingStyle": STYLE,
-        "enableExtraWorkloadForCanary": false,
+        "patchPodTemplateMetadata": style.pod_metadata_patch(pod_metadata),
+        "rollingStyle": style.name(),
+        "enableExtraWorkloadForCanary": style.is_canary(),
     })
 }
 

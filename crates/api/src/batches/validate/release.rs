@@ -67,27 +67,14 @@ pub(super) fn check(
 fn style<'a>(at: impl Fn(&str) -> Option<&'a Value>, place: &str, out: &mut Vec<Finding>) {
     let text = |path: &str| at(path).and_then(Value::as_str).unwrap_or_default();
     let path = format!("{PLAN}.rollingStyle");
-    // Kinds other than Deployment are released in batches even if a canary is requested.
-    let is_deployment = text(&format!("{place}.kind")) == "Deployment"
-        && text(&format!("{place}.apiVersion")).starts_with("apps/");
-    let extra = format!("{PLAN}.enableExtraWorkloadForCanary");
-    let wants_extra = at(&extra) == Some(&Value::Bool(true));
+    let surges = ["Deployment", "CloneSet"].contains(&text(&format!("{place}.kind")));
     match text(&path) {
-        "Partition" => {}
-        "BlueGreen" => out.push(Finding::error(
+        "BlueGreen" if !surges => out.push(Finding::error(
             path,
-            "blue-green releases are not supported: Sluice releases in batches; use Partition",
+            "BlueGreen needs a Deployment or a CloneSet; use Partition",
         )),
-        "Canary" if is_deployment => {
-            out.push(Finding::error(path, "canary Deployments are not supported; use Partition"));
-        }
-        "" if is_deployment && wants_extra => {
-            out.push(Finding::error(
-                extra,
-                "canary Deployments are not supported; set it to false",
-            ));
-        }
-        "" | "Canary" => {}
+        // Kinds other than Deployment are released in batches even if a canary is requested.
+        "" | "Partition" | "Canary" | "BlueGreen" => {}
         other => out.push(Finding::error(
             path,
             format!("{other:?} is not one of Partition, Canary, BlueGreen"),

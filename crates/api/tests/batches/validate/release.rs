@@ -47,14 +47,14 @@ fn a_batch_release_of_ones_own_is_checked() {
     assert_eq!(warnings(&past)[0].1, "is 2, past the last batch, which is 1");
     refuse(&plan("finalizingPolicy", json!("Later")), &at("finalizingPolicy"), "\"Later\" is not");
     refuse(&plan("failureThreshold", json!("x")), &at("failureThreshold"), "must be a number");
-    accept(&plan("rollingStyle", json!("Partition")));
-    for style in ["BlueGreen", "Canary", "Rolling"] {
-        refuse(&plan("rollingStyle", json!(style)), &at("rollingStyle"), "");
+    for style in ["Partition", "Canary", "BlueGreen"] {
+        accept(&plan("rollingStyle", json!(style)));
     }
-    let extra = "enableExtraWorkloadForCanary";
-    refuse(&plan(extra, json!(true)), &at(extra), "canary Deployments are not supported");
-    let set = with(plan(extra, json!(true)), "/spec/workloadRef/kind", json!("StatefulSet"));
-    accept(&set);
+    refuse(&plan("rollingStyle", json!("Rolling")), &at("rollingStyle"), "is not one of");
+    accept(&plan("enableExtraWorkloadForCanary", json!(true)));
+    let blue_green = plan("rollingStyle", json!("BlueGreen"));
+    let set = with(blue_green, "/spec/workloadRef/kind", json!("StatefulSet"));
+    refuse(&set, &at("rollingStyle"), "needs a Deployment or a CloneSet");
     let kind = with(release(), "/spec/workloadRef/kind", json!("Job"));
     refuse(&kind, "spec.workloadRef", "WorkloadRef kind is not supported");
     let none = with(release(), "/spec/workloadRef", json!(null));

@@ -19,7 +19,7 @@ use crate::observe::rollout::{LiveWorkload, Observed, marks};
 use crate::rollback;
 use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::{HoldRequest, hand_back, held, lowered_min_ready, marked};
+use crate::workload::{HoldChoice, HoldRequest, hand_back, held, lowered_min_ready, marked};
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.
@@ -72,7 +72,10 @@ impl Writer<'_> {
                 let by = HoldRequest {
                     stable_revision: stable.filter(|stable| !stable.is_empty()),
                     partition: live.partition,
-                    min_ready_gate: observed.world.settings.min_ready_gate,
+                    choice: HoldChoice {
+                        style: observed.world.rollout.style,
+                        min_ready_gate: observed.world.settings.min_ready_gate,
+                    },
                     ..HoldRequest::before(&observed.key.name)
                 };
                 let patch = live.workload.kind.hold(&live.object, &by);
@@ -82,7 +85,8 @@ impl Writer<'_> {
                 self.create_release(&convert::new_release(&observed.rollout, plan)).await
             }
             Action::Update(plan) => {
-                self.patch_release(convert::release_patch(&observed.rollout, plan)).await
+                let present = &observed.release_pod_metadata;
+                self.patch_release(convert::release_patch(&observed.rollout, plan, present)).await
             }
             Action::Promote(policy) => self.patch_release(convert::promotion(*policy)).await,
             Action::Delete(uid) => self.delete_release(uid).await,

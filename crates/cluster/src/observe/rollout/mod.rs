@@ -46,6 +46,8 @@ pub struct Observed {
     pub live: Option<LiveWorkload>,
     /// resourceVersion of the BatchRelease of its name; empty when there is none.
     pub release_version: String,
+    /// `patchPodTemplateMetadata` of that BatchRelease; null when there is none.
+    pub release_pod_metadata: Value,
     /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
     pub rollback_source: Option<String>,
     /// The engine's input.
@@ -132,6 +134,11 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         rollout,
         live,
         release_version: release.map(|it| it.meta.resource_version.clone()).unwrap_or_default(),
+        release_pod_metadata: release
+            .and_then(|it| {
+                it.object.as_ref().ok()?.spec.release_plan.patch_pod_template_metadata.clone()
+            })
+            .unwrap_or_default(),
         world,
     })
 }

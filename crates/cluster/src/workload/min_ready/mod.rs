@@ -13,6 +13,7 @@ use api::batches::names::{
     PAUSED_BY, STABLE_REVISION, UNCHANGED_TEMPLATE,
 };
 use engine::admit::workload::UpdateMode;
+use engine::front::Style;
 use engine::front::batch_release::{
     Availability, Mechanism, MinReadyDeployment, Original, Rolling, TargetWorkload,
 };
@@ -26,9 +27,9 @@ use self::saved::{SavedValues, held_window, is_allowed, parse_count};
 use super::deployment::{self, ADAPTER as DEFAULT, recreates, rolling};
 use super::pause::{self, PausedBy, is_paused};
 use super::{
-    Adapter, Draft, ExtraMetadata, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership, Patcher,
-    Reader, Snapshot, TakeoverParams, Variant, WorkloadCounts, annotated, annotation, label, mark,
-    marked, number, replica_sets,
+    Adapter, Draft, ExtraMetadata, HoldChoice, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership,
+    Patcher, Reader, Snapshot, TakeoverParams, Variant, WorkloadCounts, annotated, annotation,
+    label, mark, marked, number, replica_sets,
 };
 use crate::cached::CachedReplicaSet;
 use crate::cached::replica_set::fingerprint;
@@ -63,7 +64,8 @@ fn applies(object: &Value) -> bool {
 }
 
 /// A release that began under one strategy ends under it, whatever the gate says by then.
-fn starts(object: &Value, gate: bool) -> bool {
+fn starts(object: &Value, choice: HoldChoice) -> bool {
+    let gate = choice.min_ready_gate && choice.style == Style::Partition;
     let held_by_default =
         label(object, CONTROLLED_BY_ADVANCED).is_some() || (marked(object) && is_paused(object));
     is_raised(object) || (gate && !held_by_default)

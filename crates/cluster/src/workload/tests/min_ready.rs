@@ -9,7 +9,10 @@ fn idle(deadline: i32) -> Value {
 }
 
 fn hold(object: &Value, min_ready_gate: bool) -> Value {
-    let by = HoldRequest { min_ready_gate, ..HoldRequest::before("web") };
+    let by = HoldRequest {
+        choice: HoldChoice { min_ready_gate, ..HoldChoice::default() },
+        ..HoldRequest::before("web")
+    };
     with(object, Kind::Deployment.hold(object, &by))
 }
 
@@ -38,7 +41,11 @@ fn the_operators_window_passes_the_webhook_and_survives_a_replace() {
 #[test]
 fn a_template_right_after_the_hand_back_is_held_by_the_gates_strategy() {
     let marked = annotated(&idle(60), &[(IN_PROGRESSING, "m")]);
-    let keep = KeepHeld { restart: true, min_ready_gate: true, ..KeepHeld::default() };
+    let keep = KeepHeld {
+        restart: true,
+        choice: HoldChoice { min_ready_gate: true, ..HoldChoice::default() },
+        ..KeepHeld::default()
+    };
     let held = with(&marked, Kind::Deployment.keep_held(&marked, &marked, keep));
     assert_eq!(held["spec"], hold(&idle(60), true)["spec"]);
 }

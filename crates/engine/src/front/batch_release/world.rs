@@ -7,6 +7,7 @@ use jiff::SignedDuration;
 use super::min_ready::MinReadyDeployment;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName};
+use crate::front::Style;
 use crate::health::Probation;
 use crate::history::ReleaseHistory;
 use crate::mover::replica_sets::ReplicaSet;
@@ -98,7 +99,9 @@ pub struct Release {
     pub plan_hash: String,
     /// Why the plan cannot be followed; `batches` is empty then.
     pub plan_error: Option<String>,
-    /// A rolling style other than partition, as written: `Canary` or `BlueGreen`.
+    /// The style in effect. It picks a new hold; the workload's `Mechanism` says how it is held now.
+    pub style: Style,
+    /// A `rollingStyle` that is unknown, or that the workload's kind lacks, as written.
     pub other_style: Option<String>,
     /// Annotation `rollouts.kruise.io/rollback-in-batch`.
     pub rollback_in_batches: bool,

@@ -173,7 +173,7 @@ fn a_release_reads_as_it_was_written() {
         assert!(read.as_written && read.ours && !read.plan_seen);
         for other in [plan(), full.clone()] {
             let mut patched = made.clone();
-            merge(&mut patched, &release_patch(&usual(), &other));
+            merge(&mut patched, &release_patch(&usual(), &other, &Value::Null));
             assert_eq!(written_release(&stored(&patched), &usual()).plan, other);
         }
         let mut promoted = made;
