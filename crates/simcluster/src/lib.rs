@@ -18,6 +18,7 @@ pub mod driver;
 pub mod error;
 pub mod eviction;
 pub mod fault;
+pub mod gateway;
 mod hash;
 pub mod http;
 pub mod json;

@@ -13,4 +13,5 @@ mod garbage;
 mod kruise;
 mod lab;
 mod requests;
+mod traffic;
 mod workloads;
