@@ -10,6 +10,9 @@ use jiff::{SignedDuration, Timestamp};
 use crate::names::names;
 use crate::reason::Reason;
 
+/// `gracePeriodSeconds` where it is not set.
+pub const DEFAULT_GRACE: SignedDuration = SignedDuration::from_secs(3);
+
 /// The entry of `trafficRoutings`, and the routing of each step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrafficSpec {

@@ -18,6 +18,7 @@ mod changes;
 mod ending;
 mod blocked;
 mod stuck;
+mod traffic;
 mod health;
 mod check_timing;
 mod checks;

@@ -50,7 +50,8 @@ impl Remark {
             | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | CheckFailed | CheckInconclusive | Reason::None => {
+            | CheckFailed | CheckInconclusive | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }
             }
         }

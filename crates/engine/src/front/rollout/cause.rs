@@ -34,6 +34,8 @@ causes! {
 
     Updating => Reason::InRolling,
         "upgrade workload to new version";
+    Routing => Reason::InRolling,
+        "routes its traffic";
     TimedPause { seconds: u32 } => Reason::InRolling,
         "wait duration({seconds} seconds) to enter the next step";
     ExtendedPause { seconds: u32 } => Reason::InRolling,
@@ -59,6 +61,9 @@ causes! {
         "the manager of OpenKruise Rollouts runs on this cluster ({holder})";
     NotServed { error: String } => Reason::NotServed,
         "{error}";
+    Withheld => Reason::NotServed,
+        "an earlier version of Sluice did not serve {object}, and an upgrade starts no release: to let this one \
+         go on, edit the Rollout, for example its spec.changeID";
     InvalidPlan { error: String } => Reason::InvalidPlan,
         "{error}";
     UnsupportedWorkload { error: String } => Reason::UnsupportedWorkload,
@@ -79,6 +84,16 @@ causes! {
         "step {step}/{of}: {} updated, {ready} of them ready", pods(*updated);
     Health => Reason::Waiting,
         "the updated Pods are not healthy";
+    Routes { service: String } => Reason::Waiting,
+        "waiting for the Service {service} and its routes to change, and for the grace period";
+    Gateway { why: String } => Reason::Waiting,
+        "{why}: check the Gateway's controller, or disable the Rollout to go on without it";
+    CanaryPod { service: String } => Reason::Waiting,
+        "no updated Pod that the Service {service} would select is ready, so none gets requests: see the \
+         Pods and the Service's selector";
+    AbandonedPods { service: String } => Reason::Waiting,
+        "the Service {service} stays pinned while it would select ready Pods of another revision: delete \
+         those that stay";
     HandBack => Reason::Waiting,
         "waiting for the BatchRelease to hand the workload back";
     ReleaseDeletion => Reason::Waiting,

@@ -3,7 +3,7 @@
 use super::cause::Stage;
 use super::status::{ConditionKind, StepState};
 use super::world::WorkloadSummary;
-use super::{Flow, Reconcile, check, release, restore};
+use super::{Flow, Reconcile, check, release, restore, traffic};
 
 /// Whether the template is another than the one that is released.
 pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
@@ -14,7 +14,7 @@ pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
 /// Reacts to a change during a release; `None` if nothing changed.
 pub(super) fn detect(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     if changed(cx, workload) {
-        let in_batches = cx.world.rollout.rollback_in_batch && workload.rolls_back_in_batches;
+        let in_batches = cx.rolls_back_in_batches(workload);
         return Some(match (workload.in_rollback, in_batches) {
             (true, false) => rolled_back(cx, workload),
             (true, true) => rolls_back(cx, workload),
@@ -34,7 +34,7 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> 
     let canary = cx.status.canary.as_ref()?;
     // The release before this one has come further.
     let anchored = canary.state == StepState::BeforeStepUpgrade && canary.finalising.is_none();
-    let in_batches = cx.world.rollout.rollback_in_batch && workload.rolls_back_in_batches;
+    let in_batches = cx.rolls_back_in_batches(workload);
     let back = anchored && workload.in_rollback && changed(cx, workload) && !in_batches;
     back.then(|| rolled_back(cx, workload))
 }
@@ -72,6 +72,10 @@ pub(super) fn adopt_template(cx: &mut Reconcile<'_>, workload: &WorkloadSummary)
 /// Handles a second change mid-release: deletes the BatchRelease without a hand-back and starts over. The
 /// status keeps the old revision until then, so a crash in between is harmless.
 fn released_again(cx: &mut Reconcile<'_>) -> Flow {
+    if let Some(flow) = traffic::withdraw(cx) {
+        cx.status.message = cx.explain(Stage::Restarting).to_string();
+        return flow;
+    }
     if let Some(release) = cx.release() {
         let replicas = release.baseline.filter(|it| it.reverts).map(|it| it.replicas);
         cx.status.inherited_replicas = replicas.or(cx.status.inherited_replicas);

@@ -3,7 +3,7 @@
 use super::cause::{Awaited, StepActivity};
 use super::status::{ConditionKind, Phase, StepState};
 use super::world::{Pause, WorkloadSummary};
-use super::{Flow, Reconcile, change, health, release, step};
+use super::{Flow, Reconcile, change, health, release, step, traffic};
 use crate::analysis::Verdict;
 use crate::gate::{CheckStatus, Release};
 use crate::reason::Reason;
@@ -84,7 +84,9 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     } else if let Some(check) = cx.status.check.as_mut().filter(|_| entered.is_some()) {
         check.enter(index, request, now);
     }
-    let reached = release::has_reached(cx, index) && !health::are_starting(cx, workload);
+    let reached = release::has_reached(cx, index)
+        && traffic::is_reached(cx, workload, index)
+        && !health::are_starting(cx, workload);
     let Some(check) = &mut cx.status.check else { return };
     if !workload.pod_template_hash.is_empty() {
         check.watch.pod_revision.clone_from(&workload.pod_template_hash);

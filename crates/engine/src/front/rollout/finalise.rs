@@ -1,12 +1,12 @@
 //! Ends a release and hands the workload back.
 //!
-//! The BatchRelease hands the workload back and is then deleted. The mark is removed last; until then the
+//! Traffic leaves the Pods that are going to go. Then the BatchRelease hands the workload back and is then deleted. The mark is removed last; until then the
 //! webhook holds user changes.
 
 use super::cause::Awaited;
 use super::status::{ConditionKind, Finalising, Phase, Status, StepState};
 use super::world::Policy;
-use super::{Action, Reconcile, ReleasePhase, change, release};
+use super::{Action, Reconcile, ReleasePhase, change, release, traffic};
 use crate::reason::Reason;
 
 /// Why the workload is handed back.
@@ -27,9 +27,16 @@ pub(super) enum FinaliseCause {
 pub(super) fn hand_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
     let policy = if why == FinaliseCause::Deleted { Policy::Immediate } else { Policy::WaitResume };
     let freeze = why == FinaliseCause::Deleted && cx.world.settings.freeze_on_deletion;
+    let resumed = cx.release().is_none_or(|release| {
+        release.phase == Some(ReleasePhase::Completed)
+            || release.deleting
+            || cx.workload().is_none()
+    });
+    if traffic::before_hand_back(cx, why, resumed).is_some() {
+        return false;
+    }
     if let Some(release) = cx.release() {
-        let done = release.phase == Some(ReleasePhase::Completed) || cx.workload().is_none();
-        if done || release.deleting {
+        if resumed {
             at(cx, Finalising::ReleaseWorkloadControl);
             release::delete(cx, release);
             return false;
@@ -71,7 +78,7 @@ pub(super) fn close_step(status: &mut Status) {
     }
 }
 
-fn at(cx: &mut Reconcile<'_>, step: Finalising) {
+pub(super) fn at(cx: &mut Reconcile<'_>, step: Finalising) {
     if let Some(canary) = &mut cx.status.canary {
         canary.finalising = Some(step);
     }

@@ -9,6 +9,7 @@ use super::Reconcile;
 use super::cause::Awaited;
 use super::status::{Canary, ConditionKind, StepState};
 use super::world::{Pause, StepRollout, WorkloadSummary};
+use crate::front::Style;
 use crate::health::{HealthCheck, Probation};
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
@@ -22,7 +23,9 @@ pub fn probation(rollout: &StepRollout, canary: &Canary) -> Probation {
     let steps = rollout.steps.as_deref().unwrap_or_default();
     let period = |number: usize| {
         let step = steps.get(number.checked_sub(1)?)?;
-        let pauses = number < steps.len() || step.replicas != IntOrPercent::ALL;
+        let pauses = number < steps.len()
+            || step.replicas != IntOrPercent::ALL
+            || rollout.style == Style::BlueGreen;
         Some(match step.pause {
             Pause::Seconds(seconds @ 1..) if pauses => {
                 SignedDuration::from_secs(seconds.into()).min(Probation::DEFAULT.period)

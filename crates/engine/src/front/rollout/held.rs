@@ -1,7 +1,7 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::status::{ConditionKind, Phase};
-use super::{Reconcile, check, restore};
+use super::{Reconcile, check, restore, traffic};
 use crate::analysis::Verdict;
 use crate::reason::Reason;
 
@@ -36,8 +36,8 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 
 /// The BatchRelease's hold, but only while the Rollout waits for it and it reflects the current plan.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
-    if let Some(unknown) = restore::unknown(cx) {
-        return Some(unknown);
+    if let Some(cause) = restore::unknown(cx).or_else(|| traffic::problem(cx)) {
+        return Some(cause);
     }
     // A degraded release needs a repair even while its step is paused.
     let held = cx.release().and_then(|release| release.held.as_ref());

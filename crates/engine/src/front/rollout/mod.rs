@@ -10,6 +10,7 @@ mod decision;
 mod cause;
 mod transitions;
 mod phase;
+mod withheld;
 mod protection;
 mod progress;
 mod change;
@@ -17,6 +18,7 @@ mod step;
 mod health;
 mod check;
 mod release;
+mod traffic;
 mod surge;
 mod finalise;
 mod abort;
@@ -68,12 +70,14 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     }
     cx.status.observed_generation = world.rollout.generation;
     check::read(&mut cx);
+    traffic::read(&mut cx);
     transitions::follow(&mut cx, phase::next);
     history::record(&mut cx);
     restore::note(&mut cx);
     check::note(&mut cx);
     stuck::note(&mut cx);
     rollback::decide(&mut cx);
+    traffic::write(&mut cx);
     held::note(&mut cx);
     cx.status.domain = cx.release().and_then(|release| release.domain.clone());
     if let Some(last) = cx.release().and_then(|release| release.last_domain.clone()) {
@@ -209,6 +213,12 @@ impl<'a> Reconcile<'a> {
     /// The BatchRelease, if it is this Rollout's.
     fn release(&self) -> Option<&'a OwnedRelease> {
         self.world.release.as_ref().filter(|release| release.ours)
+    }
+
+    /// Whether a rollback goes through the steps. With routing it never does.
+    fn rolls_back_in_batches(&self, workload: &WorkloadSummary) -> bool {
+        let rollout = &self.world.rollout;
+        rollout.rollback_in_batch && rollout.traffic.is_none() && workload.rolls_back_in_batches
     }
 
     /// The steps; empty if they are invalid, which is checked earlier.

@@ -4,7 +4,8 @@ use super::cause::{Obstacle, Stage};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
-    Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, release, restore,
+    Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, release,
+    restore, withheld,
 };
 use crate::analysis::Verdict;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
@@ -51,6 +52,9 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     }
     if let Some(obstacle) = obstacle(cx) {
         cx.report(ConditionKind::Blocked, true, &obstacle);
+        return Flow::Rest;
+    }
+    if !withheld::catch_up(cx) {
         return Flow::Rest;
     }
     let blocked = cx.status.condition(ConditionKind::Blocked);
@@ -104,6 +108,9 @@ fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     let rollout = &cx.world.rollout;
     if let Some(what) = &rollout.not_served {
         return Some(cx.explain(Obstacle::NotServed { error: what.clone() }));
+    }
+    if withheld::applies(cx) {
+        return Some(cx.explain(Obstacle::Withheld));
     }
     if let Err(why) = &rollout.steps {
         return Some(cx.explain(Obstacle::InvalidPlan { error: why.clone() }));

@@ -6,6 +6,7 @@ use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
     Action, Flow, Reconcile, ReleasePhase, change, check, health, release, restore, step, surge,
+    traffic,
 };
 use crate::reason::Reason;
 
@@ -142,6 +143,13 @@ fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -
     if !workload.promoted() && !change::changed(cx, workload) {
         let (updated, replicas) = (workload.updated, workload.replicas);
         return cx.wait(Awaited::RemainingPods { updated, replicas });
+    }
+    // The next release takes the pin over.
+    if !succeeded
+        && !change::changed(cx, workload)
+        && let Some(flow) = traffic::after_rollback(cx)
+    {
+        return flow;
     }
 
     cx.set_stage(if succeeded { Stage::Succeeded } else { Stage::Cancelled });

@@ -24,7 +24,7 @@ fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<ReleasePlan>
         rollout_id,
         failure_threshold: rollout.failure_threshold,
         policy: None,
-        rollback_in_batch: rollout.rollback_in_batch && workload.rolls_back_in_batches && back,
+        rollback_in_batch: cx.rolls_back_in_batches(workload) && back,
         paused: false,
     })
 }

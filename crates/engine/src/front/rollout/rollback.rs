@@ -41,7 +41,7 @@ fn stuck(cx: &Reconcile<'_>) -> Option<String> {
     let stuck = cx.status.condition(ConditionKind::Stuck).filter(|it| it.holds)?;
     // After the operator was down, the deadline may have passed although the Pods came up long ago.
     let confirmed = match cx.waits.as_ref()? {
-        Awaited::Health => true,
+        Awaited::Health | Awaited::CanaryPod { .. } => true,
         Awaited::Batch { .. } if cx.unhealthy.is_some() => true,
         Awaited::Batch { .. } => {
             let release = cx.release()?;

@@ -99,7 +99,7 @@ names!(
         BeforeStepUpgrade,
         /// Pods are updated.
         StepUpgrade,
-        /// Passed through: traffic is not routed.
+        /// The step's share of the traffic is sent to its Pods.
         StepTrafficRouting,
         /// A last step of 100% waits here for its checks. All others pass through.
         StepMetricsAnalysis,
@@ -115,19 +115,19 @@ names!(
 names!(
     /// `finalisingStep`.
     Finalising {
-        /// Traffic routing; parsed but never entered.
+        /// The stable Service is unpinned.
         RestoreStableService,
-        /// Traffic routing only.
+        /// The routes are restored.
         RouteTrafficToStable = "FinalisingStepRouteTrafficToStable",
-        /// Traffic routing only.
+        /// Blue-green: all requests go to the new Pods.
         RouteTrafficToNew = "FinalisingStepRouteTrafficToNew",
-        /// Traffic routing only.
+        /// The canary Service is deleted.
         RemoveCanaryService,
         /// The BatchRelease hands the workload back.
         ResumeWorkload,
         /// The BatchRelease is deleted, then the mark is removed.
         ReleaseWorkloadControl,
-        /// Blue-green only.
+        /// Written by OpenKruise Rollouts; parsed but never entered.
         WaitEndless,
         /// The hand-back is complete.
         End = "END",

@@ -3,11 +3,12 @@
 use jiff::SignedDuration;
 
 use super::cause::{Stage, StepActivity};
+use crate::front::Style;
 use crate::quantity::IntOrPercent;
 
 use super::status::{Canary, StepState};
 use super::world::{Pause, Step, WorkloadSummary};
-use super::{BatchState, Flow, Reconcile, change, check, health, release};
+use super::{BatchState, Flow, Reconcile, change, check, health, release, traffic};
 
 /// Where the step goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
@@ -22,6 +23,13 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if let Some(flow) = check::hold_pods(cx, workload, index) {
         return flow;
     }
+    if let Some(flow) = traffic::prepare(cx, workload, index) {
+        set_activity(cx, index, StepActivity::Routing);
+        return flow;
+    }
+    if state > StepState::StepTrafficRouting {
+        traffic::keep(cx, workload, index);
+    }
     match state {
         StepState::BeforeStepUpgrade => enter(cx, StepState::StepUpgrade),
         StepState::StepUpgrade => {
@@ -33,7 +41,13 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
             cx.notify("Progressing", false, text);
             enter(cx, StepState::StepTrafficRouting)
         }
-        StepState::StepTrafficRouting => enter(cx, StepState::StepMetricsAnalysis),
+        StepState::StepTrafficRouting => {
+            let Some(flow) = traffic::reach(cx, workload, index) else {
+                return enter(cx, StepState::StepMetricsAnalysis);
+            };
+            set_activity(cx, index, StepActivity::Routing);
+            release::sync(cx, workload).unwrap_or(flow)
+        }
         StepState::StepMetricsAnalysis if is_final(cx, index, step) => {
             leave(cx, workload, index, StepState::StepPaused)
         }
@@ -93,9 +107,11 @@ fn leave(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, state: 
     release::sync(cx, workload).unwrap_or(Flow::Rest)
 }
 
-/// Whether this is the last step and covers all Pods, so that it has no pause.
+/// Whether this is the last step and covers all Pods, so that it has no pause. In blue-green it has one,
+/// because the old Pods are still there to go back to.
 fn is_final(cx: &Reconcile<'_>, index: u32, step: Step) -> bool {
-    index == cx.step_count() && step.replicas == IntOrPercent::ALL
+    let pauses = cx.world.rollout.style == Style::BlueGreen;
+    index == cx.step_count() && step.replicas == IntOrPercent::ALL && !pauses
 }
 
 pub(super) fn set_activity(cx: &mut Reconcile<'_>, index: u32, activity: StepActivity) {

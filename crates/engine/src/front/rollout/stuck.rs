@@ -6,8 +6,9 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::cause::Awaited;
 use super::status::{ConditionKind, Phase, Status};
-use super::{Reconcile, release, stall};
+use super::{Reconcile, release, stall, traffic};
 use crate::explain::PodProblem;
 use crate::health::is_unproven;
 use crate::reason::Reason;
@@ -80,6 +81,18 @@ fn last_progress(cx: &Reconcile<'_>) -> Option<Timestamp> {
 fn cause(cx: &Reconcile<'_>) -> String {
     if let Some(hold) = &cx.unhealthy {
         return format!("; {hold}");
+    }
+    if let Some((_, why)) = traffic::problem(cx) {
+        return format!("; {why}");
+    }
+    let names_cause = |it: &Awaited| {
+        matches!(
+            it,
+            Awaited::Routes { .. } | Awaited::Gateway { .. } | Awaited::AbandonedPods { .. }
+        )
+    };
+    if cx.waits.as_ref().is_some_and(names_cause) {
+        return String::new();
     }
     let rollout = &cx.world.rollout;
     let (namespace, name) = (&rollout.namespace, &rollout.name);

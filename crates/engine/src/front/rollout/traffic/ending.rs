@@ -1,0 +1,100 @@
+//! The traffic at the end of a release. Each function returns `None` once its part is in effect.
+
+use super::super::cause::Awaited;
+use super::super::finalise::{FinaliseCause, at};
+use super::super::status::Finalising;
+use super::super::{Flow, Reconcile};
+use super::{apply, endpoints, routing, service};
+use crate::front::Style;
+use crate::traffic::{CanaryPods, Routing, Split};
+
+const ALL_TO_NEW: Split = Split::share(100);
+
+/// The largest share that always returns at once. It adds a third to the load of the stable Pods.
+const SMALL_SHARE: u8 = 25;
+
+/// Takes requests off the Pods that the hand-back removes. A blue-green release keeps its routes on the new Pods
+/// until the workload has `resumed`, and the old ones are gone.
+pub(in super::super) fn before_hand_back(
+    cx: &mut Reconcile<'_>,
+    why: FinaliseCause,
+    resumed: bool,
+) -> Option<Flow> {
+    finalise(cx, |cx| match why {
+        FinaliseCause::RolledBack => withdraw(cx),
+        FinaliseCause::Succeeded if !resumed && can_switch(cx) => switch(cx),
+        _ => restore(cx),
+    })
+}
+
+/// Unpins once no abandoned Pod is left to get requests by that.
+pub(in super::super) fn after_rollback(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    if routing(cx).pin.is_some() && endpoints::stable(cx).others > 0 {
+        at(cx, Finalising::RestoreStableService);
+        return Some(cx.wait(Awaited::AbandonedPods { service: service(cx) }));
+    }
+    finalise(cx, restore)
+}
+
+/// Takes requests off a revision that is abandoned, no faster than the stable Pods can take them.
+pub(in super::super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    cx.status.traffic.as_ref()?;
+    let pods = endpoints::stable(cx);
+    let Routing { pin, split, .. } = routing(cx);
+    let is_large = split.and_then(|it| it.weight).is_some_and(|weight| weight > SMALL_SHARE);
+    let carries_all = endpoints::can_carry_all(cx, pods.stable);
+    if cx.world.rollout.style == Style::Partition && pin.is_some() && is_large && !carries_all {
+        // Stable Pods only return as the others go. Spread over both, the share follows them by itself.
+        return apply(cx, |routing| routing.canary = Some(CanaryPods::All));
+    }
+    apply(cx, |routing| {
+        routing.split = None;
+        if carries_all && pods.others > 0 {
+            routing.pin = pods.label;
+        }
+    })
+}
+
+/// Puts the Services and routes back as the user has them. The pin goes first, so that the stable Service has
+/// every Pod before it gets every request.
+pub(super) fn restore(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    apply(cx, |routing| routing.pin = None)
+        .or_else(|| apply(cx, |routing| routing.split = None))
+        .or_else(|| apply(cx, |routing| routing.canary = None))
+}
+
+/// Runs `part`, and names the change that it makes in `finalisingStep`.
+fn finalise(
+    cx: &mut Reconcile<'_>,
+    part: impl FnOnce(&mut Reconcile<'_>) -> Option<Flow>,
+) -> Option<Flow> {
+    let before = routing(cx);
+    let flow = part(cx);
+    let after = routing(cx);
+    if after != before {
+        let step = match after {
+            Routing { pin: None, .. } if before.pin.is_some() => Finalising::RestoreStableService,
+            Routing { canary: None, .. } if before.canary.is_some() => {
+                Finalising::RemoveCanaryService
+            }
+            Routing { split: Some(ALL_TO_NEW), .. } if after.split != before.split => {
+                Finalising::RouteTrafficToNew
+            }
+            _ => Finalising::RouteTrafficToStable,
+        };
+        at(cx, step);
+    }
+    flow
+}
+
+/// Whether a blue-green release has enough new Pods to get all requests before the old ones go.
+fn can_switch(cx: &Reconcile<'_>) -> bool {
+    let Routing { canary: Some(pods), split: Some(_), .. } = routing(cx) else { return false };
+    let ready = endpoints::canary(cx, &pods);
+    cx.world.rollout.style == Style::BlueGreen && ready > 0 && endpoints::can_carry_all(cx, ready)
+}
+
+fn switch(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    apply(cx, |routing| routing.split = Some(ALL_TO_NEW))
+        .or_else(|| apply(cx, |routing| routing.pin = None))
+}

@@ -1,0 +1,124 @@
+//! The traffic of a step: what must hold before its Pods move, and its share once they are ready.
+
+use super::super::cause::Awaited;
+use super::super::status::ConditionKind;
+use super::super::world::WorkloadSummary;
+use super::super::{Flow, Reconcile, change, health, release};
+use super::{apply, ending, endpoints, grace, is_settled, routing, service, set, settle};
+use crate::front::Style;
+use crate::reason::Reason;
+use crate::traffic::{CanaryPods, Split};
+
+/// Readies the stable Service for the Pods of this step; `None` if they may move.
+pub(in super::super) fn prepare(
+    cx: &mut Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+) -> Option<Flow> {
+    // Once the batch is allowed, waiting here would only hide how its Pods are doing.
+    let allowed = cx.release().is_some_and(|it| {
+        it.plan.partition >= index.checked_sub(1) && !change::is_plan_pending(cx)
+    });
+    let usable = cx.world.network.as_ref().is_some_and(|it| it.problem.is_none());
+    if cx.world.rollout.traffic.is_some() && !usable && !allowed {
+        return Some(cx.wait(Awaited::Routes { service: service(cx) }));
+    }
+    if planned(cx, index).is_none() {
+        return ending::restore(cx);
+    }
+    let pods = endpoints::stable(cx);
+    let kept = kept_pods(cx, workload, index);
+    // A pin that comes late, as after a third version, must not leave all requests to a few Pods.
+    let enough = pods.others == 0 || pods.stable >= kept.min(workload.replicas.div_ceil(2));
+    set(cx, |routing| match kept {
+        0 => routing.pin = None,
+        _ if enough && routing.pin.is_none() => routing.pin = pods.label,
+        _ => {}
+    });
+    if allowed { None } else { settle(cx) }
+}
+
+/// Sends the step's share to its Pods; `None` once that is in effect.
+pub(in super::super) fn reach(
+    cx: &mut Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+) -> Option<Flow> {
+    let split = wanted(cx, workload, index)?;
+    let pods = CanaryPods::Revision(workload.pod_template_hash.clone());
+    if endpoints::canary(cx, &pods) == 0 {
+        let awaited = Awaited::CanaryPod { service: service(cx) };
+        return Some(if health::holds(cx, workload) { Flow::Rest } else { cx.wait(awaited) });
+    }
+    let now = routing(cx);
+    // The share of an abandoned release may be too large for this step's Pods alone.
+    if now.canary == Some(CanaryPods::All)
+        && let Some(flow) = apply(cx, |routing| routing.split = Some(split))
+    {
+        return Some(flow);
+    }
+    if let Some(flow) = apply(cx, |routing| routing.canary = Some(pods)) {
+        return Some(flow);
+    }
+    let opens = now.split.is_none_or(|it| it == Split::CLOSED) && now.split != Some(split);
+    // A Pod that has only just become ready may not be an endpoint yet.
+    let ready = workload.updated_pods.pods.iter().filter_map(|pod| pod.ready_since).min();
+    let known = ready.and_then(|since| since.checked_add(grace(cx)).ok());
+    if opens && known.is_some_and(|at| at > cx.now) {
+        cx.wake_at(known);
+        return Some(cx.wait(Awaited::Routes { service: service(cx) }));
+    }
+    apply(cx, |routing| routing.split = Some(split))
+}
+
+/// Like [`reach`], but holds nothing up: for a step that is past its routing, and whose canary was down or whose
+/// approval came early.
+pub(in super::super) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) {
+    let had_share = routing(cx).split == Some(Split::CLOSED);
+    if had_share || release::has_reached(cx, index) {
+        let before = (cx.waits.take(), cx.unhealthy.take());
+        reach(cx, workload, index);
+        (cx.waits, cx.unhealthy) = before;
+    }
+}
+
+/// Whether the step's Pods get the requests that it asks for.
+pub(in super::super) fn is_reached(
+    cx: &Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+) -> bool {
+    wanted(cx, workload, index).is_none_or(|it| routing(cx).split == Some(it) && is_settled(cx))
+}
+
+/// Whether the current step leaves no old Pod. A scale-down can make it so at any time.
+pub(super) fn replaces_all_pods(cx: &Reconcile<'_>) -> bool {
+    let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let Some((canary, workload)) = cx.status.canary.as_ref().zip(cx.workload()) else {
+        return false;
+    };
+    matches!(stage, Some(Reason::InRolling | Reason::Paused))
+        && !change::changed(cx, workload)
+        && kept_pods(cx, workload, canary.current_step) == 0
+}
+
+fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
+    let steps = &cx.world.rollout.traffic.as_ref()?.steps;
+    *steps.get(usize::try_from(index.checked_sub(1)?).ok()?)?
+}
+
+/// The step's split, unless it has no new Pods or no old ones to split between.
+fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Split> {
+    let new = cx.step(index)?.replicas.of(workload.replicas).min(workload.replicas);
+    planned(cx, index).filter(|_| new > 0 && kept_pods(cx, workload, index) > 0)
+}
+
+/// How many old Pods are left at the end of the step.
+fn kept_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
+    match (cx.world.rollout.style, cx.step(index)) {
+        (Style::Partition, Some(step)) => {
+            workload.replicas.saturating_sub(step.replicas.of(workload.replicas))
+        }
+        _ => workload.replicas,
+    }
+}
