@@ -36,6 +36,8 @@ pub enum FindingKind {
     InvalidRule,
     /// An annotation orders the Pods of a workload where Sluice does not choose them.
     NoChoiceOfPods,
+    /// The Rollout asks for a feature that Sluice does not have.
+    NotServed,
     #[default]
     Other,
 }

@@ -73,7 +73,8 @@ pub async fn rollout(
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
     };
-    let mut status = rollout_status(status, observed.rollout.status.as_ref());
+    let mut status =
+        rollout_status(status, observed.rollout.status.as_ref(), observed.rollout.spec.style());
     status.notices = notices.to_vec();
     status.record_slack(observed.slack.clone().map(|it| it.message));
     let version = put::<Rollout>(api_client, caches, target, status).await?;

@@ -151,7 +151,7 @@ fn status(found: &FoundRollout, canary: &Value) -> PatchRequest {
     let body = json!({
         // What has gone on since is not approved unseen.
         "metadata": {"resourceVersion": found.version()},
-        "status": {"canaryStatus": canary},
+        "status": {api::batches::release_field(&found.raw["status"]): canary},
     });
     PatchRequest {
         format: PatchFormat::Merge,

@@ -3,11 +3,12 @@
 //! - [`rollout`], [`rollout_status`], [`batch_release`] and [`rollout_history`] define the stored
 //!   types, and [`v1alpha1`] the older version.
 //! - [`names`] lists the labels, annotations and finalizers.
-//! - [`replicas`] and [`plan`] parse counts and steps.
+//! - [`replicas`] and [`plan`] parse counts and steps, and [`traffic`] the routing.
 //! - [`convert()`] converts between API versions, and [`engine`] to and from the engine's types.
 //! - [`validate()`] checks an object.
 
 pub mod batch_release;
+mod blue_green;
 pub mod convert;
 mod crds;
 pub mod engine;
@@ -18,6 +19,7 @@ pub mod rollout;
 pub mod rollout_history;
 pub mod rollout_status;
 pub(crate) mod schema;
+pub mod traffic;
 pub mod v1alpha1;
 pub mod validate;
 
@@ -31,7 +33,8 @@ pub use plan::{PlanError, PlanStep, StepPause, StepPlan, plan_hash, release_plan
 pub use replicas::{IntOrString, NotACount, count};
 pub use rollout::{
     CanaryStep, CanaryStrategy, PauseSpec, Rollout, RolloutSpec, RolloutStrategy, WorkloadRef,
+    settings_of,
 };
 pub use rollout_history::{RolloutHistory, RolloutHistorySpec, RolloutHistoryStatus};
-pub use rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
+pub use rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus, release_field};
 pub use validate::{ValidationContext, ValidationOptions, WorkloadClaim, validate};

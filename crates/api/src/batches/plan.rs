@@ -1,12 +1,13 @@
 //! The steps of a release, parsed into numbers for the engine.
 
+use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use thiserror::Error;
 
 use super::batch_release::ReleasePlanSpec;
 use super::replicas::{IntOrString, NotACount};
-use super::rollout::{CanaryStrategy, PauseSpec, RolloutStrategy};
+use super::rollout::{CanaryStrategy, PauseSpec, RolloutSpec, RolloutStrategy};
 use crate::canonical::fingerprint;
 
 /// The steps of a Rollout or the batches of a BatchRelease, in order; at least one.
@@ -15,6 +16,8 @@ pub struct StepPlan {
     pub steps: Vec<PlanStep>,
     /// Unready updated Pods that a batch may have; `None` for the workload's maxUnavailable.
     pub failure_threshold: Option<IntOrPercent>,
+    /// Where the Pods of the steps come from.
+    pub style: Style,
 }
 
 /// One step.
@@ -53,10 +56,18 @@ pub enum PlanError {
     /// An invalid threshold.
     #[error("failureThreshold: {0}")]
     Threshold(NotACount),
+    /// A field of the wrong type.
+    #[error("strategy.blueGreen cannot be read: {0}")]
+    BlueGreen(String),
 }
 
 impl StepPlan {
-    /// The steps of a Rollout.
+    /// The steps of a Rollout, in its style.
+    pub fn of_rollout(spec: &RolloutSpec) -> Result<Self, PlanError> {
+        Ok(Self { style: spec.style(), ..Self::of_canary(&*spec.strategy.settings()?)? })
+    }
+
+    /// The steps of a strategy, as batches.
     pub fn of_canary(canary: &CanaryStrategy) -> Result<Self, PlanError> {
         let steps = canary.steps.as_deref().unwrap_or_default().iter();
         Self::new(
@@ -94,7 +105,7 @@ impl StepPlan {
         }
         let failure_threshold =
             threshold.map(IntOrString::read).transpose().map_err(PlanError::Threshold)?;
-        Ok(Self { steps: read, failure_threshold })
+        Ok(Self { steps: read, failure_threshold, style: Style::Partition })
     }
 
     /// Total updated Pods at the end of each step, for a workload of `replicas`.
@@ -116,9 +127,11 @@ impl StepPlan {
         upto.map(|step| step.replicas.of(replicas)).max().unwrap_or(0)
     }
 
-    /// Whether step `index`, from 0, is passed without its pause: the last one, if it is `100%`.
+    /// Whether step `index`, from 0, is passed without its pause: the last one, if it is `100%`. A
+    /// blue-green release pauses there too, because its old Pods still run.
     pub fn is_end(&self, index: usize) -> bool {
-        index + 1 == self.steps.len()
+        self.style != Style::BlueGreen
+            && index + 1 == self.steps.len()
             && self.steps.get(index).is_some_and(|step| step.replicas == IntOrPercent::ALL)
     }
 }
@@ -138,7 +151,8 @@ pub fn plan_hash(strategy: &RolloutStrategy) -> String {
     if let Some(map) = strategy.as_object_mut() {
         map.remove("paused");
     }
-    if let Some(canary) = strategy.get_mut("canary").and_then(Value::as_object_mut) {
+    for key in ["canary", "blueGreen"] {
+        let Some(canary) = strategy.get_mut(key).and_then(Value::as_object_mut) else { continue };
         canary.remove("failureThreshold");
         for step in canary.get_mut("steps").and_then(Value::as_array_mut).into_iter().flatten() {
             if let Some(step) = step.as_object_mut() {

@@ -1,10 +1,14 @@
 //! The spec of a `Rollout` in v1beta1, the storage version that the operator works with.
 
+use std::borrow::Cow;
+
+use engine::front::Style;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::plan::PlanError;
 use super::replicas::IntOrString;
 use super::rollout_status::RolloutStatus;
 use super::schema;
@@ -77,6 +81,21 @@ pub struct RolloutSpec {
     pub rest: Map<String, Value>,
 }
 
+impl RolloutSpec {
+    /// The style in effect. Only a Deployment has the canary style; other kinds ignore the flag.
+    pub fn style(&self) -> Style {
+        let extra =
+            self.strategy.canary.as_ref().and_then(|it| it.enable_extra_workload_for_canary);
+        if self.strategy.blue_green.is_some() {
+            Style::BlueGreen
+        } else if extra == Some(true) && self.workload_ref.is_deployment() {
+            Style::Canary
+        } else {
+            Style::Partition
+        }
+    }
+}
+
 /// A reference to a workload in the same namespace.
 #[derive(
     Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, JsonSchema,
@@ -98,6 +117,11 @@ impl WorkloadRef {
         self.api_version.split_once('/').map_or("", |(group, _)| group)
     }
 
+    /// Whether it is a Deployment of Kubernetes.
+    pub fn is_deployment(&self) -> bool {
+        self.group() == "apps" && self.kind == "Deployment"
+    }
+
     /// Whether both refer to the same workload, ignoring the API version.
     pub fn is_same_workload(&self, other: &Self) -> bool {
         (self.group(), &self.kind, &self.name) == (other.group(), &other.kind, &other.name)
@@ -113,18 +137,46 @@ pub struct RolloutStrategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
-    /// Release in batches.
+    /// Release in batches, or through a canary Deployment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStrategy>,
 
-    /// Blue-green release settings. Stored, but not supported.
+    /// Run the new Pods beside all old ones, which go at the end. For Deployments and CloneSets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::carried")]
+    #[schemars(schema_with = "super::blue_green::strategy_schema")]
     pub blue_green: Option<Value>,
 
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,
+}
+
+pub(super) const CANARY: &str = "spec.strategy.canary";
+pub(super) const BLUE_GREEN: &str = "spec.strategy.blueGreen";
+
+impl RolloutStrategy {
+    /// The steps and their common settings, from `blueGreen` or `canary`.
+    ///
+    /// # Errors
+    /// Neither is set, or `blueGreen` has a field of the wrong type.
+    pub fn settings(&self) -> Result<Cow<'_, CanaryStrategy>, PlanError> {
+        let Some(blue_green) = &self.blue_green else {
+            return self.canary.as_ref().map(Cow::Borrowed).ok_or(PlanError::Empty);
+        };
+        let read = CanaryStrategy::deserialize(blue_green);
+        read.map(Cow::Owned).map_err(|error| PlanError::BlueGreen(error.to_string()))
+    }
+
+    /// The field path of [`Self::settings`].
+    pub fn path(&self) -> &'static str {
+        if self.blue_green.is_some() { BLUE_GREEN } else { CANARY }
+    }
+}
+
+/// [`RolloutStrategy::settings`] of a Rollout in JSON, in either version; null if there are none.
+pub fn settings_of(rollout: &Value) -> &Value {
+    let strategy = &rollout["spec"]["strategy"];
+    if strategy["blueGreen"].is_null() { &strategy["canary"] } else { &strategy["blueGreen"] }
 }
 
 /// The steps and their common settings.
@@ -137,11 +189,11 @@ pub struct CanaryStrategy {
     #[schemars(length(max = 50))]
     pub steps: Option<Vec<CanaryStep>>,
 
-    /// Requests a canary Deployment, which is not supported. Ignored for other workload kinds.
+    /// Runs the new Pods in a second Deployment until the last step is over. Ignored for other workload kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enable_extra_workload_for_canary: Option<bool>,
 
-    /// Name of a TrafficRouting. Stored, but not supported.
+    /// Name of a TrafficRouting. Not supported; use trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic_routing_ref: Option<String>,
 
@@ -157,7 +209,7 @@ pub struct CanaryStrategy {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CanaryFields {
-    /// Traffic routing settings. Stored, but not supported.
+    /// One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::traffic_routings")]
     pub traffic_routings: Option<Vec<Value>>,
@@ -167,12 +219,12 @@ pub struct CanaryFields {
     #[schemars(schema_with = "schema::count")]
     pub failure_threshold: Option<IntOrString>,
 
-    /// Metadata for the Pods of a canary Deployment. Stored, but has no effect on batches.
+    /// Metadata for the Pods of a canary Deployment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::pod_template_metadata")]
     pub patch_pod_template_metadata: Option<Value>,
 
-    /// A traffic routing option. Stored, but has no effect on batches.
+    /// Not supported together with trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disable_generate_canary_service: Option<bool>,
 }
@@ -182,7 +234,7 @@ pub struct CanaryFields {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = schema::plain, transform = some_replicas)]
 pub struct CanaryStep {
-    /// Share of the traffic. Stored, but has no effect on batches.
+    /// Share of the requests for the new Pods, such as 20%. Needs trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
 
@@ -207,12 +259,13 @@ pub struct StepFields {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pause: Option<PauseSpec>,
 
-    /// Requests to route to the new Pods. Stored, but has no effect on batches.
+    /// Requests for the new Pods, by headers, queryParams and path as in an HTTPRoute. Needs
+    /// trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::matches")]
     pub matches: Option<Vec<Value>>,
 
-    /// Header changes for routed requests. Stored, but has no effect on batches.
+    /// Headers to set, add or remove in the requests for the new Pods. Needs trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::carried")]
     pub request_header_modifier: Option<Value>,

@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::schema;
+use super::traffic::TrafficStatus;
+use super::{blue_green, schema};
 use crate::history::HistoryStatus;
 
 /// The observed state of the release.
@@ -45,10 +46,18 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<crate::gate::CheckStatus>,
 
-    /// Status of a blue-green release. Stored, but not supported.
+    /// Takes the place of canaryStatus in a blue-green Rollout.
+    #[serde(
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "blue_green::serialize",
+        deserialize_with = "blue_green::deserialize"
+    )]
+    #[schemars(schema_with = "blue_green::status_schema")]
+    pub blue_green_status: Option<CanaryStatus>,
+
+    /// What the release has changed about Services and routes. Unset once they are restored.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::carried")]
-    pub blue_green_status: Option<Value>,
+    pub traffic: Option<TrafficStatus>,
 
     /// Conditions such as Progressing, Succeeded and Terminating.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -62,11 +71,11 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
 
-    /// The step of canaryStatus, for `kubectl get`.
+    /// The current step, for `kubectl get`.
     #[schemars(schema_with = "schema::small_integer")]
     pub current_step_index: i64,
 
-    /// The state of canaryStatus, for `kubectl get`.
+    /// The state of that step, for `kubectl get`.
     pub current_step_state: String,
 
     /// The latest Events, kept so that a restarted operator can write the missing ones.
@@ -82,6 +91,20 @@ pub struct RolloutStatus {
     pub rest: Map<String, Value>,
 }
 
+impl RolloutStatus {
+    /// The current or last release, from `canaryStatus` or `blueGreenStatus`. The spec does not tell which:
+    /// its style may have changed since.
+    pub fn release(&self) -> Option<&CanaryStatus> {
+        self.canary_status.as_ref().or(self.blue_green_status.as_ref())
+    }
+}
+
+/// The field of a status in JSON that holds [`RolloutStatus::release`].
+pub fn release_field(status: &Value) -> &'static str {
+    let is_blue_green = status["canaryStatus"].is_null() && status["blueGreenStatus"].is_object();
+    if is_blue_green { "blueGreenStatus" } else { "canaryStatus" }
+}
+
 /// One release of one workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
@@ -90,7 +113,7 @@ pub struct RolloutStatus {
     "finalisingStep", "nextStepIndex", "podTemplateHash",
 ]))]
 pub struct CanaryStatus {
-    /// Generation of the workload whose revision is canaryRevision.
+    /// Generation of the workload whose revision is released.
     #[serde(skip_serializing_if = "is_zero")]
     pub observed_workload_generation: i64,
 

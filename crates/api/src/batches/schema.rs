@@ -38,7 +38,7 @@ pub(crate) fn known_time(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "format": "date-time" })
 }
 
-/// An opaque object for an unsupported strategy, stored unchanged.
+/// An object that is stored unchanged. [`super::traffic`] reads and checks it.
 pub(super) fn carried(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
 }

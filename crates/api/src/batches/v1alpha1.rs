@@ -93,13 +93,13 @@ pub struct RolloutStrategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
 
-    /// Release in batches.
+    /// Release in batches, or through a canary Deployment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<CanaryStrategy>,
 
-    /// Blue-green release settings. Stored, but not supported.
+    /// Blue-green release settings, as in v1beta1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::carried")]
+    #[schemars(schema_with = "super::blue_green::strategy_schema")]
     pub blue_green: Option<Value>,
 }
 

@@ -3,6 +3,7 @@
 use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
 use engine::gate::CheckStatus;
 use engine::reason::Reason;
+use engine::traffic::{Split, TrafficStatus};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -24,9 +25,11 @@ pub struct RolloutProgress {
     pub check: Option<CheckStatus>,
     /// The current or last release.
     pub canary: Option<CanaryProgress>,
+    /// What the routes send to the new Pods; `None` while they are the user's own.
+    pub split: Option<Split>,
 }
 
-/// `status.canaryStatus`.
+/// `status.canaryStatus` or `status.blueGreenStatus`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CanaryProgress {
     /// The generation of the workload whose revision is released.
@@ -99,7 +102,8 @@ impl From<&RolloutStatus> for RolloutProgress {
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
-            canary: status.canary_status.as_ref().map(CanaryProgress::from),
+            canary: status.release().map(CanaryProgress::from),
+            split: status.traffic.as_ref().and_then(|it| TrafficStatus::from(it).routing.split),
         }
     }
 }

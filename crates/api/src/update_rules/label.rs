@@ -6,7 +6,7 @@ const LONGEST_NAME: usize = 63;
 const LONGEST_PREFIX: usize = 253;
 const NAME: &str = "up to 63 letters and digits, with \"-\", \"_\" or \".\" between them";
 
-pub(super) fn key(text: &str) -> Result<&str, String> {
+pub(crate) fn key(text: &str) -> Result<&str, String> {
     let rule = match text.split_once('/') {
         Some((prefix, _)) if !is_dns_name(prefix) => {
             "the part before \"/\" is a DNS name in lower case".to_owned()
@@ -18,7 +18,7 @@ pub(super) fn key(text: &str) -> Result<&str, String> {
     Err(format!("{} is no label key ({rule})", quoted(text)))
 }
 
-pub(super) fn value(text: &str) -> Result<&str, String> {
+pub(crate) fn value(text: &str) -> Result<&str, String> {
     if text.is_empty() || is_name(text) {
         return Ok(text);
     }

@@ -161,18 +161,12 @@ fn every_field_is_described_and_typed_and_none_but_times_and_measurements_may_be
 }
 
 #[test]
-fn only_what_is_not_served_keeps_unknown_fields() {
+fn only_routing_and_recorded_specs_keep_unknown_fields() {
     for (name, version) in versions() {
         walk(&version["schema"]["openAPIV3Schema"], "", &mut |path, schema| {
             if schema["x-kubernetes-preserve-unknown-fields"] == true {
-                let carried = [
-                    ".blueGreen",
-                    ".blueGreenStatus",
-                    ".trafficRoutings[]",
-                    ".matches[]",
-                    ".requestHeaderModifier",
-                    ".data",
-                ];
+                let carried =
+                    [".trafficRoutings[]", ".matches[]", ".requestHeaderModifier", ".data"];
                 assert!(carried.iter().any(|end| path.ends_with(end)), "{name}{path}");
             }
         });

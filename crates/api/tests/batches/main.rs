@@ -6,4 +6,5 @@ mod admitted;
 mod convert;
 mod definitions;
 mod round_trip;
+mod traffic;
 mod validate;

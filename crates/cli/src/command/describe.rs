@@ -140,10 +140,10 @@ async fn by_steps(
     let mut facts = StepsFacts::fetch(session, found.raw.clone()).await?;
     let view = diagnosis::steps(session, found, &mut facts).await;
     let mut spec = facts.raw["spec"]["strategy"].clone();
-    if let Some(canary) = spec.get_mut("canary").and_then(Value::as_object_mut) {
-        canary.remove("steps");
-    }
     if let Some(strategy) = spec.as_object_mut() {
+        for settings in strategy.values_mut().filter_map(Value::as_object_mut) {
+            settings.remove("steps");
+        }
         strategy.retain(|_, value| *value != json!({}));
     }
     let path = format!(

@@ -220,7 +220,7 @@ fn stable_of_rollout(
     release: &Resource<BatchRelease>,
     snapshot: &Snapshot<'_>,
 ) -> Option<String> {
-    let stable = &stores.status_of_owner(release)?.canary_status.as_ref()?.stable_revision;
+    let stable = &stores.status_of_owner(release)?.release()?.stable_revision;
     // A Rollout names the revisions of a CloneSet by their hash alone.
     let same = |label: &&str| label == stable || label.rsplit('-').next() == Some(stable);
     // Without a stable Pod, go by the revisions of kinds whose status names them.

@@ -302,9 +302,9 @@ mod tests {
     #[test]
     fn a_rollout_that_cannot_release_says_why() {
         let mut canary = rollout("web", 1, "Healthy", false);
-        canary["spec"]["strategy"]["canary"]["enableExtraWorkloadForCanary"] = json!(true);
+        canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("shared");
         let leader = around(&caches(&[canary], &[], &[]), &json!({})).0.unwrap();
-        assert!(leader.obstacle.unwrap().contains("enableExtraWorkloadForCanary"));
+        assert!(leader.obstacle.unwrap().contains("trafficRoutingRef"));
     }
 
     #[test]

@@ -77,7 +77,7 @@ pub(super) async fn await_workload(admission: &Webhook, request: &Value) {
 
 fn renumbers_steps_in_use(admission: &Webhook, request: &Value) -> bool {
     let (object, old) = (&request["object"], &request["oldObject"]);
-    let count = |it: &Value| it["spec"]["strategy"]["canary"]["steps"].as_array().map(Vec::len);
+    let count = |it: &Value| api::batches::settings_of(it)["steps"].as_array().map(Vec::len);
     let in_use = |world| engine::admit::steps::are_in_use(&world);
     object.is_object()
         && count(object) != count(old)

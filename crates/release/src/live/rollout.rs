@@ -176,7 +176,8 @@ impl LiveObject for LiveRollout {
         let (metadata, spec) = (LiveMetadata::read(object), &object["spec"]);
         let (progress, unreadable) = or_unreadable(RolloutProgress::read(object));
         let percent = |step: &Value| step["replicas"].as_str()?.strip_suffix('%')?.parse().ok();
-        let steps: Box<[_]> = items(&spec["strategy"]["canary"]["steps"]).map(percent).collect();
+        let steps: Box<[_]> =
+            items(&api::batches::settings_of(object)["steps"]).map(percent).collect();
         let current = (1..).zip(&steps).find(|(step, _)| *step == progress.step().unwrap_or(1));
         Self {
             common: RolloutCommon {
@@ -244,7 +245,7 @@ fn stable_revision(rollout: &Value) -> Option<Box<str>> {
     let status = &rollout["status"];
     // Another operator keeps no history.
     text(&status["history"]["finished"][0])
-        .or_else(|| text(&status["canaryStatus"]["stableRevision"]))
+        .or_else(|| text(&status[api::batches::release_field(status)]["stableRevision"]))
 }
 
 fn letter(pod: &PodProgress) -> char {

@@ -78,7 +78,7 @@ impl StepsFacts {
 
 /// The steps, or why they cannot be followed.
 pub fn plan(rollout: &Rollout) -> Result<StepPlan, PlanError> {
-    rollout.spec.strategy.canary.as_ref().map_or(Err(PlanError::Empty), StepPlan::of_canary)
+    StepPlan::of_rollout(&rollout.spec)
 }
 
 /// `deployment web`, as the Rollout names it.

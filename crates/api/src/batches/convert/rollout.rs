@@ -32,7 +32,9 @@ pub(super) fn up(mut root: Fields<'_>) -> Result<(), ConvertError> {
     // Fill in the columns of `kubectl get`. OpenKruise leaves them empty until its next reconcile.
     if let Some(mut status) = root.child("status")? {
         let mut shown = (json!(0), json!(""));
-        if let Some(canary) = status.child("canaryStatus")? {
+        let has_canary = status.child("canaryStatus")?.is_some();
+        let field = if has_canary { "canaryStatus" } else { "blueGreenStatus" };
+        if let Some(canary) = status.child(field)? {
             let take = |key: &str, or: Value| canary.map.get(key).cloned().unwrap_or(or);
             shown = (take("currentStepIndex", shown.0), take("currentStepState", shown.1));
         }

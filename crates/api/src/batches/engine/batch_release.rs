@@ -24,7 +24,7 @@ pub fn engine_release(
     let plan = &spec.release_plan;
     let workload = spec.workload_ref.clone().unwrap_or_default();
     let (batches, failure_threshold, plan_error) = match StepPlan::of_release(plan) {
-        Ok(StepPlan { steps, failure_threshold }) => (steps, failure_threshold, None),
+        Ok(StepPlan { steps, failure_threshold, .. }) => (steps, failure_threshold, None),
         // The engine reports an empty plan itself.
         Err(PlanError::Empty) => (Vec::new(), None, None),
         Err(error) => (Vec::new(), None, Some(error.to_string())),

@@ -1,5 +1,6 @@
 //! Converts a `Rollout` to and from the engine's types, and builds its `BatchRelease`.
 
+use engine::front::Style;
 use engine::front::rollout as inner;
 use engine::health::Probation;
 use engine::world::Uid;
@@ -8,28 +9,36 @@ use kube::ResourceExt;
 use serde_json::{Map, Value, json};
 
 use super::super::batch_release::{BatchRelease, ReleasePlanSpec};
-use super::super::names::{GROUP, PAUSED, PLAN_HASH, ROLLBACK_IN_BATCH, ROLLOUT_FINALIZER};
+use super::super::names::{PAUSED, PLAN_HASH, ROLLBACK_IN_BATCH, ROLLOUT_FINALIZER};
 use super::super::plan::{StepPause, StepPlan, plan_hash, release_plan_hash};
 use super::super::replicas::IntOrString;
-use super::super::rollout::{Rollout, RolloutStrategy, WorkloadRef};
+use super::super::rollout::Rollout;
 use super::super::rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
+use super::super::{blue_green, traffic};
 use super::style::ReleaseStyle;
 use super::{narrow, says_true, times};
 use crate::bedrock::PROGRESS_DEADLINE_SECONDS;
+use crate::finding::{Finding, FindingKind};
 use crate::gate::CheckStatus;
-
-const REMEDY: &str = "Sluice releases in batches and leaves traffic alone";
 
 /// Converts the spec for the engine. `rival` names another Rollout that already manages the
 /// workload.
 pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepRollout {
     let spec = &resource.spec;
     let annotations = resource.metadata.annotations.as_ref();
-    let canary = spec.strategy.canary.as_ref();
-    let plan = match canary {
-        Some(canary) => StepPlan::of_canary(canary).map_err(|error| error.to_string()),
-        None => Err("the plan has no steps".to_owned()),
-    };
+    let style = spec.style();
+    let mut plan = StepPlan::of_rollout(spec).map_err(|error| error.to_string());
+    let unfit = blue_green::refuse_kind(&spec.workload_ref, "spec.workloadRef");
+    let read =
+        unfit.filter(|_| style == Style::BlueGreen).map_or_else(|| traffic::read(resource), Err);
+    let (mut traffic, mut not_served) = (None, None);
+    match read {
+        Ok(read) => traffic = read,
+        Err(Finding { kind: FindingKind::NotServed, path, message, .. }) => {
+            not_served = Some(format!("{path}: {message}"));
+        }
+        Err(Finding { path, message, .. }) => plan = Err(format!("{path}: {message}")),
+    }
     let threshold = plan.as_ref().ok().and_then(|plan| plan.failure_threshold);
     inner::StepRollout {
         namespace: resource.namespace().unwrap_or_default(),
@@ -48,9 +57,9 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepR
         failure_threshold: threshold,
         hash: plan_hash(&spec.strategy),
         marked_hash: annotations.and_then(|all| all.get(PLAN_HASH)).cloned(),
-        not_served: not_served(&spec.workload_ref, &spec.strategy),
-        style: Default::default(),
-        traffic: None,
+        not_served,
+        style,
+        traffic,
         rival,
     }
 }
@@ -62,7 +71,7 @@ pub fn progress_deadline(resource: &Rollout) -> Option<SignedDuration> {
 
 /// The probation that a Rollout's current step sets for its BatchRelease.
 pub fn probation(resource: &Rollout) -> Option<Probation> {
-    let canary = canary_in(resource.status.as_ref()?.canary_status.as_ref()?);
+    let canary = canary_in(resource.status.as_ref()?.release()?);
     Some(inner::probation(&engine_rollout(resource, None), &canary))
 }
 
@@ -77,28 +86,6 @@ fn steps(plan: StepPlan) -> Vec<inner::Step> {
     plan.steps.into_iter().map(step).collect()
 }
 
-/// The message for an unsupported strategy, worded like the webhook's.
-fn not_served(workload: &WorkloadRef, strategy: &RolloutStrategy) -> Option<String> {
-    if strategy.blue_green.is_some() {
-        return Some(format!("blue-green releases are not supported: {REMEDY}; use canary.steps"));
-    }
-    let canary = strategy.canary.as_ref()?;
-    let routed = canary.common.traffic_routings.as_ref().is_some_and(|all| !all.is_empty())
-        || canary.traffic_routing_ref.as_ref().is_some_and(|name| !name.is_empty());
-    if routed {
-        return Some(format!("traffic routing is not supported: {REMEDY}; leave it out"));
-    }
-    // The flag only matters for a Deployment.
-    let extra = canary.enable_extra_workload_for_canary == Some(true);
-    (extra && workload.kind == "Deployment").then(|| {
-        format!(
-            "canary Deployments are not supported: {REMEDY}; set \
-             enableExtraWorkloadForCanary to false (of v1alpha1: the annotation \
-             {GROUP}/rolling-style to \"partition\")"
-        )
-    })
-}
-
 /// Converts the stored status for the engine, including any edits by users.
 pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
     inner::Status {
@@ -106,13 +93,13 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         phase: inner::Phase::of(&status.phase),
         message: status.message.clone(),
         conditions: status.conditions.iter().filter_map(condition_in).collect(),
-        canary: status.canary_status.as_ref().map(canary_in),
+        canary: status.release().map(canary_in),
         inherited_replicas: status.inherited_replicas.map(narrow),
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::to_engine),
-        traffic: None,
+        traffic: status.traffic.as_ref().map(Into::into),
     }
 }
 
@@ -149,8 +136,12 @@ fn condition_in(condition: &RolloutCondition) -> Option<inner::Condition> {
 }
 
 /// The status to write. Fields and conditions that the engine doesn't know are copied from
-/// `before`.
-pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) -> RolloutStatus {
+/// `before`. The Rollout's `style` says which field holds the release.
+pub fn rollout_status(
+    status: &inner::Status,
+    before: Option<&RolloutStatus>,
+    style: Style,
+) -> RolloutStatus {
     let kept = before.cloned().unwrap_or_default();
     let theirs = |it: &RolloutCondition| inner::ConditionKind::of(&it.type_).is_none();
     let mut conditions: Vec<RolloutCondition> =
@@ -160,10 +151,14 @@ pub fn rollout_status(status: &inner::Status, before: Option<&RolloutStatus>) ->
         condition_out(condition, kept.conditions.iter().find(same))
     }));
     let canary = status.canary.as_ref();
+    let release = canary.map(|canary| canary_out(canary, kept.release()));
+    let (canary_status, blue_green_status) =
+        if style == Style::BlueGreen { (None, release) } else { (release, None) };
     RolloutStatus {
         observed_generation: status.observed_generation,
-        canary_status: canary.map(|canary| canary_out(canary, kept.canary_status.as_ref())),
-        blue_green_status: kept.blue_green_status,
+        canary_status,
+        blue_green_status,
+        traffic: status.traffic.as_ref().map(Into::into),
         inherited_replicas: status.inherited_replicas.map(i64::from),
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),

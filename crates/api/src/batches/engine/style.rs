@@ -3,7 +3,6 @@
 use engine::front::Style;
 use serde_json::{Map, Value};
 
-use super::rollout::engine_rollout;
 use crate::batches::batch_release::ReleasePlanSpec;
 use crate::batches::rollout::Rollout;
 
@@ -16,7 +15,7 @@ pub(super) struct ReleaseStyle {
 
 impl ReleaseStyle {
     pub(super) fn of(rollout: &Rollout) -> Self {
-        let style = engine_rollout(rollout, None).style;
+        let style = rollout.spec.style();
         let canary = rollout.spec.strategy.canary.as_ref().filter(|_| style == Style::Canary);
         let asked = canary.and_then(|it| serde_json::to_value(it).ok()).unwrap_or_default();
         let maps = ["annotations", "labels"].into_iter().filter_map(|name| {

@@ -4,6 +4,7 @@
 //! The input is raw JSON, so malformed objects get findings too. Structural rules come from the
 //! CRD's schema.
 
+mod canary;
 mod release;
 mod rollout;
 mod steps;

@@ -1,15 +1,18 @@
 //! Validates the spec of a Rollout.
 
+use engine::front::Style;
 use engine::quantity::IntOrPercent;
+use serde::Deserialize;
 use serde_json::Value;
 
-use super::steps;
-use super::view::{CANARY, STEPS, Style, View};
-use super::{ValidationContext, workload};
+use super::view::View;
+use super::{ValidationContext, canary, steps, workload};
 use crate::batches::convert::Version;
-use crate::batches::names::ROLLING_STYLE;
+use crate::batches::names::{ROLLING_STYLE, TRAFFIC_ROUTING};
 use crate::batches::replicas::count;
-use crate::finding::Finding;
+use crate::batches::rollout::{BLUE_GREEN, CANARY, CanaryStrategy};
+use crate::batches::{blue_green, traffic};
+use crate::finding::{Finding, Severity};
 use crate::{slack, update_rules};
 
 pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
@@ -17,10 +20,17 @@ pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut 
     style(view, out);
     if strategy(view, out) {
         steps::check(view, context.rules, out);
-        threshold(view.at(&format!("{CANARY}.failureThreshold")), CANARY, out);
+        threshold(view.at(&view.setting("failureThreshold")), view.settings_path(), out);
+        routing(view, out);
         without_effect(view, out);
     }
-    not_served(view, out);
+    match (view.style_in_effect(), view.workload()) {
+        (Style::Canary, _) => canary::check(view, context.workload, out),
+        (Style::BlueGreen, Some(workload)) => {
+            out.extend(blue_green::refuse_kind(&workload, view.workload_path()));
+        }
+        _ => {}
+    }
     conflict(view, context, out);
     slack::check_annotations(view.annotation(slack::CHANNEL), view.annotation(slack::LEVEL), out);
     out.extend(update_rules::validate::rollout(
@@ -40,10 +50,10 @@ fn style(view: &View<'_>, out: &mut Vec<Finding>) {
     }
 }
 
-/// Checks that exactly one strategy is set. Returns whether there is a canary to validate.
+/// Checks that exactly one strategy is set. Returns whether that is so.
 fn strategy(view: &View<'_>, out: &mut Vec<Finding>) -> bool {
     let canary = view.at(CANARY).is_some();
-    let blue_green = view.at("spec.strategy.blueGreen").is_some();
+    let blue_green = view.at(BLUE_GREEN).is_some();
     let path = "spec.strategy";
     match (canary, blue_green, view.version) {
         (false, false, Version::V1alpha1) => {
@@ -57,68 +67,41 @@ fn strategy(view: &View<'_>, out: &mut Vec<Finding>) -> bool {
         }
         _ => {}
     }
-    canary
+    canary != blue_green
 }
 
-/// Rejects unsupported features. Ignoring them would run only half of the intended release.
-fn not_served(view: &View<'_>, out: &mut Vec<Finding>) {
-    let remedy = "Sluice releases in batches and leaves traffic alone";
-    match (view.style(), view.version) {
-        (Style::BlueGreen, _) => out.push(Finding::error(
-            "spec.strategy.blueGreen",
-            format!("blue-green releases are not supported: {remedy}; use canary.steps"),
-        )),
-        (Style::Canary, Version::V1alpha1) if !view.is_in_batches() => {
-            out.push(Finding::error(
-                format!("metadata.annotations.{ROLLING_STYLE}"),
-                format!(
-                    "canary Deployments are not supported, and a Deployment without this \
-                     annotation asks for one: {remedy}; set it to \"partition\""
-                ),
-            ));
-        }
-        (Style::Canary, Version::V1beta1) if !view.is_in_batches() => out.push(Finding::error(
-            format!("{CANARY}.enableExtraWorkloadForCanary"),
-            format!("canary Deployments are not supported: {remedy}; set it to false"),
-        )),
-        _ => {}
-    }
-    let routings = format!("{CANARY}.trafficRoutings");
-    let found = view.list(&routings);
-    if found.len() > 1 {
-        let message = "Rollout currently only support single TrafficRouting.";
-        out.push(Finding::error(CANARY, message));
-    }
-    let refused = || format!("traffic routing is not supported: {remedy}; leave it out");
-    if !found.is_empty() {
-        out.push(Finding::error(routings, refused()));
-    }
-    if let Some((path, _)) = view.traffic_routing() {
-        out.push(Finding::error(path, refused()));
-    }
+/// Rejects routing that is wrong or unsupported. Ignoring it would run only half of the intended release.
+fn routing(view: &View<'_>, out: &mut Vec<Finding>) {
+    let path = view.settings_path();
+    // The schema check reports fields of the wrong type.
+    let Some(Ok(settings)) = view.at(path).map(CanaryStrategy::deserialize) else { return };
+    let mut found = Vec::new();
+    traffic::check(&settings, path, view.annotation(TRAFFIC_ROUTING), &mut found);
+    // The checks of the schema and the steps have the original's words for some of these.
+    found.retain(|new| !out.iter().any(|it| it.severity == Severity::Error && it.path == new.path));
+    out.extend(found);
 }
 
 /// Warns about fields that are left over from another strategy.
 fn without_effect(view: &View<'_>, out: &mut Vec<Finding>) {
-    if !view.is_in_batches() {
+    if view.style_in_effect() != Style::Canary && view.at(canary::PATCH).is_some() {
+        out.push(Finding::warning(canary::PATCH, "has no effect: it is for a canary Deployment"));
+    }
+    if !view.routings().is_empty() {
         return;
     }
-    for (index, step) in view.list(STEPS).iter().enumerate() {
+    for (index, step) in view.steps().iter().enumerate() {
         for key in ["traffic", "weight", "matches", "requestHeaderModifier"] {
             let is_there = step.get(key).is_some_and(|value| !value.is_null());
             // A weight without replicas sizes the step.
             let counts = key == "weight" && step.get("replicas").is_none_or(Value::is_null);
             if is_there && !counts {
                 out.push(Finding::warning(
-                    format!("{STEPS}[{index}].{key}"),
+                    view.setting(&format!("steps[{index}].{key}")),
                     "has no effect without trafficRoutings",
                 ));
             }
         }
-    }
-    let path = format!("{CANARY}.patchPodTemplateMetadata");
-    if view.at(&path).is_some() {
-        out.push(Finding::warning(path, "has no effect: it is for a canary Deployment"));
     }
 }
 

@@ -1,10 +1,11 @@
 //! Validates a Rollout's steps. Some checks also apply to the batches of a BatchRelease.
 
+use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
 
 use super::ValidationOptions;
-use super::view::{CANARY, STEPS, View};
+use super::view::View;
 use crate::batches::convert::Version;
 use crate::batches::replicas::count;
 use crate::finding::{Finding, FindingKind};
@@ -14,30 +15,35 @@ const REPLICAS: &str = "replicas must be positive number, or a percentage with \
 const ORDER: &str = "Steps.CanaryReplicas must be a non decreasing sequence";
 
 pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Finding>) {
-    let steps = view.list(STEPS);
+    let (steps, list, style) = (view.steps(), view.setting("steps"), view.style_in_effect());
     if steps.is_empty() {
-        out.push(Finding::error(STEPS, "The number of Canary.Steps cannot be empty"));
+        out.push(Finding::error(list, "The number of Canary.Steps cannot be empty"));
         return;
     }
-    let has_traffic = !view.list(&format!("{CANARY}.trafficRoutings")).is_empty();
     // The limit keeps enough stable Pods for routed traffic. Without routing, a weight is only a size.
-    let routed = has_traffic || view.traffic_routing().is_some();
-    let limit = if routed && view.is_in_batches() { rules.partition_percent_limit } else { 100 };
+    let routed = !view.routings().is_empty();
+    let limit =
+        if routed && style == Style::Partition { rules.partition_percent_limit } else { 100 };
+    // Blue-green steps have one form in both versions.
+    let by_weight = view.version == Version::V1alpha1 && style != Style::BlueGreen;
     let mut sizes = Vec::new();
     for (index, step) in steps.iter().enumerate() {
-        let path = format!("{STEPS}[{index}]");
-        sizes.push(match view.version {
-            Version::V1beta1 => new_step(step, &path, limit, out),
-            Version::V1alpha1 => old_step(step, &path, limit, out),
+        let path = format!("{list}[{index}]");
+        sizes.push(if by_weight {
+            old_step(step, &path, limit, out)
+        } else {
+            share(step, &path, style, out);
+            new_step(step, &path, limit, out)
         });
         pause(step, &path, out);
     }
-    order(&sizes, "replicas", STEPS, out);
-    if view.version == Version::V1alpha1 && has_traffic {
-        weights(steps, out);
+    order(&sizes, "replicas", &list, out);
+    if by_weight && routed {
+        weights(steps, &list, out);
     }
-    if let Some(Some(last)) = sizes.last() {
-        end(*last, &format!("{STEPS}[{}].replicas", steps.len() - 1), out);
+    // A canary Deployment is meant to stay small.
+    if let Some(Some(last)) = sizes.last().filter(|_| style != Style::Canary) {
+        end(*last, &format!("{list}[{}].replicas", steps.len() - 1), out);
     }
 }
 
@@ -60,14 +66,19 @@ fn new_step(step: &Value, path: &str, limit: u32, out: &mut Vec<Finding>) -> Opt
              partition-percent-limit if traffic specified",
         ));
     }
-    let is_share = |traffic| matches!(count(traffic), Ok(IntOrPercent::Percent(share)) if (1..=100).contains(&share));
-    if traffic.is_some_and(|traffic| !is_share(traffic)) {
-        out.push(Finding::error(
-            format!("{path}.traffic"),
-            "traffic must be percentage with \"0%\" < traffic <= \"100%\" in canary strategy",
-        ));
-    }
     Some(size)
+}
+
+fn share(step: &Value, path: &str, style: Style, out: &mut Vec<Finding>) {
+    let (least, words) = match style {
+        Style::BlueGreen => (0, "\"0%\" <= traffic <= \"100%\" in blueGreen strategy"),
+        Style::Partition | Style::Canary => (1, "\"0%\" < traffic <= \"100%\" in canary strategy"),
+    };
+    let is_share = |traffic| matches!(count(traffic), Ok(IntOrPercent::Percent(share)) if (least..=100).contains(&share));
+    if field(step, "traffic").is_some_and(|traffic| !is_share(traffic)) {
+        let words = format!("traffic must be percentage with {words}");
+        out.push(Finding::error(format!("{path}.traffic"), words));
+    }
 }
 
 fn old_step(step: &Value, path: &str, limit: u32, out: &mut Vec<Finding>) -> Option<IntOrPercent> {
@@ -165,15 +176,22 @@ pub(super) fn order(sizes: &[Option<IntOrPercent>], key: &str, list: &str, out: 
     }
 }
 
-fn weights(steps: &[Value], out: &mut Vec<Finding>) {
+fn weights(steps: &[Value], list: &str, out: &mut Vec<Finding>) {
     let weight = |step: &Value| field(step, "weight").and_then(Value::as_i64);
+    // A weight that sizes its step was checked as a size.
+    for (index, step) in steps.iter().enumerate().filter(|(_, it)| field(it, "replicas").is_some())
+    {
+        if weight(step).is_some_and(|weight| !(0..=100).contains(&weight)) {
+            out.push(Finding::error(format!("{list}[{index}].weight"), "must be from 0 to 100"));
+        }
+    }
     for (index, pair) in steps.windows(2).enumerate() {
         if let [before, after] = pair
             && let (Some(before), Some(after)) = (weight(before), weight(after))
             && after < before
         {
             out.push(Finding::error(
-                format!("{STEPS}[{}].weight", index + 1),
+                format!("{list}[{}].weight", index + 1),
                 "Steps.Weight must be a non decreasing sequence",
             ));
         }

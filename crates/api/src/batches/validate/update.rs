@@ -1,10 +1,11 @@
 //! Rejects changes to fields that are immutable during a release.
 
+use engine::front::Style;
 use engine::front::rollout::Phase;
 use serde_json::Value;
 
 use super::version;
-use super::view::{STEPS, Style, View};
+use super::view::View;
 use crate::batches::convert::Version;
 use crate::batches::names::ROLLING_STYLE;
 use crate::finding::Finding;
@@ -34,12 +35,12 @@ fn rollout(before: &View<'_>, after: &View<'_>, steps_unused: bool, out: &mut Ve
         let path = after.workload_path();
         out.push(Finding::error(path, "Rollout 'ObjectRef' field is immutable"));
     }
-    let is_old = after.version == Version::V1alpha1;
-    let routings = "spec.strategy.canary.trafficRoutings";
-    if before.list(routings) != after.list(routings) {
+    let is_old = after.version == Version::V1alpha1
+        && ![before.style(), after.style()].contains(&Style::BlueGreen);
+    if before.routings() != after.routings() {
         let strategy = if is_old { "Canary" } else { "Canary|BlueGreen" };
         out.push(Finding::error(
-            routings,
+            after.setting("trafficRoutings"),
             format!("Rollout 'Strategy.{strategy}.TrafficRoutings' field is immutable"),
         ));
     }
@@ -64,8 +65,8 @@ fn rollout(before: &View<'_>, after: &View<'_>, steps_unused: bool, out: &mut Ve
             "Rollout style and enableExtraWorkloadForCanary are immutable",
         ));
     }
-    if !steps_unused && before.list(STEPS).len() != after.list(STEPS).len() {
-        out.push(Finding::error(STEPS, "Amount of Rollout steps are immutable during a release: change it with the Pod template, or afterwards"));
+    if !steps_unused && before.steps().len() != after.steps().len() {
+        out.push(Finding::error(after.setting("steps"), "Amount of Rollout steps are immutable during a release: change it with the Pod template, or afterwards"));
     }
 }
 

@@ -1,26 +1,16 @@
 //! A version-independent view of a raw Rollout, for validation.
 
+use engine::front::Style;
 use serde_json::Value;
 
 use crate::batches::convert::Version;
-use crate::batches::names::{ROLLING_STYLE, TRAFFIC_ROUTING};
-use crate::batches::rollout::WorkloadRef;
-
-/// A Rollout's release style, as OpenKruise Rollouts interprets it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Style {
-    Partition,
-    Canary,
-    BlueGreen,
-}
+use crate::batches::names::ROLLING_STYLE;
+use crate::batches::rollout::{BLUE_GREEN, CANARY, WorkloadRef};
 
 pub(super) struct View<'a> {
     pub(super) root: &'a Value,
     pub(super) version: Version,
 }
-
-pub(super) const CANARY: &str = "spec.strategy.canary";
-pub(super) const STEPS: &str = "spec.strategy.canary.steps";
 
 impl<'a> View<'a> {
     /// The value at a dotted path; `None` if it is missing or null.
@@ -61,7 +51,7 @@ impl<'a> View<'a> {
             }
             Version::V1alpha1 => !self.annotation(ROLLING_STYLE).eq_ignore_ascii_case("partition"),
         };
-        match (self.at("spec.strategy.blueGreen").is_some(), is_canary) {
+        match (self.at(BLUE_GREEN).is_some(), is_canary) {
             (true, _) => Style::BlueGreen,
             (false, true) => Style::Canary,
             (false, false) => Style::Partition,
@@ -69,26 +59,30 @@ impl<'a> View<'a> {
     }
 
     /// Canary only applies to Deployments; other kinds are released in batches anyway.
-    pub(super) fn is_in_batches(&self) -> bool {
-        let is_deployment = self
-            .workload()
-            .is_some_and(|workload| workload.group() == "apps" && workload.kind == "Deployment");
+    pub(super) fn style_in_effect(&self) -> Style {
         match self.style() {
-            Style::Partition => true,
-            Style::Canary => !is_deployment,
-            Style::BlueGreen => false,
+            Style::Canary if !self.workload().is_some_and(|it| it.is_deployment()) => {
+                Style::Partition
+            }
+            style => style,
         }
     }
 
-    /// The path of the field that names a TrafficRouting, and that name.
-    pub(super) fn traffic_routing(&self) -> Option<(String, &'a str)> {
-        let field = format!("{CANARY}.trafficRoutingRef");
-        let named = self.at(&field).and_then(Value::as_str).filter(|name| !name.is_empty());
-        let annotated =
-            Some(self.annotation(TRAFFIC_ROUTING)).filter(|annotation| !annotation.is_empty());
-        named
-            .map(|name| (field, name))
-            .or(annotated.map(|name| (format!("metadata.annotations.{TRAFFIC_ROUTING}"), name)))
+    /// The path of a field of the strategy, which is `blueGreen` or `canary`.
+    pub(super) fn setting(&self, key: &str) -> String {
+        format!("{}.{key}", self.settings_path())
+    }
+
+    pub(super) fn settings_path(&self) -> &'static str {
+        if self.style() == Style::BlueGreen { BLUE_GREEN } else { CANARY }
+    }
+
+    pub(super) fn steps(&self) -> &'a [Value] {
+        self.list(&self.setting("steps"))
+    }
+
+    pub(super) fn routings(&self) -> &'a [Value] {
+        self.list(&self.setting("trafficRoutings"))
     }
 
     /// The namespace and name.

@@ -73,47 +73,6 @@ fn a_style_is_one_of_two_in_any_letters() {
 }
 
 #[test]
-fn what_is_not_released_in_batches_is_refused_and_told() {
-    let words = "blue-green releases are not supported";
-    let strategy = json!({"blueGreen": {"steps": [{"replicas": 1}]}});
-    refuse(&with(beta(), "/spec/strategy", strategy), "spec.strategy.blueGreen", words);
-
-    let words = "canary Deployments are not supported";
-    let at = "/spec/strategy/canary/enableExtraWorkloadForCanary";
-    let extra = "spec.strategy.canary.enableExtraWorkloadForCanary";
-    refuse(&with(beta(), at, json!(true)), extra, words);
-    let style = "metadata.annotations.rollouts.kruise.io/rolling-style";
-    refuse(&with(alpha(), "/metadata/annotations", json!({})), style, words);
-    // Other kinds go in batches whatever is asked.
-    let cloneset =
-        json!({"apiVersion": "apps.kruise.io/v1alpha1", "kind": "CloneSet", "name": "w"});
-    let other = with(beta(), "/spec/workloadRef", cloneset.clone());
-    accept(&with(other, at, json!(true)));
-    let other = with(alpha(), "/spec/objectRef/workloadRef", cloneset);
-    accept(&with(other, "/metadata/annotations", json!({})));
-
-    let words = "traffic routing is not supported";
-    let routings = "spec.strategy.canary.trafficRoutings";
-    let at = "/spec/strategy/canary/trafficRoutings";
-    let routing = json!({"service": "web", "ingress": {"name": "web"}});
-    for manifest in [beta(), alpha()] {
-        refuse(&with(manifest.clone(), at, json!([routing])), routings, words);
-        accept(&with(manifest.clone(), at, json!([])));
-        let two = errors(&with(manifest, at, json!([routing, routing])));
-        assert_eq!(two[0].1, "Rollout currently only support single TrafficRouting.");
-    }
-    let at = "/spec/strategy/canary/trafficRoutingRef";
-    let named = "spec.strategy.canary.trafficRoutingRef";
-    refuse(&with(beta(), at, json!("routes")), named, words);
-    accept(&with(beta(), at, json!("")));
-    let at = "/metadata/annotations/rollouts.kruise.io~1trafficrouting";
-    let named = "metadata.annotations.rollouts.kruise.io/trafficrouting";
-    for manifest in [beta(), alpha()] {
-        refuse(&with(manifest, at, json!("routes")), named, words);
-    }
-}
-
-#[test]
 fn what_nobody_can_mean_is_refused() {
     let threshold = |value: Value| with(beta(), "/spec/strategy/canary/failureThreshold", value);
     for good in [json!(0), json!(3), json!("0%"), json!("100%")] {
@@ -181,7 +140,7 @@ fn what_a_record_would_put_into_the_stored_version_counts() {
     let record = json!([{"at": "/spec/strategy/canary/trafficRoutingRef", "is": "routes"}]);
     let at = "/metadata/annotations/sluice.dev~1conversion";
     let forged = with(alpha(), at, json!(record.to_string()));
-    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "traffic routing is not supported");
+    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "the resource TrafficRouting is not");
     let there = convert(&beta(), Version::V1alpha1).unwrap();
     assert!(there.pointer(at).is_some());
     accept(&there);

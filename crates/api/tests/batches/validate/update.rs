@@ -15,9 +15,7 @@ fn change(before: &Value, phase: &str, pointer: &str, value: Value) -> Vec<Strin
     found
         .into_iter()
         .map(|(_, words)| words)
-        .filter(|words| {
-            !words.contains("Sluice releases in batches") && !words.contains("is missing")
-        })
+        .filter(|words| !words.contains("is missing"))
         .collect()
 }
 
@@ -34,11 +32,11 @@ fn some_things_stay_in_the_midst_of_a_release() {
     check(alpha(), "/spec/objectRef/workloadRef/name", json!("other"), &[workload]);
 
     let canary = "/spec/strategy/canary";
-    let routing = json!([{"service": "web"}]);
+    let routing = json!([{"service": "web", "gateway": {"httpRouteName": "web"}}]);
     let words = "Rollout 'Strategy.Canary|BlueGreen.TrafficRoutings' field is immutable";
     check(beta(), &format!("{canary}/trafficRoutings"), routing.clone(), &[words]);
     let words = "Rollout 'Strategy.Canary.TrafficRoutings' field is immutable";
-    check(alpha(), &format!("{canary}/trafficRoutings"), routing, &[words]);
+    check(alpha(), &format!("{canary}/trafficRoutings"), routing.clone(), &[words]);
 
     let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "web"});
     let words = "Rollout style and enableExtraWorkloadForCanary are immutable";
@@ -50,9 +48,17 @@ fn some_things_stay_in_the_midst_of_a_release() {
     check(before.clone(), at, json!("canary"), &[words]);
     check(before, at, json!("Partition"), &[]);
 
+    let plan = json!({"steps": beta()["spec"]["strategy"]["canary"]["steps"]});
+    let blue_green = with(beta(), "/spec/strategy", json!({"blueGreen": plan}));
+    let words = "Rollout style and enableExtraWorkloadForCanary are immutable";
+    check(blue_green.clone(), "/spec/strategy", json!({"canary": plan}), &[words]);
+    let words = "Rollout 'Strategy.Canary|BlueGreen.TrafficRoutings' field is immutable";
+    check(blue_green.clone(), "/spec/strategy/blueGreen/trafficRoutings", routing, &[words]);
+
     let more = json!([{"replicas": 1}, {"replicas": "100%"}]);
     let words = "Amount of Rollout steps are immutable during a release: change it with the Pod template, or afterwards";
     check(beta(), &format!("{canary}/steps"), more.clone(), &[words]);
+    check(blue_green, "/spec/strategy/blueGreen/steps", more.clone(), &[words]);
     // The original has no such rule here.
     check(alpha(), &format!("{canary}/steps"), more, &[]);
     check(beta(), &format!("{canary}/steps/1/replicas"), json!("60%"), &[]);

@@ -172,9 +172,9 @@ fn a_statefulset_rollout_is_checked_with_its_pod_spec_and_budget() {
 fn what_is_not_served_is_refused_in_both_versions() {
     let traffic = ROLLOUT.replace(
         "      steps:",
-        "      trafficRoutings: [{service: web, ingress: {name: web}}]\n      steps:",
+        "      trafficRoutings: [{service: web, ingress: {name: web, classType: own}}]\n      steps:",
     );
-    check(&traffic, &["a.yaml:9:7: error: spec.strategy.canary.trafficRoutings: traffic routing"]);
+    check(&traffic, &["a.yaml:9:", "trafficRoutings[0].ingress.classType: ", "Gateway API"]);
     let kind = ROLLOUT.replace("kind: Deployment, name", "kind: ReplicaSet, name");
     check(&kind, &["a.yaml:5:3: error: spec.workloadRef: WorkloadRef kind is not supported"]);
     let older = "\
@@ -188,7 +188,9 @@ spec:
       steps: [{weight: 20}, {replicas: 100%}]
 ";
     check(older, &["1 rollout checked: 0 errors, 0 warnings"]);
-    check(&older.replace("partition", "canary"), &["a.yaml:3:", "error", "canary Deployment"]);
+    check(&older.replace("partition", "canary"), &["1 rollout checked: 0 errors, 0 warnings"]);
+    let shared = older.replace("rolling-style: partition", "trafficrouting: shared");
+    check(&shared, &["a.yaml:3:", "error", "TrafficRouting is not supported"]);
     check(
         "apiVersion: rollouts.kruise.io/v1beta1\nkind: BatchRelease\nmetadata: {name: a}\nspec:\n  \
          releasePlan: {batches: []}\n",

@@ -44,31 +44,6 @@ fn what_is_asked_for_is_read_as_it_is_written() {
     assert_eq!(read.not_served, None);
 }
 
-#[test]
-fn what_is_not_served_is_said_and_what_asks_for_nothing_is_not() {
-    let check = |kind: &str, strategy: Value, expect: Option<&str>| {
-        let read = engine_rollout(
-            &rollout(&json!({
-                "workloadRef": {"apiVersion": "apps/v1", "kind": kind, "name": "web"},
-                "strategy": strategy,
-            })),
-            None,
-        );
-        let said = read.not_served.as_deref();
-        assert_eq!(said.map(|said| said.split(": ").next().unwrap()), expect, "{strategy}");
-    };
-    let canary = "canary Deployments are not supported";
-    let extra =
-        json!({"canary": {"steps": [{"replicas": 1}], "enableExtraWorkloadForCanary": true}});
-    check("Deployment", extra.clone(), Some(canary));
-    check("StatefulSet", extra, None);
-    check("Deployment", json!({"blueGreen": {}}), Some("blue-green releases are not supported"));
-    let routed = json!({"canary": {"steps": [], "trafficRoutings": [{"service": "web"}]}});
-    check("Deployment", routed, Some("traffic routing is not supported"));
-    check("Deployment", json!({"canary": {"steps": [], "trafficRoutings": []}}), None);
-    check("Deployment", json!({"canary": {"steps": [{"replicas": 1, "traffic": "5%"}]}}), None);
-}
-
 /// A status as written by users and OpenKruise Rollouts.
 fn left() -> RolloutStatus {
     serde_json::from_value(json!({
@@ -98,7 +73,7 @@ fn left() -> RolloutStatus {
 fn a_status_that_is_read_and_written_is_the_same() {
     let left = left();
     let read = engine_rollout_status(&left);
-    let out = rollout_status(&read, Some(&left));
+    let out = rollout_status(&read, Some(&left), Style::Partition);
     assert_eq!(serde_json::to_value(&out).unwrap(), serde_json::to_value(&left).unwrap());
     assert_eq!(engine_rollout_status(&out), read);
 }
@@ -109,7 +84,7 @@ fn times_come_back_as_they_were() {
     let mut read = engine_rollout_status(&left());
     read.canary.as_mut().unwrap().last_update = Some(at);
     read.conditions[0].updated = at;
-    let text = serde_json::to_string(&rollout_status(&read, None)).unwrap();
+    let text = serde_json::to_string(&rollout_status(&read, None, Style::Partition)).unwrap();
     let again: RolloutStatus = serde_json::from_str(&text).unwrap();
     assert_eq!(engine_rollout_status(&again), read);
 }
@@ -119,9 +94,9 @@ fn the_step_is_mirrored_at_the_top() {
     let mut read = engine_rollout_status(&left());
     let canary = read.canary.as_mut().unwrap();
     (canary.current_step, canary.state) = (2, inner::StepState::StepUpgrade);
-    let out = rollout_status(&read, Some(&left()));
+    let out = rollout_status(&read, Some(&left()), Style::Partition);
     assert_eq!((out.current_step_index, out.current_step_state.as_str()), (2, "StepUpgrade"));
-    let out = rollout_status(&inner::Status::default(), None);
+    let out = rollout_status(&inner::Status::default(), None, Style::Partition);
     assert_eq!((out.current_step_index, out.current_step_state.as_str()), (0, ""));
 }
 
