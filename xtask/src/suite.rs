@@ -10,8 +10,9 @@ use std::path::Path;
 use std::process::Command;
 
 /// Directories whose tests are CPU-bound and never wait for a real clock, so a lack of CPU cannot fail them.
-const VIRTUAL_TIME: [&str; 7] = [
+const VIRTUAL_TIME: [&str; 8] = [
     "crates/engine",
+    "crates/rehearsal",
     "crates/release",
     "crates/server/tests/simulation",
     "crates/simcluster",

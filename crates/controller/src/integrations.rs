@@ -22,14 +22,14 @@ pub struct Integrations {
 
 impl Integrations {
     /// Tells the engine which integrations exist. The controller and the webhook both need this.
-    pub fn enable(&self, settings: &mut ControllerSettings) {
+    pub(crate) fn enable(&self, settings: &mut ControllerSettings) {
         settings.engine.discovery_max_age = self.consul.as_ref().map(|_| discovery::MAX_AGE);
         settings.engine.callback_configured = self.callbacks.is_some();
         settings.engine.channel_configured = self.slack.is_some();
     }
 
     /// Adds their tasks to `controller`.
-    pub fn spawn(self, controller: &mut Controller) {
+    pub(crate) fn spawn(self, controller: &mut Controller) {
         if let Some(consul) = self.consul {
             controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
         }

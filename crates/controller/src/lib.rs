@@ -3,7 +3,7 @@
 //! Start at [`Controller`]. It takes subjects from the [`queue`] and reconciles each one: observe, decide,
 //! write the status, act. `state` holds the state between two reconciles, which a crash may lose. Events go
 //! out through `notices` and `outbox`; the tasks of [`Integrations`] follow the loop through an [`Inbox`].
-//! [`admission`] answers the API server from the same caches and engine.
+//! [`admission`] answers the API server from the same caches and engine. [`Wiring`] builds both.
 //!
 //! The clock, the client and the random seed come in through [`Context`], so a run replays exactly.
 
@@ -25,6 +25,7 @@ mod integrations;
 mod reconcile;
 mod run;
 pub mod admission;
+mod wiring;
 
 pub use callback::Callbacks;
 pub use context::{Context, ControllerSettings, Triggers};
@@ -34,3 +35,4 @@ pub use integrations::Integrations;
 pub use metrics::Metrics;
 pub use run::{Controller, LeaseLost};
 pub use slack::SlackSettings;
+pub use wiring::Wiring;

@@ -10,8 +10,7 @@ use crate::servers::{Servers, listen};
 use crate::{Error, identity, probes, stopping};
 use axum::Router;
 use cluster::Clock;
-use controller::admission::Webhook;
-use controller::{Context, Controller, ControllerSettings, Integrations, Metrics, Triggers};
+use controller::{ControllerSettings, Integrations, Wiring};
 use process::drain::Drain;
 use process::flags::Address;
 use process::http_server::HttpServer;
@@ -50,7 +49,7 @@ pub async fn run(flags: Flags, shutdown: impl Future<Output = ()>) -> Result<(),
 async fn process(flags: &Flags, drain: &Drain, stop: &CancellationToken) -> Result<(), Error> {
     let integrations = flags.integrations()?;
     let connection = client::connect(flags.kubeconfig.as_deref()).await?;
-    let parts = Parts { integrations, ..Parts::new(flags, connection, Clock::system()) };
+    let parts = Parts::new(flags, connection, Clock::system(), integrations);
 
     let mut servers = Servers::default();
     let metrics = listen(METRICS, flags.metrics_bind_address).await?;
@@ -64,7 +63,7 @@ async fn process(flags: &Flags, drain: &Drain, stop: &CancellationToken) -> Resu
             let resolver = CertResolver::default();
             let port = listener.local_addr().map(|at| at.port()).unwrap_or_default();
             let url = flags.webhook_url.as_ref().map(|url| at_port(url, port));
-            let router = Router::new().fallback_service(parts.admission(flags));
+            let router = Router::new().fallback_service(parts.wiring.webhook());
             let server = HttpServer::new(listener, router).with_tls(resolver.server_config());
             servers.spawn(server.with_drain(drain));
             Some((resolver, url))
@@ -91,41 +90,27 @@ struct Parts {
     connection: ApiConnection,
     /// The namespace of our Lease and Secret.
     namespace: String,
-    clock: Clock,
     readiness: Readiness,
-    metrics: Metrics,
     registry: Arc<Registry>,
-    triggers: Triggers,
-    integrations: Integrations,
+    wiring: Wiring,
 }
 
 impl Parts {
-    fn new(flags: &Flags, connection: ApiConnection, clock: Clock) -> Self {
+    fn new(
+        flags: &Flags,
+        connection: ApiConnection,
+        clock: Clock,
+        integrations: Integrations,
+    ) -> Self {
         let own = flags.operator_namespace.clone();
         let namespace = own.unwrap_or_else(|| connection.namespace.clone());
-        let metrics = Metrics::default();
+        let wiring = Wiring::new(clock, settings(flags), flags.rules(), integrations);
         let mut registry = Registry::default();
-        metrics.register(&mut registry);
-        let triggers = Triggers::new();
+        wiring.metrics.register(&mut registry);
         let readiness = Readiness::default();
-        let caches = triggers.caches.clone();
+        let caches = wiring.triggers.caches.clone();
         readiness.add_check("caches", move || caches.waiting_for());
-        Self {
-            connection,
-            namespace,
-            clock,
-            readiness,
-            metrics,
-            registry: Arc::new(registry),
-            triggers,
-            integrations: Integrations::default(),
-        }
-    }
-
-    fn settings(&self, flags: &Flags) -> ControllerSettings {
-        let mut settings = settings(flags);
-        self.integrations.enable(&mut settings);
-        settings
+        Self { connection, namespace, readiness, registry: Arc::new(registry), wiring }
     }
 
     /// Waits for the cluster, then serves it until `stop`.
@@ -165,36 +150,15 @@ impl Parts {
     /// Runs the controller under leader election.
     async fn control(&self, flags: &Flags, stop: &CancellationToken) -> Result<(), Error> {
         let ApiConnection { client, .. } = &self.connection;
-        let me = identity::identity(self.clock.now());
-        let election = Election::join(flags, client, &self.clock, &me, &self.namespace);
-        let settings =
-            ControllerSettings { seed: identity::seed(&me), identity: me, ..self.settings(flags) };
-        let context = Context {
-            client: client.clone(),
-            clock: self.clock.clone(),
-            settings,
-            leadership: election.leadership(),
-            metrics: self.metrics.clone(),
-            triggers: self.triggers.clone(),
-        };
-        let mut controller = Controller::new(context);
-        self.integrations.clone().spawn(&mut controller);
+        let clock = &self.wiring.clock;
+        let me = identity::identity(clock.now());
+        let election = Election::join(flags, client, clock, &me, &self.namespace);
+        let seed = identity::seed(&me);
+        let controller = self.wiring.controller(client.clone(), election.leadership(), me, seed);
         let ended = controller.run(stop.cancelled()).await;
         let ended = ended.map_err(|controller::LeaseLost| election.lost());
         election.leave().await?;
         ended
-    }
-
-    /// The webhook service, which shares the controller's caches.
-    fn admission(&self, flags: &Flags) -> Webhook {
-        Webhook {
-            triggers: self.triggers.clone(),
-            clock: self.clock.clone(),
-            settings: self.settings(flags).engine,
-            rules: flags.rules(),
-            gates: flags.gates(),
-            metrics: self.metrics.clone(),
-        }
     }
 
     /// The task that maintains the webhook's certificate and registration.
@@ -212,7 +176,7 @@ impl Parts {
             endpoint,
             only: flags.namespace.clone(),
             owner: flags.webhook_owner.clone(),
-            clock: self.clock.clone(),
+            clock: self.wiring.clock.clone(),
         }
     }
 }

@@ -9,6 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use tokio::net::TcpListener;
 
 use crate::admission::WebhookCaller;
+use crate::behaviour::kubelet::script::Scripts;
 use crate::behaviour::{WriteRequest, kruise};
 use crate::driver::{Conduct, Driver};
 use crate::http::access::Access;
@@ -28,6 +29,8 @@ pub struct Options {
     pub nodes: usize,
     /// How long a Pod takes to run when nothing says otherwise.
     pub start_up: SignedDuration,
+    /// What Pods do; by default what their images and annotations say.
+    pub scripts: Option<Scripts>,
     /// How many changes of its collection a watch can go back before it gets a 410. Each holds what
     /// the object of its time had of its own, and, once a watch has sent it, its text.
     pub window: usize,
@@ -50,6 +53,7 @@ impl Options {
             clock,
             nodes: 3,
             start_up: SignedDuration::from_secs(2),
+            scripts: None,
             window: 4_000,
             address: "127.0.0.1:6443".to_owned(),
             access: Access::default(),
@@ -120,7 +124,8 @@ impl SimCluster {
 
     /// The controllers, kubelets and nodes, to be run by hand: `run_due(now)`, `next_due()`.
     pub fn driver(&self) -> Driver {
-        let conduct = Conduct { seed: self.options.seed, start_up: self.options.start_up };
+        let Options { seed, start_up, .. } = self.options;
+        let conduct = Conduct { seed, start_up, scripts: self.options.scripts.clone() };
         let driver = Driver::standard(self.server.clone(), &conduct);
         let driver = if self.options.publisher { driver.with_publisher() } else { driver };
         if self.options.kruise { driver.with_kruise() } else { driver }

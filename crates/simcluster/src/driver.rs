@@ -25,6 +25,7 @@ use crate::behaviour::kruise::clone_set::CloneSets;
 use crate::behaviour::kruise::daemon_set::AdvancedDaemonSets;
 use crate::behaviour::kruise::stateful_set::AdvancedStatefulSets;
 use crate::behaviour::kubelet::Kubelets;
+use crate::behaviour::kubelet::script::Scripts;
 use crate::behaviour::namespace::Namespaces;
 use crate::behaviour::node::Nodes;
 use crate::behaviour::publisher::Publisher;
@@ -42,12 +43,14 @@ use queue::{Queue, Slotted};
 const LOOKS_AT_ONCE: usize = 1_000_000;
 
 /// How the standard behaviours conduct themselves.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Conduct {
     /// Latencies, nodes and start-up times follow from it.
     pub seed: u64,
     /// How long a Pod takes to run when nothing says otherwise.
     pub start_up: SignedDuration,
+    /// What Pods do; by default what their images and annotations say.
+    pub scripts: Option<Scripts>,
 }
 
 struct Slot {
@@ -92,10 +95,14 @@ impl Driver {
 
     /// Everything that runs behind a cluster of native kinds.
     pub fn standard(server: Arc<Server>, conduct: &Conduct) -> Self {
+        let kubelets = match &conduct.scripts {
+            Some(scripts) => Kubelets::following(scripts.clone()),
+            None => Kubelets::new(conduct.start_up, conduct.seed),
+        };
         Self::new(server, conduct.seed)
             .with(Definitions, 5..=20)
             .with(Scheduler::default(), 2..=10)
-            .with(Kubelets::new(conduct.start_up, conduct.seed), 2..=10)
+            .with(kubelets, 2..=10)
             .with(Claims, 10..=50)
             .with(StatefulSets, 10..=40)
             // These two follow each other's steps, the second always first: so a Deployment sees each

@@ -6,7 +6,6 @@
 //! writes (`writes`), and the run that combines them (`run`). [`order`] runs both resources with zones
 //! and a leader, and [`checks`] with a Prometheus.
 
-pub mod harness;
 pub mod services;
 pub mod recorder;
 pub mod pods;
@@ -18,7 +17,7 @@ pub mod batches;
 pub mod order;
 pub mod checks;
 
-pub use harness::{Harness, Operator, in_virtual_time, send, wait_for};
+pub use rehearsal::harness::{self, Harness, Operator, in_virtual_time, send, wait_for};
 pub use testbed::{FaultMode, Report};
 
 /// Here rather than in the test binaries, which are not optimised.

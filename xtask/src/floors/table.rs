@@ -83,6 +83,23 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &[],
     },
     Floor {
+        name: "rehearsal",
+        floor: 4,
+        holds: "the whole operator on the embedded cluster, on a virtual clock",
+        must_not_reach: &["clap", "aws-lc-rs", "openssl"],
+        must_not_name: &[],
+        // A socket or the wall clock would spoil the virtual time, and a hash map the replay.
+        must_not_say: &[
+            "std::net",
+            "tokio::net",
+            "std::env",
+            "HashMap",
+            "HashSet",
+            "Timestamp::now",
+            "println!",
+        ],
+    },
+    Floor {
         name: "server",
         floor: 4,
         holds: "the release server: store, clusters, access, HTTP API, page",

@@ -113,7 +113,7 @@ impl Stage {
         let (clock, stop) = (self.clock.clone(), CancellationToken::new());
         let stopped = stop.clone();
         let ended = tokio::spawn(async move {
-            let parts = Parts::new(&flags, connection, clock);
+            let parts = Parts::new(&flags, connection, clock, controller::Integrations::default());
             let off = flags.webhook_bind_address == process::flags::Address::Off;
             parts
                 .serve(

@@ -34,7 +34,7 @@ impl Lab {
     fn new(seed: u64) -> Self {
         let server = Arc::new(Server::new(seed, 100_000));
         let start_up = SignedDuration::from_secs(2);
-        let driver = Driver::standard(server.clone(), &Conduct { seed, start_up });
+        let driver = Driver::standard(server.clone(), &Conduct { seed, start_up, scripts: None });
         let lab = Self { server, driver, now: start() };
         lab.create(NAMESPACES, json!({"metadata": {"name": "default"}}));
         for i in 0..3 {

@@ -83,9 +83,8 @@ impl TestCluster {
         let checks = simulation::services::integrations(&cluster.services).checks;
         let integrations = controller::Integrations { checks, ..Default::default() };
         let router = cluster.harness.router().layer(layer);
-        let operator = cluster
-            .harness
-            .operator_with(router, "operator", settings, |it| integrations.spawn(it));
+        let operator =
+            cluster.harness.operator_integrated(router, "operator", settings, integrations);
         cluster.harness.admit_by(operator.admission.clone()).await;
         cluster
     }

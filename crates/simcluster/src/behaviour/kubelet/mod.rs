@@ -4,11 +4,11 @@ pub mod script;
 pub mod status;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
 
-use self::script::Script;
+use self::script::{Script, Scripts};
 use self::status::Containers;
 use super::{Behaviour, Change, Step, View, WriteRequest, node, pod};
 use crate::json::{Value, json};
@@ -23,10 +23,8 @@ const BACK_OFF_LIMIT: i64 = 300;
 
 /// All kubelets. What they remember of a Pod is to the nanosecond, where the API has seconds; a
 /// kubelet that forgot (a restart) goes by what the API says.
-#[derive(Debug)]
 pub struct Kubelets {
-    start_up: SignedDuration,
-    seed: u64,
+    scripts: Scripts,
     memory: Mutex<BTreeMap<String, ContainerTimes>>,
 }
 
@@ -41,7 +39,12 @@ struct ContainerTimes {
 impl Kubelets {
     /// Kubelets whose Pods take `start_up` to run, give or take chance drawn from the seed.
     pub fn new(start_up: SignedDuration, seed: u64) -> Self {
-        Self { start_up, seed, memory: Mutex::default() }
+        Self::following(Arc::new(move |pod| Script::of(pod, start_up, seed)))
+    }
+
+    /// Kubelets whose Pods do what `scripts` says.
+    pub fn following(scripts: Scripts) -> Self {
+        Self { scripts, memory: Mutex::default() }
     }
 
     fn memory(&self) -> MutexGuard<'_, BTreeMap<String, ContainerTimes>> {
@@ -88,7 +91,7 @@ impl Behaviour for Kubelets {
         }
         let mut memory = self.memory();
         let memory = memory.entry(object::uid(pod).to_owned()).or_default();
-        let script = Script::of(pod, self.start_up, self.seed);
+        let script = (self.scripts)(pod);
         Reconcile { key, pod, node, now, script, memory, writes: Vec::new() }.step()
     }
 }

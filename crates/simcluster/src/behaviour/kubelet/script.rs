@@ -1,5 +1,7 @@
 //! What a Pod's images and annotations tell the kubelet to do with it.
 
+use std::sync::Arc;
+
 use jiff::SignedDuration;
 
 use crate::hash::fnv1a;
@@ -12,6 +14,9 @@ const TERMINATE: SignedDuration = SignedDuration::from_millis(500);
 const SLOW: SignedDuration = SignedDuration::from_secs(60);
 /// How much longer than asked a start may take, in percent, when no annotation fixes it.
 const JITTER_PERCENT: i64 = 5;
+
+/// Gives each Pod its script, in place of its images and annotations.
+pub type Scripts = Arc<dyn Fn(&Value) -> Script + Send + Sync>;
 
 /// How a Pod's life goes.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,12 +4,11 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::batches::ValidationOptions;
 use axum::Router;
 use cluster::{Clock, Durations, Elector};
 use controller::admission::{Webhook, hooks};
-use controller::{
-    Context, Controller, ControllerSettings, Integrations, LeaseLost, Metrics, Triggers,
-};
+use controller::{Controller, ControllerSettings, Integrations, LeaseLost, Wiring};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -23,7 +22,7 @@ use tokio::task::JoinHandle;
 pub const EPOCH: &str = "2026-01-01T00:00:00Z";
 
 /// The webhooks' configured address; nothing is ever sent there.
-pub(crate) const WEBHOOK_URL: &str = "https://sluice.invalid";
+pub const WEBHOOK_URL: &str = "https://sluice.invalid";
 
 /// A cluster whose controllers and kubelets run, with our resources installed.
 pub struct Harness {
@@ -49,8 +48,16 @@ impl Harness {
 
     /// The same, with its options changed.
     pub async fn with(seed: u64, change: impl FnOnce(&mut Options)) -> Self {
-        let epoch: Timestamp = EPOCH.parse().expect("a timestamp");
-        let clock = Clock::starting_at(epoch);
+        Self::starting_at(EPOCH.parse().expect("a timestamp"), seed, change).await
+    }
+
+    /// The same, with a clock that starts at `start`.
+    pub async fn starting_at(
+        start: Timestamp,
+        seed: u64,
+        change: impl FnOnce(&mut Options),
+    ) -> Self {
+        let clock = Clock::starting_at(start);
         let time = clock.clone();
         let mut options = Options::new(seed, Arc::new(move || time.now()));
         change(&mut options);
@@ -103,11 +110,10 @@ impl Harness {
         &self,
         router: Router,
         identity: &str,
-        mut settings: ControllerSettings,
+        settings: ControllerSettings,
         integrations: Integrations,
     ) -> Operator {
-        integrations.enable(&mut settings);
-        self.operator_with(router, identity, settings, |controller| integrations.spawn(controller))
+        self.start_operator(router, identity, settings, integrations, |_| {})
     }
 
     /// The same, with background tasks that `prepare` adds.
@@ -118,6 +124,18 @@ impl Harness {
         settings: ControllerSettings,
         prepare: impl FnOnce(&mut Controller),
     ) -> Operator {
+        self.start_operator(router, identity, settings, Integrations::default(), prepare)
+    }
+
+    fn start_operator(
+        &self,
+        router: Router,
+        identity: &str,
+        settings: ControllerSettings,
+        integrations: Integrations,
+        prepare: impl FnOnce(&mut Controller),
+    ) -> Operator {
+        let seed = settings.seed;
         let client = Client::new(router, "default");
         let durations = Durations::default();
         let (elector, leadership) = Elector::new(
@@ -126,27 +144,12 @@ impl Harness {
             identity,
             "kube-system",
             durations,
-            settings.seed,
+            seed,
         );
-        let triggers = Triggers::new();
-        let metrics = Metrics::default();
-        let admission = Webhook {
-            triggers: triggers.clone(),
-            clock: self.clock.clone(),
-            settings: settings.engine,
-            rules: api::batches::ValidationOptions::default(),
-            gates: settings.gates,
-            metrics: metrics.clone(),
-        };
-        let context = Context {
-            client,
-            clock: self.clock.clone(),
-            settings: ControllerSettings { identity: identity.to_owned(), ..settings },
-            leadership,
-            metrics,
-            triggers,
-        };
-        let mut controller = Controller::new(context);
+        let wiring =
+            Wiring::new(self.clock.clone(), settings, ValidationOptions::default(), integrations);
+        let admission = wiring.webhook();
+        let mut controller = wiring.controller(client, leadership, identity.to_owned(), seed);
         prepare(&mut controller);
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
@@ -224,7 +227,7 @@ impl Operator {
 }
 
 /// In place of a method: a PATCH that is a server-side apply.
-pub(crate) const APPLY: &str = "APPLY";
+pub const APPLY: &str = "APPLY";
 
 /// One request of JSON; the error is the server's `Status`.
 pub async fn send(

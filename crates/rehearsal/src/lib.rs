@@ -1,0 +1,3 @@
+//! The whole operator on the embedded cluster, on a virtual clock.
+
+pub mod harness;
