@@ -25,7 +25,9 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
     let fields = [
         ("Version", versions(report, " → ", code)),
         ("Where", safe(&report.place, 2 * NAME_BYTES)),
+        ("Style", safe(&report.style, NAME_BYTES)),
         ("Target", target(report)),
+        ("Traffic to the new Pods", safe(traffic(report), 2 * NAME_BYTES)),
         ("Updating", safe(domain(report), NAME_BYTES)),
     ];
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());
@@ -76,12 +78,14 @@ pub(crate) fn spare_page() -> Message {
 /// The whole message as sentences, not yet escaped.
 pub(crate) fn summary(report: &Report) -> String {
     let domain = clean(domain(report), NAME_BYTES);
+    let traffic = clean(traffic(report), 2 * NAME_BYTES);
     let verdict = |it: &CheckLine| clean(&format!("{} {}", it.name, it.verdict), NAME_BYTES);
     let checks = join(report.checks.iter().take(CHECKS).map(verdict), ", ");
     let sentences = [
         format!("{}: {}", subject(report), headline(report)),
         format!("Target {}", target(report)),
         counts(report),
+        if traffic.is_empty() { traffic } else { format!("Traffic to the new Pods: {traffic}") },
         if domain.is_empty() { domain } else { format!("Updating {domain}") },
         if checks.is_empty() { checks } else { format!("Checks: {checks}") },
         clean(&report.reason, REASON_BYTES),
@@ -149,6 +153,10 @@ fn versions(report: &Report, arrow: &str, show: fn(&str, usize) -> String) -> St
 fn target(report: &Report) -> String {
     let step = report.step.map(|(step, steps)| format!(" (step {step} of {steps})"));
     format!("{}%{}", report.percent, step.unwrap_or_default())
+}
+
+fn traffic(report: &Report) -> &str {
+    if report.state.is_final() { "" } else { &report.traffic }
 }
 
 fn domain(report: &Report) -> &str {

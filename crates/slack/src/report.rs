@@ -26,6 +26,10 @@ pub struct Report {
     pub to: String,
     /// The current step, and the number of steps.
     pub step: Option<(u32, u32)>,
+    /// `canary` or `blue-green`; empty where new Pods replace old ones.
+    pub style: String,
+    /// The requests that are routed to the new Pods, such as `20%`.
+    pub traffic: String,
     /// The domain that is being updated, such as a zone.
     pub domain: String,
     /// The target in percent.

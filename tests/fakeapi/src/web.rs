@@ -96,6 +96,27 @@ pub fn rollout_at(status: &Value, canary: &Value) -> Value {
     object
 }
 
+/// The Rollout as a blue-green one that routes traffic, and waits at its second step.
+pub fn blue_green() -> Value {
+    let mut object = rollout();
+    let testers = json!([{"headers": [{"name": "user", "value": "tester"}]}]);
+    object["spec"]["strategy"] = json!({"blueGreen": {
+        "trafficRoutings": [{"service": "web", "gateway": {"httpRouteName": "shop"}}],
+        "steps": [
+            {"replicas": "50%", "matches": testers},
+            {"replicas": "50%", "matches": testers, "traffic": "20%"},
+            {"replicas": "100%", "traffic": "100%"},
+        ],
+    }});
+    let status = object["status"].as_object_mut().expect("the fixture works");
+    let release = status.remove("canaryStatus").expect("the fixture works").to_string();
+    let release = serde_json::from_str(&release.replace("\"canary", "\"updated"));
+    status.insert("blueGreenStatus".into(), release.expect("the fixture works"));
+    let traffic = json!({"service": "web", "httpRoute": "shop", "weight": 20, "rulesOfStep": 2});
+    status.insert("traffic".into(), traffic);
+    object
+}
+
 /// The Rollout after a release, of which `condition` Succeeded says how it ended.
 pub fn healthy(succeeded: &str) -> Value {
     rollout_at(

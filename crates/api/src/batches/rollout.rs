@@ -94,6 +94,15 @@ impl RolloutSpec {
             Style::Partition
         }
     }
+
+    /// The style for people; `None` for the usual batches, which need no mention.
+    pub fn style_name(&self) -> Option<&'static str> {
+        match self.style() {
+            Style::Partition => None,
+            Style::Canary => Some("canary"),
+            Style::BlueGreen => Some("blue-green"),
+        }
+    }
 }
 
 /// A reference to a workload in the same namespace.
@@ -259,8 +268,7 @@ pub struct StepFields {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pause: Option<PauseSpec>,
 
-    /// Requests for the new Pods, by headers, queryParams and path as in an HTTPRoute. Needs
-    /// trafficRoutings.
+    /// Requests for the new Pods, by headers, queryParams and path. Needs trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::matches")]
     pub matches: Option<Vec<Value>>,

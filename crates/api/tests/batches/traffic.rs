@@ -106,8 +106,10 @@ fn a_weight_is_the_share_and_sizes_a_step_without_replicas() {
     let spec = read.traffic.unwrap();
     assert_eq!(spec.steps, [Some(Split::share(5)), Some(Split::share(80))]);
     assert_eq!(spec.targets.ingress.unwrap().class, IngressClass::Nginx);
-    object["spec"]["strategy"]["canary"]["steps"] = json!([{"weight": 101, "replicas": 1}]);
-    assert_eq!(errors(&object, None)[0].path, "spec.strategy.canary.steps[0].weight");
+    for weight in [0, 101] {
+        object["spec"]["strategy"]["canary"]["steps"] = json!([{"weight": weight, "replicas": 1}]);
+        assert_eq!(errors(&object, None)[0].path, "spec.strategy.canary.steps[0].weight");
+    }
 }
 
 #[test]

@@ -181,6 +181,39 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn the_style_and_the_traffic_are_shown_with_those_of_each_step() {
+        let rollout = fakeapi::web::blue_green();
+        insta::assert_snapshot!(checked(&rollout, &["web"]).await);
+        let json = checked(&rollout, &["web", "-o", "json"]).await;
+        let view: serde_json::Value = serde_json::from_str(&json).unwrap();
+        let share = serde_json::json!({"weight": 20, "matches": ["header user=tester"]});
+        assert_eq!((&view["traffic"], &view["plan"][1]["traffic"]), (&share, &share));
+        assert_eq!(view["style"], "blue-green");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_block_by_services_or_routes_has_its_way_out() {
+        for (reason, phase, command, edits) in [
+            ("TrafficForbidden", "Healthy", "--set trafficRouting.enabled=true", false),
+            ("TrafficTargetNotFound", "Healthy", "get service/web httproute/shop -n", true),
+            ("CannotRoute", "Progressing", "get service/web httproute/shop -o yaml", false),
+        ] {
+            let mut rollout = fakeapi::web::blue_green();
+            rollout["status"]["phase"] = phase.into();
+            rollout["status"]["conditions"].as_array_mut().unwrap().push(serde_json::json!(
+                {"type": "Blocked", "status": "True", "reason": reason, "message": "why"}
+            ));
+            let workload = fakeapi::web::deployment_done();
+            let (api, buffer) =
+                (FakeApi::in_steps_with(&rollout, &workload), OutputBuffer::default());
+            let out = &mut Out::to(buffer.clone());
+            show(&api.session(), &flags(&["web"]), out, &noon()).await.unwrap();
+            let text = buffer.text();
+            assert!(text.contains(command) && text.contains("kubectl edit") == edits, "{text}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn a_batch_release_of_ones_own_is_shown_with_its_batches() {
         let buffer = OutputBuffer::default();
         let path = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases/own";

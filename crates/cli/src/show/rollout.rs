@@ -90,6 +90,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         }
         _ => String::new(),
     };
+    let traffic = all.traffic.as_ref().map(|share| format!("to the new Pods: {share}"));
     let blocked = all.blocked.as_ref();
     let message = if blocked.is_some() { "" } else { all.message.as_str() };
     // The line Blocked has the details then.
@@ -102,8 +103,10 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Name", all.name.as_str().into()),
         ("Namespace", all.namespace.as_str().into()),
         ("Workload", all.workload.as_str().into()),
+        ("Style", all.style.unwrap_or_default().into()),
         ("Phase", toned(tone, state)),
         ("Step", step.into()),
+        ("Traffic", traffic.unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),

@@ -7,6 +7,7 @@ use super::table::{Cell, columns, toned};
 
 /// The table.
 pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
+    let routed = steps.iter().any(|step| step.traffic.is_some());
     let row = |step: &StepView| -> Vec<Cell> {
         let tone = match step.state.as_str() {
             "done" => Tone::Good,
@@ -16,17 +17,25 @@ pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
         };
         let number = |number: Option<u32>| number.map(|n| n.to_string()).unwrap_or_default();
         let adds = step.adds.map(|adds| format!("+{adds}")).unwrap_or_default();
-        vec![
+        let mut cells = vec![
             step.step.to_string().into(),
             step.replicas.as_str().into(),
             number(step.pods).into(),
             adds.into(),
-            step.pause.as_str().into(),
-            toned(tone, step.state.as_str()),
-        ]
+        ];
+        cells.extend(routed.then(|| traffic(step)));
+        cells.extend([step.pause.as_str().into(), toned(tone, step.state.as_str())]);
+        cells
     };
     let rows: Vec<Vec<Cell>> = steps.iter().map(row).collect();
-    columns(paint, &["STEP", "REPLICAS", "PODS", "ADDS", "PAUSE", "STATE"], &rows)
+    let mut heading = vec!["STEP", "REPLICAS", "PODS", "ADDS"];
+    heading.extend(routed.then_some("TRAFFIC").into_iter().chain(["PAUSE", "STATE"]));
+    columns(paint, &heading, &rows)
+}
+
+/// A step's cell under TRAFFIC. Without routing, requests spread over all Pods.
+pub(crate) fn traffic(step: &StepView) -> Cell {
+    step.traffic.as_ref().map_or("by Pods".to_owned(), ToString::to_string).into()
 }
 
 #[cfg(test)]

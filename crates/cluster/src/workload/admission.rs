@@ -2,7 +2,9 @@
 
 use api::batches::engine::rollout::engine_rollout;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
-use api::batches::{BatchRelease, Rollout, ValidationContext, WorkloadClaim, validate};
+use api::batches::{
+    BatchRelease, Rollout, ValidationContext, ValidationOptions, WorkloadClaim, validate,
+};
 use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
 use engine::front::Style;
 use jiff::Timestamp;
@@ -155,7 +157,10 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
         Ok(rollout) => rollout,
         Err(why) => return Some(why.clone()),
     };
-    let mut errors = validate(&json!(**rollout), &ValidationContext::default());
+    // The limit is a flag of the operator, and was applied when the Rollout was admitted.
+    let rules = ValidationOptions { partition_percent_limit: 100, ..ValidationOptions::default() };
+    let mut errors =
+        validate(&json!(**rollout), &ValidationContext { rules, ..Default::default() });
     // These block the release instead. Refusing the workload's change would also refuse its rollback.
     errors.retain(|it| !it.kind.refuses_rule());
     let first = errors.into_iter().find(|finding| finding.severity == api::Severity::Error)?;
@@ -303,8 +308,13 @@ mod tests {
     fn a_rollout_that_cannot_release_says_why() {
         let mut canary = rollout("web", 1, "Healthy", false);
         canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("shared");
-        let leader = around(&caches(&[canary], &[], &[]), &json!({})).0.unwrap();
+        let leader = around(&caches(&[canary.clone()], &[], &[]), &json!({})).0.unwrap();
         assert!(leader.obstacle.unwrap().contains("trafficRoutingRef"));
+        canary["spec"]["strategy"] = json!({"canary": {
+            "trafficRoutings": [{"service": "web", "gateway": {"httpRouteName": "web"}}],
+            "steps": [{"replicas": "80%", "traffic": "80%"}],
+        }});
+        assert_eq!(around(&caches(&[canary], &[], &[]), &json!({})).0.unwrap().obstacle, None);
     }
 
     #[test]

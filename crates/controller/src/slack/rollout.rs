@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use api::batches::traffic::Share;
 use api::bedrock::pod_version;
 use api::canonical::fingerprint;
 use api::progress::RolloutProgress;
@@ -58,6 +59,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let continues = matches!(stage, Reason::Cancelling | Reason::Completed);
     let identity = json!([observed.uid.0, revision, since.as_second()]);
     let stepping = matches!(stage, Reason::InRolling | Reason::Paused);
+    let share = status.split.map(|split| Share::of(&observed.rollout, split));
     let old = pods.iter().filter(|pod| !is_updated(pod));
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
@@ -66,6 +68,8 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
         step: stepping.then(|| (number, count(steps.iter()))),
+        style: observed.rollout.spec.style_name().unwrap_or_default().to_owned(),
+        traffic: share.map(|share| share.to_string()).unwrap_or_default(),
         domain: status.domain.clone().unwrap_or_default(),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,

@@ -14,6 +14,12 @@ pub struct RolloutDetail {
     /// The version that finished last, if the template has another.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
+    /// `canary` or `blue-green`; absent where new Pods replace old ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub style: Option<String>,
+    /// The requests that the routes send to the new Pods now, in the words of a step's `traffic`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<String>,
     /// Why Pods are down, if `message` does not say so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
@@ -67,6 +73,9 @@ pub struct RolloutStep {
     /// Updated Pods at its end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pods: Option<u32>,
+    /// The requests for its Pods, such as `20%` or `header user=beta`; absent if it is not routed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<String>,
     /// `approval`, a time such as `30s`, or `none`.
     pub pause: String,
     /// `done`, `updating`, `waits for checks`, `failed its checks`, `waits for approval`, `pauses`,

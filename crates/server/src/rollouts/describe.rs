@@ -27,6 +27,8 @@ const PERCENTS: [u8; 5] = [10, 25, 50, 75, 100];
 pub(super) struct Description {
     pub brief: Brief,
     from: Option<String>,
+    style: Option<&'static str>,
+    traffic: Option<String>,
     diagnosis: Diagnosis,
     warnings: Vec<String>,
     steps: Vec<RolloutStep>,
@@ -59,6 +61,10 @@ pub(super) async fn describe(
         }
         RolloutView::Batch(_) => Default::default(),
     };
+    let (style, traffic) = match &view {
+        RolloutView::Steps(it) => (it.summary.style, it.summary.traffic.as_ref()),
+        RolloutView::Percent(_) | RolloutView::Batch(_) => (None, None),
+    };
     let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);
     let stable = seen.facts.stable();
     let history = workload.map(|it| history::revisions(it, stable)).unwrap_or_default();
@@ -89,6 +95,8 @@ pub(super) async fn describe(
         }),
         check_is_over: check.is_some_and(|it| !it.is_open()),
         from: history.iter().find(|it| it.stable && !it.update).map(|it| it.version.clone()),
+        style,
+        traffic: traffic.map(ToString::to_string),
         diagnosis: view.diagnosis().clone(),
         warnings: warnings.collect(),
         pods: workload.map(|it| grid(&it.name, revisions, is_troubled)).unwrap_or_default(),
@@ -111,6 +119,8 @@ impl Description {
         RolloutDetail {
             row,
             from: self.from.clone(),
+            style: self.style.map(str::to_owned),
+            traffic: self.traffic.clone(),
             cause,
             warnings: self.warnings.clone(),
             notes,
@@ -131,8 +141,8 @@ impl Description {
 }
 
 fn step(step: &StepView) -> RolloutStep {
-    let StepView { step, replicas, pods, pause, state, .. } = step.clone();
-    RolloutStep { step, replicas, pods, pause, state }
+    let StepView { step, replicas, pods, traffic, pause, state, .. } = step.clone();
+    RolloutStep { step, replicas, pods, traffic: traffic.map(|it| it.to_string()), pause, state }
 }
 
 fn only_step(summary: &PercentSummary, activity: RolloutActivity) -> RolloutStep {
@@ -151,6 +161,7 @@ fn only_step(summary: &PercentSummary, activity: RolloutActivity) -> RolloutStep
         step: 1,
         replicas: format!("{}%", summary.percent),
         pods: u32::try_from(summary.target_replicas).ok(),
+        traffic: None,
         pause: if summary.percent < 100 { "approval" } else { "none" }.to_owned(),
         state: state.to_owned(),
     }

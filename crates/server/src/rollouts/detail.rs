@@ -149,6 +149,8 @@ impl Rollouts {
         RolloutDetail {
             row: RolloutRow { last_seen, ..row },
             from: None,
+            style: None,
+            traffic: None,
             cause: None,
             warnings: Vec::new(),
             notes: Vec::new(),

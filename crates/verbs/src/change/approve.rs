@@ -1,8 +1,10 @@
 //! `approve`: approves the waiting step, or jumps to another one.
 
+use api::batches::traffic::Share;
 use api::batches::{BatchRelease, Rollout};
 use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::Front;
+use engine::front::Style;
 use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
 use serde_json::json;
@@ -117,11 +119,18 @@ fn steps(found: &FoundRollout, step: Option<i64>, is_checking: bool) -> Result<E
         );
     }
     let then = if usize::try_from(current).is_ok_and(|current| current >= count) {
-        "the remaining Pods are updated and the release ends".to_owned()
+        let rest = match rollout.spec.style() {
+            Style::Partition => "the remaining Pods are updated",
+            Style::Canary => "the Deployment itself is updated",
+            Style::BlueGreen => "the old Pods are removed",
+        };
+        format!("{rest} and the release ends")
     } else {
         let size = plan(&rollout).ok().and_then(|plan| {
             let index = usize::try_from(current).ok()?;
-            plan.steps.get(index).map(|step| step.replicas.to_string())
+            let share = Share::of_steps(&rollout).into_iter().nth(index).flatten();
+            let share = share.map(|share| format!("; traffic: {share}")).unwrap_or_default();
+            plan.steps.get(index).map(|step| format!("{}{share}", step.replicas))
         });
         let size = size.map(|size| format!(" ({size})")).unwrap_or_default();
         format!("step {}{size} comes next", current + 1)

@@ -177,6 +177,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         RolloutState::TimedPause(..) => next.advance("skip the pause", "approve"),
         _ => {}
     }
+    next.traffic(&rollout, &facts.rollout, all);
     let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message).clone();
     let mut notes: Vec<String> = evidence::launch(found).into_iter().collect();
     if let Some(workload) = &facts.workload {

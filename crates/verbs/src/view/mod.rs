@@ -9,6 +9,7 @@ pub mod percent;
 pub mod plan;
 pub mod rules;
 pub mod steps;
+pub mod traffic;
 pub mod workload;
 
 use std::fmt;

@@ -1,8 +1,10 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
-use api::batches::{StepPause, StepPlan};
+use api::batches::traffic::Share;
+use api::batches::{Rollout, StepPause, StepPlan};
 use api::progress::BatchReleaseProgress;
 use cluster::Kind;
+use engine::front::Style;
 use engine::quantity::step_size;
 use serde::Serialize;
 
@@ -22,6 +24,9 @@ pub struct StepView {
     /// How many of them it adds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub adds: Option<u32>,
+    /// The requests for its Pods; `None` if it is not routed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<Share>,
     /// `approval`, `30s`, or `none`.
     pub pause: String,
     /// The step's state; empty outside a release.
@@ -60,8 +65,8 @@ pub(crate) fn sizes(
 ) -> impl Iterator<Item = u32> {
     let initial = size.initial;
     plan.steps.iter().map(move |step| {
-        let share = |pods| match kind {
-            Some(Kind::Deployment) => step.replicas.of_deployment(pods),
+        let share = |pods| match (kind, plan.style) {
+            (Some(Kind::Deployment), Style::Partition) => step.replicas.of_deployment(pods),
             _ => step.replicas.of(pods),
         };
         step_size(share, size.replicas, initial)
@@ -107,11 +112,20 @@ pub fn steps(
             replicas: asked.replicas.to_string(),
             pods,
             adds,
+            traffic: None,
             pause: pause(plan, index),
             state: state.map_or(String::new(), |state| step_state(state, index)),
         }
     };
     plan.steps.iter().enumerate().map(view).collect()
+}
+
+/// The steps of this Rollout, each with its traffic.
+pub fn with_traffic(mut steps: Vec<StepView>, rollout: &Rollout) -> Vec<StepView> {
+    for (step, share) in steps.iter_mut().zip(Share::of_steps(rollout)) {
+        step.traffic = share;
+    }
+    steps
 }
 
 /// Describes the state of step `index`, from 0.

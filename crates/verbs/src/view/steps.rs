@@ -1,6 +1,7 @@
 //! The view of a Rollout.
 
 use api::batches::Rollout;
+use api::batches::traffic::Share;
 use api::bedrock::pod_version;
 use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
@@ -11,10 +12,10 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::check::CheckView;
-use super::plan::{StepView, WorkloadSize, steps, targets};
+use super::plan::{StepView, WorkloadSize, steps, targets, with_traffic};
 use super::rules::RulesView;
 use super::workload::{BudgetView, RevisionView, budgets, revisions};
-use super::{Blocked, generations, serialize_name};
+use super::{Blocked, generations, serialize_name, traffic};
 use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
 use crate::facts::steps::{StepsFacts, plan};
@@ -32,6 +33,9 @@ pub struct StepsSummary {
     pub name: String,
     /// `deployment/web`.
     pub workload: String,
+    /// `canary` or `blue-green`; absent for batches.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub style: Option<&'static str>,
     /// `status.phase`; `None` before the first reconcile.
     #[serde(serialize_with = "serialize_name")]
     pub phase: Option<Reported<Phase>>,
@@ -64,6 +68,9 @@ pub struct StepsSummary {
     pub updated_ready_replicas: i64,
     /// Ready Pods, of whichever revision.
     pub ready_replicas: i64,
+    /// The requests that the routes send to the new Pods; absent while they are the user's own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<Share>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
@@ -125,6 +132,15 @@ impl StepsSummary {
             RolloutState::Blocked(blocked) => Some(blocked.clone()),
             _ => held(&status).or(status.stuck()).map(Blocked::from),
         };
+        let routes = state == RolloutState::Updating(step)
+            && status.step_state() == Some(StepState::StepTrafficRouting)
+            && rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
+        let waits_for = if routes {
+            format!("the traffic of step {step} to be routed")
+        } else {
+            let held = held(&status).and_then(|it| it.known_reason());
+            waits_for(&state, canary.batch.as_ref(), held)
+        };
         let summary = Self {
             aborted: state == RolloutState::RollingBack && workload.is_some_and(is_aborted),
             kind: Front::Rollout.kind(),
@@ -133,11 +149,9 @@ impl StepsSummary {
             step_state: canary.state,
             step,
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
-            waits_for: waits_for(
-                &state,
-                canary.batch.as_ref(),
-                held(&status).and_then(|it| it.known_reason()),
-            ),
+            waits_for,
+            style: rollout.spec.style_name(),
+            traffic: status.split.map(|split| Share::of(rollout, split)),
             remedy: state.remedy(&format!(
                 "rollout/{name} -n {}",
                 meta.namespace.as_deref().unwrap_or("default")
@@ -190,6 +204,7 @@ impl StepsSummary {
         Self {
             message,
             current: true,
+            traffic: None,
             domain: None,
             blocked: None,
             check: None,
@@ -198,10 +213,11 @@ impl StepsSummary {
         }
     }
 
-    /// `step 2/3` during a release, otherwise `3 steps`.
+    /// `step 2/3` or `step 2/3, 20% traffic` during a release, otherwise `3 steps`.
     pub fn progress(&self) -> String {
         if self.state.is_in_progress() && self.step > 0 && self.state != RolloutState::Held {
-            format!("step {}/{}", self.step, self.steps)
+            let share = self.traffic.as_ref().map(|it| format!(", {}", traffic::brief(it)));
+            format!("step {}/{}{}", self.step, self.steps, share.unwrap_or_default())
         } else {
             format!("{} step{}", self.steps, if self.steps == 1 { "" } else { "s" })
         }
@@ -321,8 +337,9 @@ impl StepsView {
         let kind = kind::of(&facts.rollout.spec.workload_ref);
         let known = workload.map(|it| WorkloadSize::during(it.replicas(), facts.release.as_ref()));
         let plan = plan(&facts.rollout).ok();
+        let steps = plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, Some(&summary.state)));
         Self {
-            steps: plan.map_or(Vec::new(), |plan| steps(&plan, kind, known, Some(&summary.state))),
+            steps: with_traffic(steps, &facts.rollout),
             budgets: workload.map(budgets).unwrap_or_default(),
             revisions: workload.map(|it| revisions(it, facts.stable(), &[])).unwrap_or_default(),
             workload_name: workload.map(|it| (it.kind.word(), it.name.clone())),

@@ -1352,48 +1352,27 @@ items:
                   description: The release strategy.
                   properties:
                     blueGreen:
-                      description: Blue-green release settings. Stored, but not supported.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
-                    canary:
-                      description: Release in batches.
+                      description: >-
+                        Run the new Pods beside all old ones, which go at the end. For Deployments and
+                        CloneSets.
                       properties:
                         disableGenerateCanaryService:
-                          description: A traffic routing option. Stored, but has no effect on batches.
-                          type: boolean
-                        enableExtraWorkloadForCanary:
-                          description: >-
-                            Requests a canary Deployment, which is not supported. Ignored for other
-                            workload kinds.
+                          description: Not supported together with trafficRoutings.
                           type: boolean
                         failureThreshold:
                           description: >-
                             How many updated Pods of a batch may be unready. Defaults to the workload's
                             maxUnavailable.
                           x-kubernetes-int-or-string: true
-                        patchPodTemplateMetadata:
-                          description: >-
-                            Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                            batches.
-                          properties:
-                            annotations:
-                              additionalProperties:
-                                type: string
-                              description: Annotations for the Pods of a canary Deployment.
-                              type: object
-                            labels:
-                              additionalProperties:
-                                type: string
-                              description: Labels for the Pods of a canary Deployment.
-                              type: object
-                          type: object
                         steps:
                           description: The steps, in order. Each gives the total number of updated Pods at its end.
                           items:
                             description: One step.
                             properties:
                               matches:
-                                description: Requests to route to the new Pods. Stored, but has no effect on batches.
+                                description: >-
+                                  Requests for the new Pods, by headers, queryParams and path. Needs
+                                  trafficRoutings.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -1412,11 +1391,13 @@ items:
                                 description: Total updated Pods at the end of this step, as a number or a percentage.
                                 x-kubernetes-int-or-string: true
                               requestHeaderModifier:
-                                description: Header changes for routed requests. Stored, but has no effect on batches.
+                                description: >-
+                                  Headers to set, add or remove in the requests for the new Pods. Needs
+                                  trafficRoutings.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               traffic:
-                                description: Share of the traffic. Stored, but has no effect on batches.
+                                description: Share of the requests for the new Pods, such as 20%. Needs trafficRoutings.
                                 type: string
                             type: object
                             x-kubernetes-validations:
@@ -1425,10 +1406,102 @@ items:
                           maxItems: 50
                           type: array
                         trafficRoutingRef:
-                          description: Name of a TrafficRouting. Stored, but not supported.
+                          description: Name of a TrafficRouting. Not supported; use trafficRoutings.
                           type: string
                         trafficRoutings:
-                          description: Traffic routing settings. Stored, but not supported.
+                          description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                          items:
+                            properties:
+                              gracePeriodSeconds:
+                                default: 3
+                                description: Seconds that a change of routes may take.
+                                format: int32
+                                type: integer
+                              service:
+                                description: Service of the stable Pods.
+                                type: string
+                            required:
+                            - service
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          type: array
+                      type: object
+                    canary:
+                      description: Release in batches, or through a canary Deployment.
+                      properties:
+                        disableGenerateCanaryService:
+                          description: Not supported together with trafficRoutings.
+                          type: boolean
+                        enableExtraWorkloadForCanary:
+                          description: >-
+                            Runs the new Pods in a second Deployment until the last step is over. Ignored
+                            for other workload kinds.
+                          type: boolean
+                        failureThreshold:
+                          description: >-
+                            How many updated Pods of a batch may be unready. Defaults to the workload's
+                            maxUnavailable.
+                          x-kubernetes-int-or-string: true
+                        patchPodTemplateMetadata:
+                          description: Metadata for the Pods of a canary Deployment.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Annotations for the Pods of a canary Deployment.
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Labels for the Pods of a canary Deployment.
+                              type: object
+                          type: object
+                        steps:
+                          description: The steps, in order. Each gives the total number of updated Pods at its end.
+                          items:
+                            description: One step.
+                            properties:
+                              matches:
+                                description: >-
+                                  Requests for the new Pods, by headers, queryParams and path. Needs
+                                  trafficRoutings.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                maxItems: 16
+                                type: array
+                              pause:
+                                description: The pause at the end of this step.
+                                properties:
+                                  duration:
+                                    description: Seconds to wait before the release continues. If unset, it waits for approval.
+                                    format: int32
+                                    minimum: 0
+                                    type: integer
+                                type: object
+                              replicas:
+                                description: Total updated Pods at the end of this step, as a number or a percentage.
+                                x-kubernetes-int-or-string: true
+                              requestHeaderModifier:
+                                description: >-
+                                  Headers to set, add or remove in the requests for the new Pods. Needs
+                                  trafficRoutings.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              traffic:
+                                description: Share of the requests for the new Pods, such as 20%. Needs trafficRoutings.
+                                type: string
+                            type: object
+                            x-kubernetes-validations:
+                            - message: replicas cannot be empty
+                              rule: has(self.replicas)
+                          maxItems: 50
+                          type: array
+                        trafficRoutingRef:
+                          description: Name of a TrafficRouting. Not supported; use trafficRoutings.
+                          type: string
+                        trafficRoutings:
+                          description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
                           items:
                             properties:
                               gracePeriodSeconds:
@@ -1487,9 +1560,60 @@ items:
               nullable: true
               properties:
                 blueGreenStatus:
-                  description: Status of a blue-green release. Stored, but not supported.
+                  description: Takes the place of canaryStatus in a blue-green Rollout.
+                  properties:
+                    currentStepIndex:
+                      description: Index of the current step, starting at 1.
+                      format: int32
+                      type: integer
+                    currentStepState:
+                      description: |-
+                        State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                        approve it.
+                      type: string
+                    finalisingStep:
+                      description: The current cleanup step at the end of a release; END when cleanup is done.
+                      type: string
+                    lastUpdateTime:
+                      description: "When the step state last changed: pauses count from it."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    message:
+                      description: The BatchRelease's status message.
+                      type: string
+                    nextStepIndex:
+                      description: Index of the next step, or -1 for none. Set another index to jump to that step.
+                      format: int32
+                      type: integer
+                    observedRolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                    observedWorkloadGeneration:
+                      description: Generation of the workload whose revision is released.
+                      format: int64
+                      type: integer
+                    podTemplateHash:
+                      description: The label value that identifies Pods of the new revision.
+                      type: string
+                    rolloutHash:
+                      description: Hash of the plan in effect.
+                      type: string
+                    stableRevision:
+                      description: The revision before this release.
+                      type: string
+                    updatedReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    updatedReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                    updatedRevision:
+                      description: The revision that is released.
+                      type: string
                   type: object
-                  x-kubernetes-preserve-unknown-fields: true
                 canaryStatus:
                   description: The current or last release. Unset before the first one.
                   properties:
@@ -1532,7 +1656,7 @@ items:
                       description: The release id that its Pods are labelled with.
                       type: string
                     observedWorkloadGeneration:
-                      description: Generation of the workload whose revision is canaryRevision.
+                      description: Generation of the workload whose revision is released.
                       format: int64
                       type: integer
                     podTemplateHash:
@@ -1757,11 +1881,11 @@ items:
                     type: object
                   type: array
                 currentStepIndex:
-                  description: The step of canaryStatus, for `kubectl get`.
+                  description: The current step, for `kubectl get`.
                   format: int32
                   type: integer
                 currentStepState:
-                  description: The state of canaryStatus, for `kubectl get`.
+                  description: The state of that step, for `kubectl get`.
                   type: string
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
@@ -1911,6 +2035,49 @@ items:
                       description: Slack's ID of the message; empty until it is posted.
                       type: string
                   type: object
+                traffic:
+                  description: >-
+                    What the release has changed about Services and routes. Unset once they are
+                    restored.
+                  properties:
+                    allRevisions:
+                      description: Whether the canary Service selects every revision instead.
+                      type: boolean
+                    appliedTime:
+                      description: Since when the objects have said all this. The grace period counts from here.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    canaryRevision:
+                      description: The revision that the canary Service selects.
+                      type: string
+                    httpRoute:
+                      description: The HTTPRoute that leads to it.
+                      type: string
+                    ingress:
+                      description: The Ingress that leads to it.
+                      type: string
+                    ingressClass:
+                      description: The classType of that Ingress.
+                      type: string
+                    pinnedRevision:
+                      description: The only revision that the stable Service selects.
+                      type: string
+                    routed:
+                      description: Whether the routes name the canary Service.
+                      type: boolean
+                    rulesOfStep:
+                      description: The step whose matches and requestHeaderModifier apply.
+                      format: int32
+                      type: integer
+                    service:
+                      description: The stable Service.
+                      type: string
+                    weight:
+                      description: Percent of the requests that go to the canary Service.
+                      format: int32
+                      type: integer
+                  type: object
               required:
               - currentStepIndex
               - currentStepState
@@ -2011,43 +2178,25 @@ items:
                   description: The release strategy.
                   properties:
                     blueGreen:
-                      description: Blue-green release settings. Stored, but not supported.
-                      type: object
-                      x-kubernetes-preserve-unknown-fields: true
-                    canary:
-                      description: Release in batches.
+                      description: Blue-green release settings, as in v1beta1.
                       properties:
                         disableGenerateCanaryService:
-                          description: A traffic routing option. Stored, but has no effect on batches.
+                          description: Not supported together with trafficRoutings.
                           type: boolean
                         failureThreshold:
                           description: >-
                             How many updated Pods of a batch may be unready. Defaults to the workload's
                             maxUnavailable.
                           x-kubernetes-int-or-string: true
-                        patchPodTemplateMetadata:
-                          description: >-
-                            Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                            batches.
-                          properties:
-                            annotations:
-                              additionalProperties:
-                                type: string
-                              description: Annotations for the Pods of a canary Deployment.
-                              type: object
-                            labels:
-                              additionalProperties:
-                                type: string
-                              description: Labels for the Pods of a canary Deployment.
-                              type: object
-                          type: object
                         steps:
                           description: The steps, in order. Each gives the total number of updated Pods at its end.
                           items:
                             description: One step.
                             properties:
                               matches:
-                                description: Requests to route to the new Pods. Stored, but has no effect on batches.
+                                description: >-
+                                  Requests for the new Pods, by headers, queryParams and path. Needs
+                                  trafficRoutings.
                                 items:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -2066,7 +2215,96 @@ items:
                                 description: Total updated Pods at the end of this step, as a number or a percentage.
                                 x-kubernetes-int-or-string: true
                               requestHeaderModifier:
-                                description: Header changes for routed requests. Stored, but has no effect on batches.
+                                description: >-
+                                  Headers to set, add or remove in the requests for the new Pods. Needs
+                                  trafficRoutings.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                              traffic:
+                                description: Share of the requests for the new Pods, such as 20%. Needs trafficRoutings.
+                                type: string
+                            type: object
+                            x-kubernetes-validations:
+                            - message: replicas cannot be empty
+                              rule: has(self.replicas)
+                          maxItems: 50
+                          type: array
+                        trafficRoutingRef:
+                          description: Name of a TrafficRouting. Not supported; use trafficRoutings.
+                          type: string
+                        trafficRoutings:
+                          description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                          items:
+                            properties:
+                              gracePeriodSeconds:
+                                default: 3
+                                description: Seconds that a change of routes may take.
+                                format: int32
+                                type: integer
+                              service:
+                                description: Service of the stable Pods.
+                                type: string
+                            required:
+                            - service
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          type: array
+                      type: object
+                    canary:
+                      description: Release in batches, or through a canary Deployment.
+                      properties:
+                        disableGenerateCanaryService:
+                          description: Not supported together with trafficRoutings.
+                          type: boolean
+                        failureThreshold:
+                          description: >-
+                            How many updated Pods of a batch may be unready. Defaults to the workload's
+                            maxUnavailable.
+                          x-kubernetes-int-or-string: true
+                        patchPodTemplateMetadata:
+                          description: Metadata for the Pods of a canary Deployment.
+                          properties:
+                            annotations:
+                              additionalProperties:
+                                type: string
+                              description: Annotations for the Pods of a canary Deployment.
+                              type: object
+                            labels:
+                              additionalProperties:
+                                type: string
+                              description: Labels for the Pods of a canary Deployment.
+                              type: object
+                          type: object
+                        steps:
+                          description: The steps, in order. Each gives the total number of updated Pods at its end.
+                          items:
+                            description: One step.
+                            properties:
+                              matches:
+                                description: >-
+                                  Requests for the new Pods, by headers, queryParams and path. Needs
+                                  trafficRoutings.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                maxItems: 16
+                                type: array
+                              pause:
+                                description: The pause at the end of this step.
+                                properties:
+                                  duration:
+                                    description: Seconds to wait before the release continues. If unset, it waits for approval.
+                                    format: int32
+                                    minimum: 0
+                                    type: integer
+                                type: object
+                              replicas:
+                                description: Total updated Pods at the end of this step, as a number or a percentage.
+                                x-kubernetes-int-or-string: true
+                              requestHeaderModifier:
+                                description: >-
+                                  Headers to set, add or remove in the requests for the new Pods. Needs
+                                  trafficRoutings.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               weight:
@@ -2079,7 +2317,7 @@ items:
                               rule: has(self.replicas) || has(self.weight)
                           type: array
                         trafficRoutings:
-                          description: Traffic routing settings. Stored, but not supported.
+                          description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
                           items:
                             properties:
                               gracePeriodSeconds:
@@ -2117,9 +2355,60 @@ items:
               nullable: true
               properties:
                 blueGreenStatus:
-                  description: Status of a blue-green release. Stored, but not supported.
+                  description: Takes the place of canaryStatus in a blue-green Rollout.
+                  properties:
+                    currentStepIndex:
+                      description: Index of the current step, starting at 1.
+                      format: int32
+                      type: integer
+                    currentStepState:
+                      description: |-
+                        State of the step, from BeforeStepUpgrade to Completed. Change StepPaused to StepReady to
+                        approve it.
+                      type: string
+                    finalisingStep:
+                      description: The current cleanup step at the end of a release; END when cleanup is done.
+                      type: string
+                    lastUpdateTime:
+                      description: "When the step state last changed: pauses count from it."
+                      format: date-time
+                      nullable: true
+                      type: string
+                    message:
+                      description: The BatchRelease's status message.
+                      type: string
+                    nextStepIndex:
+                      description: Index of the next step, or -1 for none. Set another index to jump to that step.
+                      format: int32
+                      type: integer
+                    observedRolloutID:
+                      description: The release id that its Pods are labelled with.
+                      type: string
+                    observedWorkloadGeneration:
+                      description: Generation of the workload whose revision is released.
+                      format: int64
+                      type: integer
+                    podTemplateHash:
+                      description: The label value that identifies Pods of the new revision.
+                      type: string
+                    rolloutHash:
+                      description: Hash of the plan in effect.
+                      type: string
+                    stableRevision:
+                      description: The revision before this release.
+                      type: string
+                    updatedReadyReplicas:
+                      description: Pods of the new revision that are ready.
+                      format: int32
+                      type: integer
+                    updatedReplicas:
+                      description: Pods of the new revision.
+                      format: int32
+                      type: integer
+                    updatedRevision:
+                      description: The revision that is released.
+                      type: string
                   type: object
-                  x-kubernetes-preserve-unknown-fields: true
                 canaryStatus:
                   description: The current or last release. Unset before the first one.
                   properties:
@@ -2162,7 +2451,7 @@ items:
                       description: The release id that its Pods are labelled with.
                       type: string
                     observedWorkloadGeneration:
-                      description: Generation of the workload whose revision is canaryRevision.
+                      description: Generation of the workload whose revision is released.
                       format: int64
                       type: integer
                     podTemplateHash:
@@ -2533,6 +2822,49 @@ items:
                     ts:
                       description: Slack's ID of the message; empty until it is posted.
                       type: string
+                  type: object
+                traffic:
+                  description: >-
+                    What the release has changed about Services and routes. Unset once they are
+                    restored.
+                  properties:
+                    allRevisions:
+                      description: Whether the canary Service selects every revision instead.
+                      type: boolean
+                    appliedTime:
+                      description: Since when the objects have said all this. The grace period counts from here.
+                      format: date-time
+                      nullable: true
+                      type: string
+                    canaryRevision:
+                      description: The revision that the canary Service selects.
+                      type: string
+                    httpRoute:
+                      description: The HTTPRoute that leads to it.
+                      type: string
+                    ingress:
+                      description: The Ingress that leads to it.
+                      type: string
+                    ingressClass:
+                      description: The classType of that Ingress.
+                      type: string
+                    pinnedRevision:
+                      description: The only revision that the stable Service selects.
+                      type: string
+                    routed:
+                      description: Whether the routes name the canary Service.
+                      type: boolean
+                    rulesOfStep:
+                      description: The step whose matches and requestHeaderModifier apply.
+                      format: int32
+                      type: integer
+                    service:
+                      description: The stable Service.
+                      type: string
+                    weight:
+                      description: Percent of the requests that go to the canary Service.
+                      format: int32
+                      type: integer
                   type: object
               type: object
           required:

@@ -6,6 +6,7 @@
 mod ingress;
 mod rules;
 mod shape;
+mod share;
 mod status;
 mod step;
 mod targets;
@@ -22,6 +23,7 @@ pub use self::rules::{
     COOKIE_HEADER, Header, HeaderChanges, PathMatch, PathMatchType, RequestMatch, StepRules,
     ValueMatch, ValueMatchType,
 };
+pub use self::share::Share;
 pub use self::status::TrafficStatus;
 use super::names::TRAFFIC_ROUTING;
 use super::replicas::count;

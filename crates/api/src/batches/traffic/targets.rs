@@ -1,6 +1,6 @@
 //! Reads the entry of `trafficRoutings`.
 
-use engine::traffic::{IngressClass, IngressTarget, Targets};
+use engine::traffic::{DEFAULT_GRACE, IngressClass, IngressTarget, Targets};
 use jiff::SignedDuration;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -11,13 +11,11 @@ use super::{CANARY_SUFFIX, not_served};
 use crate::finding::Finding;
 use crate::update_rules::label::{is_dns_label, is_dns_name};
 
-const GRACE_SECONDS: i32 = 3;
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct TrafficRouting {
     service: String,
-    grace_period_seconds: Option<i32>,
+    grace_period_seconds: Option<i64>,
     ingress: Option<Ingress>,
     gateway: Option<Gateway>,
     custom_network_refs: Option<Vec<CustomRef>>,
@@ -53,8 +51,8 @@ pub(super) fn read(
     static SHAPE: Shape<TrafficRouting> = Shape::new();
     let entry = SHAPE.read(entry, path, out)?;
     service(&entry.service, &format!("{path}.service"), out);
-    let grace = entry.grace_period_seconds.unwrap_or(GRACE_SECONDS);
-    if grace < 0 {
+    let grace = entry.grace_period_seconds.map_or(DEFAULT_GRACE, SignedDuration::from_secs);
+    if grace.is_negative() {
         let words = "TrafficRouting.GracePeriodSeconds cannot be negative";
         out.push(Finding::error(format!("{path}.gracePeriodSeconds"), words));
     }
@@ -73,7 +71,7 @@ pub(super) fn read(
         ingress: entry.ingress.and_then(|it| ingress(it, &format!("{path}.ingress"), out)),
         http_route: entry.gateway.map(|it| route(it, &format!("{path}.gateway"), out)),
     };
-    Some((targets, SignedDuration::from_secs(grace.into())))
+    Some((targets, grace))
 }
 
 fn service(name: &str, path: &str, out: &mut Vec<Finding>) {

@@ -181,8 +181,8 @@ fn weights(steps: &[Value], list: &str, out: &mut Vec<Finding>) {
     // A weight that sizes its step was checked as a size.
     for (index, step) in steps.iter().enumerate().filter(|(_, it)| field(it, "replicas").is_some())
     {
-        if weight(step).is_some_and(|weight| !(0..=100).contains(&weight)) {
-            out.push(Finding::error(format!("{list}[{index}].weight"), "must be from 0 to 100"));
+        if weight(step).is_some_and(|weight| !(1..=100).contains(&weight)) {
+            out.push(Finding::error(format!("{list}[{index}].weight"), "must be from 1 to 100"));
         }
     }
     for (index, pair) in steps.windows(2).enumerate() {

@@ -191,3 +191,20 @@ async fn allow_idle_passes_only_if_nothing_is_being_released() {
     let ready = Some(json!({"currentStepState": "StepReady"}));
     check(&fakeapi::web::rollout(), &arguments, "is approved", ready).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_blue_green_step_is_approved_and_left_in_its_own_status() {
+    for (arguments, says, write) in [
+        (
+            &["web"][..],
+            "step 3 (100%; traffic: 100%) comes next",
+            json!({"currentStepState": "StepReady"}),
+        ),
+        (&["web", "--step=1"], "to step 1", json!({"nextStepIndex": 1})),
+    ] {
+        let api = FakeApi::in_steps_with(&fakeapi::web::blue_green(), &deployment("v2"));
+        let text = approved(&api, arguments).await.unwrap();
+        assert!(text.contains(says), "{text}");
+        assert_eq!(api.patches()[0]["status"], json!({"blueGreenStatus": write}));
+    }
+}

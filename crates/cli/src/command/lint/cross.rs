@@ -1,8 +1,10 @@
 //! Checks a Rollout's steps against the replicas of its workload.
 
 use api::Finding;
-use api::batches::{Rollout, StepPause, StepPlan, WorkloadRef, to_stored};
+use api::batches::traffic::Share;
+use api::batches::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use cluster::Kind;
+use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use verbs::facts::kind;
@@ -13,8 +15,6 @@ use verbs::view::plan::targets;
 use super::kind::workload_kind;
 use super::{budgets, fields};
 use crate::show::counted;
-
-const STEPS: &str = "spec.strategy.canary.steps";
 
 /// Everything there is to say of a Rollout, in either version, by the workload that is in the files.
 pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
@@ -29,13 +29,13 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
         // The number of Pods is unknown.
         return Vec::new();
     }
-    let mut findings = steps(&plan, kind.into(), replicas(kind, workload));
+    let mut findings = steps(&seen, &plan, kind.into(), replicas(kind, workload));
     // A v1alpha1 step may say its size as a weight.
     for finding in &mut findings {
         let path = finding.path.trim_end_matches(".replicas");
         let index =
             path.rsplit_once('[').and_then(|(_, rest)| rest.strip_suffix(']')?.parse().ok());
-        let step = index.map(|index: usize| &rollout["spec"]["strategy"]["canary"]["steps"][index]);
+        let step = index.map(|index: usize| &settings_of(rollout)["steps"][index]);
         if step.is_some_and(|step| step["replicas"].is_null() && !step["weight"].is_null()) {
             finding.path = format!("{path}.weight");
         }
@@ -98,21 +98,35 @@ pub(super) fn namespace(object: &Value) -> &str {
 
 /// Warns of steps that make no sense for this number of replicas.
 pub(in crate::command) fn steps(
+    rollout: &Rollout,
     plan: &StepPlan,
     kind: Option<Kind>,
     replicas: u32,
 ) -> Vec<Finding> {
+    let strategy = rollout.spec.strategy.path();
     if replicas == 0 {
         let message = "its workload has 0 replicas: a change is not released in steps then";
-        return vec![Finding::warning(STEPS, message)];
+        return vec![Finding::warning(format!("{strategy}.steps"), message)];
     }
     let targets = targets(plan, kind, replicas);
+    let shares = Share::of_steps(rollout);
     let mut findings = Vec::new();
     let pods = |count: u32| counted(count as usize, "Pod");
     for (index, step) in plan.steps.iter().enumerate() {
-        let path = format!("{STEPS}[{index}].replicas");
+        let path = format!("{strategy}.steps[{index}].replicas");
         let before = index.checked_sub(1).map(|before| targets[before]);
-        if before == Some(targets[index]) {
+        let reroutes = index > 0 && shares.get(index) != shares.get(index - 1);
+        let is_routed = shares.get(index).is_some_and(Option::is_some);
+        if is_routed && plan.style == Style::Partition && step.replicas.of(replicas) >= replicas {
+            findings.push(Finding::warning(
+                path.as_str(),
+                format!(
+                    "leaves no old Pod of {replicas}, so the traffic of step {} is not split",
+                    index + 1
+                ),
+            ));
+        }
+        if before == Some(targets[index]) && !reroutes {
             findings.push(Finding::warning(
                 path.as_str(),
                 format!(
@@ -135,7 +149,7 @@ pub(in crate::command) fn steps(
             && threshold.of(targets[index]) >= targets[index]
         {
             findings.push(Finding::warning(
-                "spec.strategy.canary.failureThreshold",
+                format!("{strategy}.failureThreshold"),
                 format!(
                     "tolerates all {} of step {}: one ready Pod is enough there",
                     pods(targets[index]),
@@ -145,7 +159,7 @@ pub(in crate::command) fn steps(
         }
         if plan.is_end(index) && matches!(step.pause, StepPause::Seconds(seconds) if seconds > 0) {
             findings.push(Finding::warning(
-                format!("{STEPS}[{index}].pause"),
+                format!("{strategy}.steps[{index}].pause"),
                 "has no effect: a last step of \"100%\" is passed without a pause",
             ));
         }

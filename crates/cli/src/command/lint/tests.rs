@@ -269,3 +269,15 @@ fn an_annotation_and_a_rollout_check_that_miss_each_other_are_told() {
         }
     }
 }
+
+#[test]
+fn steps_that_only_move_traffic_are_fine_but_a_split_needs_old_pods() {
+    let blue_green = include_str!("../../../../../examples/traffic-blue-green.yaml");
+    check(blue_green, &["0 errors, 0 warnings"]);
+    let same = blue_green.replace("traffic: 100%", "traffic: 0%");
+    check(&same, &["spec.strategy.blueGreen.steps[1].replicas: is 10 Pods of 10, as many as"]);
+    let batches = include_str!("../../../../../examples/traffic-gateway.yaml");
+    check(batches, &["0 errors, 0 warnings"]);
+    let two = batches.replace("replicas: 10\n", "replicas: 2\n");
+    check(&two, &["steps[1].replicas: leaves no old Pod of 2"]);
+}

@@ -8,10 +8,24 @@ use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use cluster::workload::min_ready_pace;
+use engine::front::Style;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 use verbs::view;
+
+/// Order and bounds of a style that runs up to `most` new Pods beside all old ones; `None` for batches.
+pub(super) fn beside(style: Style, replicas: u32, most: u32) -> Option<(String, String)> {
+    let order = match style {
+        Style::Partition => return None,
+        Style::Canary => "new Pods in a second Deployment, beside the old ones",
+        Style::BlueGreen => "new Pods beside the old ones",
+    };
+    let all = replicas.saturating_add(most);
+    let bounds =
+        format!("all {replicas} old Pods stay through the steps, so {all} Pods run at the last");
+    Some((order.to_owned(), bounds))
+}
 
 /// In which order Pods go.
 pub(super) fn order(
@@ -145,7 +159,8 @@ pub(super) fn bounds(
 pub(super) fn tolerates(plan: &StepPlan, kind: Option<Kind>, workload: &Value) -> String {
     match (plan.failure_threshold, kind) {
         (Some(threshold), _) => format!("{threshold} of the updated Pods (failureThreshold)"),
-        (None, Some(Kind::Deployment)) if !workload.is_null() => {
+        // A blue-green release overwrites that field.
+        (None, Some(Kind::Deployment)) if !workload.is_null() && plan.style != Style::BlueGreen => {
             let (_, unavailable) = rolling(workload);
             format!("{unavailable} of the updated Pods (the workload's maxUnavailable)")
         }

@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, validate};
+use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
 use api::progress::RolloutProgress;
 use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
+use engine::front::Style;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::Session;
@@ -16,10 +17,11 @@ use verbs::facts::steps::plan;
 use verbs::facts::workload::replicas;
 use verbs::facts::{decoded, kind};
 use verbs::state::RolloutState;
-use verbs::view::plan::{StepView, WorkloadSize, steps};
+use verbs::view::plan::{StepView, WorkloadSize, steps, with_traffic};
+use verbs::view::traffic::objects;
 
 use super::checks::PlannedChecks;
-use super::pace::{bounds, order, tolerates};
+use super::pace::{beside, bounds, order, tolerates};
 use crate::command::lint::{budgets, cross};
 use crate::exit::Failure;
 use crate::show::counted;
@@ -47,6 +49,12 @@ pub(super) struct StepsPlan {
     /// `deployment/web`.
     workload: String,
     replicas: u32,
+    /// `canary` or `blue-green`; absent for batches.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    style: Option<&'static str>,
+    /// The Service and routes that it changes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routes: Vec<String>,
     steps: Vec<PlannedStep>,
     /// In which order Pods go.
     order: String,
@@ -139,10 +147,18 @@ pub(super) fn planned(
             "{title}: its workload {workload} {why}: give --replicas NUMBER"
         )));
     };
+    let rules = UpdateRules::read(rollout).unwrap_or_default();
     let nothing = Value::Null;
     let workload = source.workload.unwrap_or(&nothing);
     let views = steps(&asked, kind, Some(WorkloadSize::during(replicas, source.release)), state);
-    let notes = cross::steps(&asked, kind, replicas).into_iter().map(|note| note.message);
+    let views = with_traffic(views, &seen);
+    let routing = traffic::read(&seen);
+    let unroutable = routing.as_ref().err().map(|it| format!("{}: {}", it.path, it.message));
+    let most = views.last().and_then(|step| step.pods).unwrap_or(0);
+    let (order, bounds) = beside(asked.style, replicas, most).unwrap_or_else(|| {
+        (order(kind, &rules, source.labels), bounds(kind, workload, replicas, budgets, &rules))
+    });
+    let notes = cross::steps(&seen, &asked, kind, replicas).into_iter().map(|note| note.message);
     let unread = source.workload.is_none().then(|| {
         format!(
             "planned without {}, so its pace and budgets are unknown",
@@ -155,17 +171,20 @@ pub(super) fn planned(
         let others = it.budget.expected.saturating_sub(known.unwrap_or(0));
         it.budget.expected = others.saturating_add(replicas);
     }
-    let rules = UpdateRules::read(rollout).unwrap_or_default();
     // The annotations choose among Pods that are not known here.
     let by_ordinal =
         kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules, &[]).is_none();
     Ok(StepsPlan {
-        blocked: refused_rule(rollout, source.workload).or_else(|| budgets::block(kind?, &resized)),
+        style: seen.spec.style_name(),
+        routes: routing.ok().flatten().map(|it| objects(&it.targets)).unwrap_or_default(),
+        blocked: unroutable
+            .or_else(|| refused_rule(rollout, source.workload))
+            .or_else(|| budgets::block(kind?, &resized)),
         domain: RolloutProgress::of(&seen).domain,
         workload: kind::argument(reference),
         steps: which(views, by_ordinal, workload, reference, replicas),
-        order: order(kind, &rules, source.labels),
-        bounds: bounds(kind, workload, replicas, budgets, &rules),
+        order,
+        bounds,
         tolerates: tolerates(&asked, kind, workload),
         checks: None,
         end: end(&asked, replicas, kind),
@@ -216,9 +235,17 @@ fn which(
 fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
     let last = plan.steps.len() - 1;
     let all = verbs::view::plan::targets(plan, kind, replicas).last() == Some(&replicas);
+    let pause = if plan.is_end(last) { ", without a pause" } else { " and its pause" };
     match (plan.is_end(last), all) {
-        (true, _) => "after the last step, without a pause".to_owned(),
-        (false, true) => "after the last step and its pause".to_owned(),
+        _ if plan.style == Style::Canary => {
+            format!(
+                "after the last step{pause}, when the Deployment updates its own {replicas} Pods"
+            )
+        }
+        _ if plan.style == Style::BlueGreen => {
+            format!("after the last step{pause}, when the {replicas} old Pods go")
+        }
+        (true, _) | (false, true) => format!("after the last step{pause}"),
         (false, false) => {
             let rest = replicas - verbs::view::plan::targets(plan, kind, replicas)[last];
             format!(
@@ -236,6 +263,8 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
             "Workload",
             format!("{}, {}", plan.workload, counted(plan.replicas as usize, "Pod")).into(),
         ),
+        ("Style", plan.style.unwrap_or_default().into()),
+        ("Routes", plan.routes.join(", ").into()),
         ("Order", plan.order.as_str().into()),
         ("Bounds", plan.bounds.as_str().into()),
         ("Tolerates", plan.tolerates.as_str().into()),
@@ -248,7 +277,9 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
     let mut text = pairs(paint, room, &lines);
     let states = plan.steps.iter().any(|step| !step.view.state.is_empty());
     let named = plan.steps.iter().any(|step| !step.which.is_empty());
-    let mut heading = vec!["STEP", "REPLICAS", "PODS", "ADDS", "THEN"];
+    let routed = plan.steps.iter().any(|step| step.view.traffic.is_some());
+    let mut heading = vec!["STEP", "REPLICAS", "PODS", "ADDS"];
+    heading.extend(routed.then_some("TRAFFIC").into_iter().chain(["THEN"]));
     heading.extend(named.then_some("WHICH"));
     heading.extend(states.then_some("STATE"));
     let last = plan.steps.len().saturating_sub(1);
@@ -269,8 +300,9 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
             step.view.replicas.as_str().into(),
             number(step.view.pods).into(),
             format!("+{}", step.view.adds.unwrap_or(0)).into(),
-            then.into(),
         ];
+        cells.extend(routed.then(|| crate::show::steps::traffic(&step.view)));
+        cells.push(then.into());
         if named {
             cells.push(step.which.as_str().into());
         }
@@ -352,6 +384,23 @@ mod tests {
         insta::assert_snapshot!(render(&plan(&set), Paint { on: false }, 100));
         set["spec"]["updateStrategy"] = Value::Null;
         assert!(plan(&set).blocked.unwrap().contains("is updated by a partition"));
+    }
+
+    #[test]
+    fn the_styles_keep_their_old_pods_and_each_step_shows_its_traffic() {
+        let plans = [
+            include_str!("../../../../../examples/traffic-gateway.yaml"),
+            include_str!("../../../../../examples/traffic-canary.yaml"),
+            include_str!("../../../../../examples/traffic-blue-green.yaml"),
+        ]
+        .map(|example| {
+            let objects = api::parse(example).unwrap();
+            let workload = objects.first();
+            let source = ReplicaSource { workload, replicas: None, release: None, labels: &[] };
+            let planned = planned(objects.last().unwrap(), &source, None, &[]).unwrap();
+            render(&planned, Paint { on: false }, 100)
+        });
+        insta::assert_snapshot!(plans.join("-----\n"));
     }
 
     #[test]

@@ -133,7 +133,8 @@ fn bars(steps: &[RolloutStep], updated: u32) -> Vec<StepBar> {
             Ok(number) => (number.counted("Pod"), None),
             Err(_) => (step.replicas.clone(), step.pods.map(|it| it.counted("Pod"))),
         };
-        let words = pods.into_iter().chain(state).collect::<Vec<_>>().join(", ");
+        let traffic = step.traffic.as_ref().map(|share| format!("traffic: {share}"));
+        let words = pods.into_iter().chain(traffic).chain(state).collect::<Vec<_>>().join(", ");
         StepBar { size, filled, words }
     };
     steps.iter().map(bar).collect()
@@ -149,6 +150,7 @@ mod tests {
             step: 1,
             replicas: replicas.into(),
             pods: Some(pods),
+            traffic: None,
             pause: pause.into(),
             state: state.into(),
         };
