@@ -11,6 +11,7 @@
 
 pub mod act;
 mod apply;
+pub mod autoscaler;
 pub mod backoff;
 pub mod caches;
 pub mod clock;

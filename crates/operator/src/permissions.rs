@@ -207,6 +207,13 @@ pub const SERVED: &[Rule] = &[
         why: "replace Pods within their disruption budget",
     },
     Rule {
+        group: "autoscaling",
+        resource: "horizontalpodautoscalers",
+        verbs: &["get", "list", "patch"],
+        name: None,
+        why: "disable a workload's autoscalers during a blue-green release; give borrowed fields back",
+    },
+    Rule {
         group: "policy",
         resource: "poddisruptionbudgets",
         verbs: &["list", "watch"],

@@ -32,7 +32,7 @@ pub struct Session {
     pub operator_namespace: Option<String>,
     address: String,
     clock: Clock,
-    is_dry_run: bool,
+    pub(crate) is_dry_run: bool,
 }
 
 impl Session {

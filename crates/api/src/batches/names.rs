@@ -72,8 +72,16 @@ pub const HELD_MAX_UNAVAILABLE: &str = "sluice.dev/held-max-unavailable";
 /// While the Deployment has that template, there is nothing to hold.
 pub const UNCHANGED_TEMPLATE: &str = "sluice.dev/unchanged-template";
 
+/// Annotation of a Deployment or CloneSet in a blue-green release: the user's `maxUnavailable`, `maxSurge`,
+/// `minReadySeconds` and `progressDeadlineSeconds` as JSON, and a CloneSet's `partition` and `paused`.
+pub const ORIGINAL_DEPLOYMENT_STRATEGY: &str = "rollouts.kruise.io/original-deployment-strategy";
+
+/// Sluice's annotation in a blue-green release: `{"maxSurge", "open"}` as JSON. The operator writes it together
+/// with those fields, so any other value is the user's.
+pub const HELD_SURGE: &str = "sluice.dev/held-surge";
+
 /// Sluice's annotation of a paused Deployment: `user` if it was paused before the change, `release` if the
-/// MinReadySeconds strategy has paused it.
+/// MinReadySeconds strategy or blue-green has paused it.
 pub const PAUSED_BY: &str = "sluice.dev/paused-by";
 
 /// Label `true` of a Deployment whose ReplicaSets we scale.

@@ -14,6 +14,7 @@ use engine::front::batch_release::{
     Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,
 };
 use engine::mover::replica_sets::ReplicaSetWrite as Size;
+use engine::mover::surge::Opening;
 use engine::quantity::IntOrPercent;
 use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
@@ -24,7 +25,7 @@ use serde_json::{Value, json};
 use tracing::warn;
 
 use super::work::{ActionRun, Object, managed, patch, patch_spec};
-use super::{ActReport, ApiClient, Proceed};
+use super::{ActReport, ApiClient, Proceed, autoscalers};
 use crate::cached::{CachedPod, CachedReplicaSet};
 use crate::caches::Caches;
 use crate::disrupt::Removal;
@@ -34,7 +35,8 @@ use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
 use crate::workload::replica_sets::{self, NAMES};
 use crate::workload::{
-    HoldChoice, TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch, window_patch,
+    HoldChoice, TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch,
+    raised_min_ready, surge_patch, window_patch,
 };
 
 /// How many Pods are labelled at once.
@@ -51,11 +53,17 @@ pub async fn act(
 ) -> ActReport {
     let subject = Subject::new(Front::BatchRelease, observed.key.clone());
     let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
+    if let Err(error) = autoscalers::prepare(&mut writer.work, observed, action).await {
+        writer.failed(error);
+        return writer.work.report;
+    }
     match action {
         Action::AddFinalizer => writer.finalizers(true).await,
         Action::RemoveFinalizer => writer.finalizers(false).await,
         Action::Take { keep, held } => writer.take(*keep, *held).await,
         Action::HandBack { restore } => writer.hand_back(*restore).await,
+        Action::Surge(opening) => writer.surge(*opening).await,
+        Action::RaiseMinReady { name } => writer.replica_set(name, |_| raised_min_ready()).await,
         Action::Move(PodAction::SetStrategy { strategy } | PodAction::Apply { strategy }) => {
             writer.strategy(*strategy).await;
         }
@@ -164,6 +172,11 @@ impl Writer<'_> {
     async fn window(&mut self, to: IntOrPercent) {
         let Some(live) = &self.observed.workload else { return };
         self.patch(&object(live), window_patch(&live.object, to)).await;
+    }
+
+    async fn surge(&mut self, opening: Opening) {
+        let Some(live) = &self.observed.workload else { return };
+        self.patch(&object(live), surge_patch(live.workload.kind, &live.object, opening)).await;
     }
 
     async fn pause(&mut self, paused: bool) {

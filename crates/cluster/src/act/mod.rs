@@ -10,6 +10,7 @@ use crate::clock::Clock;
 use crate::error::Error;
 use crate::pending::PendingWrites;
 
+mod autoscalers;
 pub mod batch_release;
 pub mod annotations;
 mod evictions;

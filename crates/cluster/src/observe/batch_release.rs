@@ -20,7 +20,7 @@ use crate::key::Key;
 use crate::pending::PendingWrites;
 use crate::placement::{Basis, engine_rules};
 use crate::subject::WorkloadKey;
-use crate::workload::{Ownership, Snapshot, annotation, hand_back, min_ready_pace, replica_sets};
+use crate::workload::{Ownership, Snapshot, annotation, hand_back, own_availability, replica_sets};
 
 /// The progress deadline in seconds, for workloads that don't set one.
 const DEADLINE: u32 = 600;
@@ -262,7 +262,7 @@ fn control(stores: &Stores, seen: &Resource<BatchRelease>, object: &Value) -> Co
 fn deadline(object: Option<&Value>) -> SignedDuration {
     let own = object.and_then(|object| object["spec"]["progressDeadlineSeconds"].as_u64());
     let own = own.and_then(|seconds| u32::try_from(seconds).ok());
-    let own = object.and_then(min_ready_pace).map(|pace| pace.deadline).or(own);
+    let own = object.and_then(own_availability).map(|pace| pace.deadline).or(own);
     let own = own.filter(|seconds| (1..NO_DEADLINE).contains(seconds));
     SignedDuration::from_secs(own.unwrap_or(DEADLINE).into())
 }

@@ -18,13 +18,13 @@ use super::{Adapter, Ownership, Reader, Snapshot, Variant, WorkloadCounts, engin
 pub(super) const ADAPTER: Adapter = Adapter { reader: &CloneSets(FLAT), patcher: &FLAT };
 
 /// `v1beta1`.
-pub(super) const VARIANTS: &[Variant] = &[Variant {
+pub(super) const V1BETA1: Variant = Variant {
     applies: is_v1beta1,
     starts: |object, _| is_v1beta1(object),
     adapter: Adapter { reader: &CloneSets(NESTED), patcher: &NESTED },
-}];
+};
 
-fn is_v1beta1(object: &Value) -> bool {
+pub(super) fn is_v1beta1(object: &Value) -> bool {
     object["apiVersion"] == "apps.kruise.io/v1beta1"
 }
 

@@ -111,6 +111,7 @@ impl Patcher for Deployments {
         draft.label_stable(object, hold.stable_revision);
         // `kubectl rollout undo` brings them back from a release under the other strategy.
         draft.forget_annotations(object, min_ready::ANNOTATIONS);
+        draft.forget_annotations(object, super::blue_green::ANNOTATIONS);
         if !recreates(object) {
             draft.forget_annotations(object, ANNOTATIONS);
         }

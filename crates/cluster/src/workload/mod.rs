@@ -14,6 +14,7 @@
 mod advanced_daemonset;
 mod advanced_statefulset;
 mod admission;
+mod blue_green;
 mod cloneset;
 mod daemonset;
 mod deployment;
@@ -33,11 +34,13 @@ mod units;
 
 pub(crate) use admission::leader;
 pub use admission::{AdmissionContext, admission_context, claimed, claims};
+pub use blue_green::applies as is_blue_green;
+pub(crate) use blue_green::surge_patch;
 pub(crate) use deployment::extra_status_patch;
 use draft::Draft;
 pub use draft::difference;
 pub use min_ready::{lowered_min_ready, min_ready_pace, min_ready_surge, raised_sets};
-pub(crate) use min_ready::{pause_patch, window_patch};
+pub(crate) use min_ready::{own_availability, pause_patch, raised_min_ready, window_patch};
 pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;
 pub use template::template_differs;
@@ -286,10 +289,15 @@ impl Kind {
     /// The kind's default adapter, and its variants.
     fn adapters(self) -> (Adapter, &'static [Variant]) {
         match self {
-            Self::Deployment => (deployment::ADAPTER, min_ready::VARIANTS),
+            Self::Deployment => {
+                (deployment::ADAPTER, &[blue_green::DEPLOYMENT, min_ready::VARIANT])
+            }
             Self::StatefulSet => (statefulset::ADAPTER, &[]),
             Self::DaemonSet => (daemonset::ADAPTER, &[]),
-            Self::CloneSet => (cloneset::ADAPTER, cloneset::VARIANTS),
+            Self::CloneSet => (
+                cloneset::ADAPTER,
+                &[blue_green::CLONE_SET_V1BETA1, cloneset::V1BETA1, blue_green::CLONE_SET_V1ALPHA1],
+            ),
             Self::AdvancedStatefulSet => (advanced_statefulset::ADAPTER, &[]),
             Self::AdvancedDaemonSet => (advanced_daemonset::ADAPTER, &[]),
         }

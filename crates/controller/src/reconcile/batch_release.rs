@@ -7,6 +7,7 @@ use cluster::{ActReport, Error, status};
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, BatchState, Phase, Status, decide, notices_between};
 use engine::mover::replica_sets::ReplicaSetWrite;
+use engine::mover::surge::Opening;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 
@@ -144,6 +145,7 @@ fn stops_pods(action: &Action) -> bool {
         Action::Take { .. }
             | Action::Window(_)
             | Action::Pause(true)
+            | Action::Surge(Opening { open: false, .. })
             | Action::Move(PodAction::SetStrategy { .. })
     )
 }

@@ -8,6 +8,7 @@ pub mod partition;
 pub mod slices;
 pub mod revert;
 pub mod replica_sets;
+pub mod surge;
 pub mod window;
 
 use jiff::{SignedDuration, Timestamp};

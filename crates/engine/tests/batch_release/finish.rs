@@ -14,7 +14,9 @@ fn given_back(fixture: Fixture) -> Fixture {
         body.control = Control::Free;
         match &mut body.mechanism {
             Mechanism::Pods { saved, .. } => *saved = None,
-            Mechanism::MinReady(_) => unreachable!("the simulation covers this strategy"),
+            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+                unreachable!("the simulation covers this strategy")
+            }
             Mechanism::Deployment(deployment) => {
                 deployment.saved = None;
                 deployment.paused = false;

@@ -52,6 +52,10 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
         Some(Action::Window(to)) => format!("window {to}"),
+        Some(Action::Surge(it)) => {
+            format!("surge {} {}", it.max_surge, if it.open { "open" } else { "closed" })
+        }
+        Some(Action::RaiseMinReady { name }) => format!("raise {name}"),
         Some(Action::Pause(paused)) => format!("paused {paused}"),
         Some(Action::LowerMinReady { name }) => format!("lower {name}"),
         Some(Action::Publish(it)) => format!("publish {} of {}", it.ready, it.expected),

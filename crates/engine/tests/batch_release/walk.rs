@@ -180,7 +180,9 @@ pub(crate) fn given_back(cluster: &Cluster) {
             assert_eq!(*saved, None);
             assert_eq!(cluster.body.workload.strategy, own(cluster.make.kind));
         }
-        Mechanism::MinReady(_) => unreachable!("the simulation covers this strategy"),
+        Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+            unreachable!("the simulation covers this strategy")
+        }
         Mechanism::Deployment(deployment) => {
             assert!(!deployment.paused && !deployment.recreate && deployment.saved.is_none());
             assert!(deployment.rolling.is_some());

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use api::batches::names::ROLLBACK_IN_BATCH;
-use cluster::Front;
-use cluster::workload::{lowered_min_ready, raised_sets};
+use cluster::workload::{is_blue_green, lowered_min_ready, raised_sets};
+use cluster::{Front, Key, WorkloadKey, autoscaler};
 use engine::history::{NoUndo, ReleaseHistory};
 use serde_json::Value;
 
@@ -44,10 +44,16 @@ pub(super) async fn prepare(session: &Session, facts: &StepsFacts, operator_down
         // An abort must not fail because its user may not patch ReplicaSets.
         let lowering = lower_superseded(session, workload);
         let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;
+        if is_blue_green(&workload.raw) && !session.is_dry_run {
+            // Where this fails, the operator does it when it is back.
+            let key = Key::new(workload.namespace.as_str(), workload.name.as_str());
+            let named = WorkloadKey::new(workload.kind, key);
+            let _ = autoscaler::set_enabled(session.client(), &named, true).await;
+        }
     }
 }
 
-/// Does what the operator does before it hands a Deployment back under the MinReadySeconds strategy, so that
+/// Does what the operator does before it hands a Deployment back under a raised `minReadySeconds`, so that
 /// broken Pods are removed before ready ones.
 async fn lower_superseded(session: &Session, workload: &WorkloadFacts) -> Result<(), VerbError> {
     for set in raised_sets(&workload.raw, &Vec::from_iter(&workload.sets)) {

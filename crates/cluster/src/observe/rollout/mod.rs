@@ -24,8 +24,8 @@ use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
 use crate::workload::{
-    Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held, leader,
-    marked, min_ready_pace, raised_sets,
+    Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held,
+    is_blue_green, leader, marked, min_ready_pace, own_availability, raised_sets,
 };
 
 /// An observed Rollout: the engine's input, and the data needed to act on its decision.
@@ -71,7 +71,7 @@ pub struct LiveWorkload {
     pub partition: u32,
     /// The user's original strategy, if the workload is still held.
     pub restore: Option<Original>,
-    /// Under the MinReadySeconds strategy: a ReplicaSet whose count of available Pods is not to be trusted yet.
+    /// Under a raised `minReadySeconds`: a ReplicaSet whose count of available Pods is not to be trusted yet.
     pub miscounting: Option<CachedReplicaSet>,
 }
 
@@ -218,7 +218,7 @@ fn workload(
     };
     let Snapshot { seen: stands, object, sets, .. } = snapshot;
     let unseen = sets.iter().copied().filter(|set| set.size > 0 && !set.is_observed());
-    let miscounting = min_ready_pace(&object)
+    let miscounting = own_availability(&object)
         .and_then(|_| raised_sets(&object, &sets).into_iter().chain(unseen).next());
     let live = LiveWorkload {
         workload: workload.clone(),
@@ -269,6 +269,7 @@ fn made(
         },
         surges: min_ready_pace(&live.object).is_some(),
         rolls_back_in_batches: kind.facts().rolls_back_in_batches
+            && !is_blue_green(&live.object)
             && !meta.annotations.contains_key(SKIP_STEPS),
         generation: meta.generation,
         observed_generation: stands.status.observed_generation,

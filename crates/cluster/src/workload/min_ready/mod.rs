@@ -4,6 +4,7 @@
 mod saved;
 mod superseded;
 
+pub(crate) use superseded::raised_min_ready;
 pub use superseded::{lowered_min_ready, raised_sets};
 
 use api::batches::IntOrString;
@@ -29,17 +30,18 @@ use super::pause::{self, PausedBy, is_paused};
 use super::{
     Adapter, Draft, ExtraMetadata, HoldChoice, HoldRequest, KeepHeld, OwnedReplicaSets, Ownership,
     Patcher, Reader, Snapshot, TakeoverParams, Variant, WorkloadCounts, annotated, annotation,
-    label, mark, marked, number, replica_sets,
+    blue_green, label, mark, marked, number, replica_sets,
 };
 use crate::cached::CachedReplicaSet;
 use crate::cached::replica_set::fingerprint;
 
 /// Kubernetes reads this as "no deadline".
-const RAISED_DEADLINE: u32 = i32::MAX as u32;
+pub(super) const RAISED_DEADLINE: u32 = i32::MAX as u32;
 /// The API server requires less than the deadline.
-const RAISED_MIN_READY: u32 = RAISED_DEADLINE - 1;
-const RAISED: [(&str, u32); 2] =
+pub(super) const RAISED_MIN_READY: u32 = RAISED_DEADLINE - 1;
+pub(super) const RAISED: [(&str, u32); 2] =
     [("minReadySeconds", RAISED_MIN_READY), ("progressDeadlineSeconds", RAISED_DEADLINE)];
+pub(super) const DEFAULT_DEADLINE: u32 = 600;
 const WINDOW: &[&str] = &["spec", "strategy", "rollingUpdate", "maxUnavailable"];
 
 /// The annotations that a release under this strategy may set.
@@ -55,8 +57,8 @@ const ALL_ANNOTATIONS: &[&str] = &[
 /// Those that the default strategy does not share.
 pub(super) const ANNOTATIONS: &[&str] = ALL_ANNOTATIONS.split_at(1).1;
 
-pub(super) const VARIANTS: &[Variant] =
-    &[Variant { applies, starts, adapter: Adapter { reader: &MinReady, patcher: &MinReady } }];
+pub(super) const VARIANT: Variant =
+    Variant { applies, starts, adapter: Adapter { reader: &MinReady, patcher: &MinReady } };
 
 fn applies(object: &Value) -> bool {
     is_raised(object)
@@ -73,7 +75,12 @@ fn starts(object: &Value, choice: HoldChoice) -> bool {
 
 /// The user's values that pace a Deployment's release, if it runs under this strategy.
 pub fn min_ready_pace(object: &Value) -> Option<Availability> {
-    applies(object).then(|| saved::pace(object))
+    (applies(object) && !blue_green::applies(object)).then(|| saved::pace(object))
+}
+
+/// The user's values, if this strategy or blue-green has raised them.
+pub(crate) fn own_availability(object: &Value) -> Option<Availability> {
+    blue_green::own_availability(object).or_else(|| min_ready_pace(object))
 }
 
 /// How many new Pods it runs beyond a step of `target`, if it runs under this strategy.
@@ -163,9 +170,7 @@ impl Patcher for MinReady {
         SavedValues::of(old).parse(old).ok()?;
         let error = SavedValues::after(old, new, old).parse(new).err()?;
         let repaired = SavedValues::after(old, new, new).parse(new).is_ok();
-        (!repaired).then(|| {
-            format!("its own settings could not be restored afterwards ({error}): correct them")
-        })
+        (!repaired).then(|| cannot_restore(error))
     }
 
     fn take(&self, live: &Value, take: &TakeoverParams<'_>) -> Value {
@@ -226,6 +231,11 @@ impl Patcher for MinReady {
     }
 }
 
+/// The refusal of values that the API server would not take back.
+pub(super) fn cannot_restore(error: impl std::fmt::Display) -> String {
+    format!("its own settings could not be restored afterwards ({error}): correct them")
+}
+
 /// The patch that moves the window.
 pub(crate) fn window_patch(live: &Value, window: IntOrPercent) -> Value {
     let mut draft = raise(live, live, KeepHeld::default());
@@ -250,6 +260,7 @@ fn replaces(keep: KeepHeld) -> bool {
 fn save(old: &Value, new: &Value, keep: KeepHeld) -> Draft {
     let mut draft = Draft::default();
     draft.forget_annotations(new, deployment::ANNOTATIONS);
+    draft.forget_annotations(new, blue_green::ANNOTATIONS);
     // An edit of the annotations alone stands, because that is how they are repaired.
     let values = SavedValues::after(old, new, if replaces(keep) { old } else { new });
     values.save(&mut draft, new);
@@ -338,7 +349,7 @@ fn is_intact(object: &Value) -> bool {
     (raised && (recreates(object) || (windowed && !stray_pause))) || is_unchanged(object, object)
 }
 
-fn is_raised(object: &Value) -> bool {
+pub(super) fn is_raised(object: &Value) -> bool {
     object["spec"]["minReadySeconds"] == RAISED_MIN_READY
 }
 

@@ -10,14 +10,14 @@ use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
 
 use super::{
-    ANNOTATIONS, RAISED_DEADLINE, RAISED_MIN_READY, has_surge, is_raised, max_unavailable,
+    ANNOTATIONS, DEFAULT_DEADLINE, RAISED_DEADLINE, RAISED_MIN_READY, has_surge, is_raised,
+    max_unavailable,
 };
 use crate::workload::{Draft, annotated, annotation};
 
 const ORIGINALS: [&str; 3] =
     [ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE, ORIGINAL_MAX_UNAVAILABLE];
 const FIELDS: [&str; 3] = ["minReadySeconds", "progressDeadlineSeconds", "maxUnavailable"];
-const DEFAULT_DEADLINE: u32 = 600;
 
 /// The three values as annotation text, in the order of [`ORIGINALS`].
 pub(super) struct SavedValues([Option<String>; 3]);

@@ -6,7 +6,7 @@
 
 use serde_json::{Value, json};
 
-use super::{RAISED_MIN_READY, is_raised, saved};
+use super::{RAISED_MIN_READY, is_raised, own_availability, saved};
 use crate::cached::CachedReplicaSet;
 use crate::cached::replica_set::fingerprint;
 
@@ -18,7 +18,13 @@ pub fn raised_sets<'a>(live: &Value, sets: &[&'a CachedReplicaSet]) -> Vec<&'a C
 
 /// The patch that gives such a ReplicaSet the user's value.
 pub fn lowered_min_ready(live: &Value) -> Value {
-    json!({"spec": {"minReadySeconds": saved::pace(live).min_ready}})
+    let own = own_availability(live).unwrap_or_else(|| saved::pace(live));
+    json!({"spec": {"minReadySeconds": own.min_ready}})
+}
+
+/// The patch that gives a ReplicaSet the raised value.
+pub(crate) fn raised_min_ready() -> Value {
+    json!({"spec": {"minReadySeconds": RAISED_MIN_READY}})
 }
 
 /// Whether the Deployment controller would answer the update from `old` to `new` by removing ready Pods while

@@ -60,6 +60,12 @@ causes! {
         "pausing {object}, whose controller would otherwise replace its only Pod";
     Unpausing => Reason::Moving,
         "ending the release's pause of {object}";
+    Surging { to: crate::quantity::IntOrPercent } => Reason::Moving,
+        "setting maxSurge of {object} to {to}";
+    Closing => Reason::Moving,
+        "holding the new template of {object}";
+    RaisingMinReady { name: String } => Reason::Sizing,
+        "raising minReadySeconds of ReplicaSet {name}";
     LoweringMinReady { name: String } => Reason::Sizing,
         "restoring minReadySeconds of ReplicaSet {name}";
     Unsaturating { name: String } => Reason::Sizing,
@@ -127,6 +133,9 @@ causes! {
 
     Updated { updated: u32, desired: u32 } => Reason::WaitingForPods,
         "{updated} of {desired} Pods run the new revision";
+    Forgone { updated: u32, desired: u32 } => Reason::WaitingForPods,
+        "{updated} of {desired} Pods run the new revision, and {object} starts no more beside its old ones; \
+         raise failureThreshold to go on without them, or roll back";
     Available { available: u32, desired: u32, tolerated: u32 } => Reason::WaitingForPods,
         "{available} of {desired} Pods of the new revision are available{}",
         clause((*tolerated > 0).then(|| format!("{tolerated} may be missing")));

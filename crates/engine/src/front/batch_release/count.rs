@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 
+use super::blue_green::forgone;
 use super::cause::Shortfall;
 use super::limits::{planned, target, tolerated};
 use super::min_ready::with_surge;
@@ -88,8 +89,13 @@ pub(super) fn unready(
     let desired = with_surge(body, target(release, status, body, batch));
     let tolerated = tolerated(release, body, count.updated);
     let Count { updated, available, .. } = count;
-    let planned = planned(release, body, batch).min(desired);
-    if updated < desired {
+    let pods = world.pods.iter().filter(|pod| pod.deletion.is_none()).count();
+    let forgone = forgone(body, pods, updated, desired);
+    let planned = planned(release, body, batch).min(desired - forgone);
+    if forgone > tolerated {
+        return Some(Shortfall::Forgone { updated, desired });
+    }
+    if updated + forgone < desired {
         return Some(Shortfall::Updated { updated, desired });
     }
     if available.saturating_add(tolerated) < desired {

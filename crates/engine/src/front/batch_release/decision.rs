@@ -7,6 +7,7 @@ use super::status::Status;
 use super::world::{ExtraStatus, Rolling};
 use crate::action::Action as PodAction;
 use crate::mover::replica_sets::ReplicaSetWrite;
+use crate::mover::surge::Opening;
 use crate::quantity::IntOrPercent;
 use crate::world::{Strategy, Uid};
 
@@ -54,6 +55,13 @@ pub enum Action {
     Window(IntOrPercent),
     /// Pause a Deployment under the MinReadySeconds strategy, or end the release's own pause.
     Pause(bool),
+    /// Set the `maxSurge` of a blue-green workload, and open or close it.
+    Surge(Opening),
+    /// Give an old ReplicaSet of a blue-green Deployment the raised `minReadySeconds`.
+    RaiseMinReady {
+        /// Name of the ReplicaSet.
+        name: String,
+    },
     /// Give a ReplicaSet that is no longer the newest the user's `minReadySeconds` again.
     LowerMinReady {
         /// Name of the ReplicaSet.
@@ -85,6 +93,8 @@ impl Action {
             Self::Size(_) => "size",
             Self::Window(_) => "window",
             Self::Pause(_) => "pause",
+            Self::Surge(_) => "surge",
+            Self::RaiseMinReady { .. } => "raise-min-ready",
             Self::LowerMinReady { .. } => "lower-min-ready",
             Self::Publish(_) => "publish",
             Self::Label { .. } => "label",
@@ -99,7 +109,7 @@ pub enum Original {
     Strategy(Strategy),
     /// A Deployment's `strategy` of type RollingUpdate with these bounds, and not paused.
     Rolling(Rolling),
-    /// The fields that the MinReadySeconds strategy overrides.
+    /// The fields that the MinReadySeconds strategy and blue-green override.
     Availability(Availability),
 }
 
@@ -112,7 +122,7 @@ pub enum HoldBy {
     Strategy(Strategy),
     /// A Deployment's `paused: true` and type Recreate.
     Paused,
-    /// A Deployment's raised `minReadySeconds`. The same write saves the values that it overrides.
+    /// A raised `minReadySeconds`. The same write saves the values that it overrides.
     MinReady,
 }
 

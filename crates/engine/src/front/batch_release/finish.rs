@@ -7,6 +7,7 @@
 
 use jiff::Timestamp;
 
+use super::blue_green;
 use super::cause::ReleaseCause;
 use super::count::restarts;
 use super::decision::{Action, Original};
@@ -65,6 +66,9 @@ pub(super) fn finish(
         let mover = BatchMover::new(world, status, body, status.updated, now);
         let action = mover.freeze().map(|(_, action)| action);
         return Progress { action, ..Progress::new(hold.into()) };
+    }
+    if let Some(progress) = blue_green::lower_old_sets(world, body) {
+        return progress;
     }
     let restore = original(body);
     if !release.deleted

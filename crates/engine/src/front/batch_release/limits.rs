@@ -62,7 +62,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
 pub(super) fn share(step: IntOrPercent, body: &TargetWorkload, pods: u32) -> u32 {
     match body.mechanism {
         Mechanism::Deployment(_) | Mechanism::MinReady(_) => step.of_deployment(pods),
-        Mechanism::Pods { .. } => step.of(pods),
+        Mechanism::Pods { .. } | Mechanism::BlueGreen(_) => step.of(pods),
     }
 }
 
@@ -71,12 +71,12 @@ pub(super) fn bounds(body: &TargetWorkload) -> Option<Bounds> {
     let rolling = match &body.mechanism {
         Mechanism::Deployment(it) => it.saved.or(it.rolling).unwrap_or_default(),
         Mechanism::MinReady(it) => it.rolling,
-        Mechanism::Pods { .. } => return None,
+        Mechanism::Pods { .. } | Mechanism::BlueGreen(_) => return None,
     };
     Some(Bounds::of(rolling.max_surge, rolling.max_unavailable, body.workload.replicas))
 }
 
-fn step(release: &Release, batch: u32) -> Option<IntOrPercent> {
+pub(super) fn step(release: &Release, batch: u32) -> Option<IntOrPercent> {
     release.batches.get(usize::try_from(batch).ok()?).copied()
 }
 

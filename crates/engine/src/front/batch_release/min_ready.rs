@@ -119,7 +119,23 @@ pub(super) fn lower_superseded(
     Some(Progress::new(world.explain(ReleaseCause::Held { cause })))
 }
 
-/// The mover's input. Availability comes from the Pods, because ReplicaSets count by the raised value.
+/// Takes the availability of ReplicaSets from their Pods, because they count by the raised value themselves.
+pub(super) fn by_own_availability(
+    world: &World,
+    body: &TargetWorkload,
+    mut sets: BTreeMap<String, ReplicaSet>,
+    now: Timestamp,
+) -> BTreeMap<String, ReplicaSet> {
+    sets.values_mut().for_each(|set| set.available = 0);
+    for pod in world.pods.iter().filter(|pod| counts(world, body, pod, now)) {
+        if let Some(set) = sets.get_mut(&pod.revision) {
+            set.available += 1;
+        }
+    }
+    sets
+}
+
+/// The mover's input.
 pub(super) fn window(
     world: &World,
     status: &Status,
@@ -129,13 +145,7 @@ pub(super) fn window(
     approved: Option<u32>,
     now: Timestamp,
 ) -> Window {
-    let mut sets = deployment.sets.clone();
-    sets.values_mut().for_each(|set| set.available = 0);
-    for pod in world.pods.iter().filter(|pod| counts(world, body, pod, now)) {
-        if let Some(set) = sets.get_mut(&pod.revision) {
-            set.available += 1;
-        }
-    }
+    let mut sets = by_own_availability(world, body, deployment.sets.clone(), now);
     let new = sets.remove(&body.workload.update_revision);
     let (replicas, stable) = (body.workload.replicas, revert_to(status, body));
     let sizes = DeploymentSizes {

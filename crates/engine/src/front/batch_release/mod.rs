@@ -19,6 +19,7 @@ mod progress;
 mod mover;
 mod rules;
 mod min_ready;
+mod blue_green;
 mod take;
 mod prepare;
 mod advance;
@@ -31,6 +32,7 @@ mod notice;
 
 use jiff::Timestamp;
 
+pub use blue_green::BlueGreenWorkload;
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
 pub use min_ready::{Availability, MinReadyDeployment, SavedValuesError};
 pub use notice::notices_between;

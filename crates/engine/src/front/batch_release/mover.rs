@@ -3,6 +3,7 @@
 
 use jiff::Timestamp;
 
+use super::blue_green;
 use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::limits::{approved, inputs, revert_to};
@@ -16,6 +17,7 @@ use crate::action::Action as PodAction;
 use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
 use crate::inputs::Inputs;
 use crate::mover::replica_sets::{self, Bounds};
+use crate::mover::surge::{Surge, SurgeWrite};
 use crate::mover::window::{Window, WindowWrite};
 use crate::mover::{Move, MoveContext, Mover};
 use crate::quantity::IntOrPercent;
@@ -28,6 +30,8 @@ pub(super) enum BatchMover<'a> {
     Sizes(replica_sets::DeploymentSizes, ObjectName),
     /// By a Deployment's `maxUnavailable`.
     Window(Window, ObjectName),
+    /// By the `maxSurge` of a blue-green workload.
+    Surge(Surge, ObjectName),
 }
 
 /// What comes next.
@@ -67,6 +71,10 @@ impl<'a> BatchMover<'a> {
                     min_ready::window(world, status, body, deployment, target, approved, now);
                 return Self::Window(window, world.object());
             }
+            Mechanism::BlueGreen(workload) => {
+                let surge = blue_green::surge(world, status, body, workload, target, now);
+                return Self::Surge(surge, world.object());
+            }
             Mechanism::Deployment(deployment) => {
                 let mut sizes = sizes(deployment, body.workload.replicas, target, approved);
                 sizes.held_back = ceiling.is_some();
@@ -82,7 +90,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn account(&self) -> Option<(&Inputs<'a>, &Account<'a>)> {
         match self {
             Self::Pods(inputs, account, _) => Some((inputs, account)),
-            Self::Sizes(..) | Self::Window(..) => None,
+            Self::Sizes(..) | Self::Window(..) | Self::Surge(..) => None,
         }
     }
 
@@ -90,6 +98,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn moved(&self) -> u32 {
         match self {
             Self::Pods(_, account, _) => account.moved(),
+            Self::Surge(surge, _) => surge.pods() * u32::from(surge.opening.open),
             Self::Sizes(deployment, _) | Self::Window(Window { sizes: deployment, .. }, _) => {
                 deployment.new.as_ref().map_or(0, |set| set.size)
             }
@@ -105,6 +114,7 @@ impl<'a> BatchMover<'a> {
             }
             Self::Sizes(deployment, object) => sized(deployment, object.clone()),
             Self::Window(window, object) => slide(window, object.clone()),
+            Self::Surge(surge, object) => surging(surge.next(), object.clone()),
         }
     }
 
@@ -126,6 +136,7 @@ impl<'a> BatchMover<'a> {
                 still.sizes.paused = true;
                 slide(&still, object.clone()).write()
             }
+            Self::Surge(surge, object) => surging(surge.freeze(), object.clone()).write(),
         }
     }
 
@@ -220,6 +231,24 @@ fn slide(window: &Window, object: ObjectName) -> BatchMove {
             BatchMove::Act(cause.about(object), Action::Pause(paused))
         }
         Some(WindowWrite::Scale(write)) => scaling(write, object),
+        None => BatchMove::Rest,
+    }
+}
+
+fn surging(write: Option<SurgeWrite>, object: ObjectName) -> BatchMove {
+    match write {
+        Some(SurgeWrite::Open(opening)) => {
+            let cause = match opening.open {
+                true => ReleaseCause::Surging { to: opening.max_surge },
+                false => ReleaseCause::Closing,
+            };
+            BatchMove::Act(cause.about(object), Action::Surge(opening))
+        }
+        Some(SurgeWrite::Raise(name)) => {
+            let cause = ReleaseCause::RaisingMinReady { name: name.clone() };
+            BatchMove::Act(cause.about(object), Action::RaiseMinReady { name })
+        }
+        Some(SurgeWrite::Scale(write)) => scaling(write, object),
         None => BatchMove::Rest,
     }
 }

@@ -39,7 +39,9 @@ pub(super) fn ceiling(
     body: &TargetWorkload,
     now: Timestamp,
 ) -> Option<u32> {
-    revert_to(status, body).filter(|_| status.scaled)?;
+    // In a blue-green release, failing Pods take the place of no old one.
+    let replaces = !matches!(body.mechanism, Mechanism::BlueGreen(_));
+    revert_to(status, body).filter(|_| status.scaled && replaces)?;
     let Count { updated, available, .. } = Count::new(world, body, now);
     let pods = match (status.failing, available) {
         (false, 1..) => return None,

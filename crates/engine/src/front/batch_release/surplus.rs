@@ -86,6 +86,11 @@ pub(super) fn revert(
             };
             (outlook, None)
         }
+        (Some(_), BatchMover::Surge(surge, _)) => match (superseded, surge.stable) {
+            (1.., _) => (Outlook::Approved, None),
+            (0, Some(_)) => (Outlook::Reverting, None),
+            (0, None) => (Outlook::NoOldPods, None),
+        },
         _ => (Outlook::NoStableRevision, None),
     };
     let (target, approved) = (with_surge(body, target), with_surge(body, approved));

@@ -40,7 +40,8 @@ fn held(
         }
         (Mechanism::Deployment(_), _) => HoldBy::Paused,
         (Mechanism::MinReady(deployment), _) if deployment.held => HoldBy::AsItIs,
-        (Mechanism::MinReady(_), _) => HoldBy::MinReady,
+        (Mechanism::BlueGreen(workload), _) if workload.held => HoldBy::AsItIs,
+        (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => HoldBy::MinReady,
         (Mechanism::Pods { .. }, Strategy::OnDelete) => HoldBy::AsItIs,
         (Mechanism::Pods { traits, .. }, _) if traits.holds == PartitionScope::Nothing => {
             HoldBy::Strategy(Strategy::OnDelete)
@@ -98,6 +99,7 @@ pub fn original(body: &TargetWorkload) -> Original {
             Original::Strategy(saved.unwrap_or(stands))
         }
         Mechanism::MinReady(deployment) => Original::Availability(deployment.restore),
+        Mechanism::BlueGreen(workload) => Original::Availability(workload.own),
         Mechanism::Deployment(deployment) => {
             let rolling = deployment.saved.or(deployment.rolling);
             Original::Rolling(rolling.unwrap_or_else(Rolling::default))
@@ -111,7 +113,7 @@ pub fn is_held(body: &TargetWorkload) -> bool {
         (Mechanism::Deployment(deployment), _) => {
             deployment.saved.is_some() || (body.in_progressing && deployment.paused)
         }
-        (Mechanism::MinReady(_), _) => true,
+        (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => true,
         (Mechanism::Pods { saved, .. }, Strategy::OnDelete) => saved.is_some(),
         (Mechanism::Pods { traits, saved }, Strategy::RollingUpdate { partition }) => {
             let above_all = partition >= ABOVE_ALL && traits.holds != PartitionScope::Nothing;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
+use super::blue_green::BlueGreenWorkload;
 use super::min_ready::MinReadyDeployment;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName};
@@ -195,6 +196,8 @@ pub enum Mechanism {
     Deployment(Deployment),
     /// A Deployment under the MinReadySeconds strategy: by its own controller, within `maxUnavailable`.
     MinReady(MinReadyDeployment),
+    /// A Deployment or CloneSet in a blue-green release: by its own controller, within `maxSurge`.
+    BlueGreen(BlueGreenWorkload),
 }
 
 /// Deployment-specific state.

@@ -18,6 +18,8 @@ causes! {
         "Rollout is in step({step}/{of}), and {}", activity.text(object);
     Paused => Reason::Paused,
         "Rollout has been paused, you can resume it by kube-cli";
+    ThirdVersion => Reason::InRolling,
+        "new version releasing detected in the progress of blue-green release, please rollback first";
     Finalising => Reason::Finalising,
         "Rollout has been completed and some closing work is being done";
     Cancelling => Reason::Cancelling,

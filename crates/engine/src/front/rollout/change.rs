@@ -3,7 +3,7 @@
 use super::cause::Stage;
 use super::status::{ConditionKind, StepState};
 use super::world::WorkloadSummary;
-use super::{Flow, Reconcile, check, release, restore, traffic};
+use super::{Flow, Reconcile, blue_green, check, release, restore, traffic};
 
 /// Whether the template is another than the one that is released.
 pub(super) fn changed(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
@@ -18,7 +18,7 @@ pub(super) fn detect(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
         return Some(match (workload.in_rollback, in_batches) {
             (true, false) => rolled_back(cx, workload),
             (true, true) => rolls_back(cx, workload),
-            (false, _) => released_again(cx),
+            (false, _) => blue_green::hold_third_version(cx).unwrap_or_else(|| released_again(cx)),
         });
     }
     if is_plan_pending(cx) { planned_again(cx, workload) } else { None }

@@ -14,6 +14,7 @@ mod withheld;
 mod protection;
 mod progress;
 mod change;
+mod blue_green;
 mod step;
 mod health;
 mod check;

@@ -163,7 +163,9 @@ impl Cluster {
                 }
                 Mechanism::Pods { traits, saved: None }
             }
-            Mechanism::MinReady(_) => unreachable!("the simulation covers this strategy"),
+            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+                unreachable!("the simulation covers this strategy")
+            }
             Mechanism::Deployment(deployment) => Mechanism::Deployment(Deployment {
                 paused: false,
                 recreate: false,
@@ -242,7 +244,9 @@ impl Cluster {
         self.write(|body| {
             body.in_progressing = true;
             match (&mut body.mechanism, body.workload.strategy) {
-                (Mechanism::MinReady(_), _) => unreachable!("the simulation covers this strategy"),
+                (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => {
+                    unreachable!("the simulation covers this strategy")
+                }
                 (Mechanism::Deployment(deployment), _) => deployment.paused = true,
                 (Mechanism::Pods { traits: KindTraits::DAEMON_SET, saved }, strategy) => {
                     saved.get_or_insert(strategy);

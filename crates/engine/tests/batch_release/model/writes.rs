@@ -45,7 +45,11 @@ impl Cluster {
             Action::Move(PodAction::Evict { pods }) => self.kubernetes.evict(pods, part, outcome),
             Action::Move(PodAction::Delete { pods }) => self.kubernetes.delete(pods, part, outcome),
             Action::Move(PodAction::Apply { .. }) => panic!("a release applies nothing"),
-            Action::Window(_) | Action::Pause(_) | Action::LowerMinReady { .. } => {
+            Action::Surge(_)
+            | Action::RaiseMinReady { .. }
+            | Action::Window(_)
+            | Action::Pause(_)
+            | Action::LowerMinReady { .. } => {
                 unreachable!("the simulation covers this strategy")
             }
             Action::Publish(counts) => self.write(|body| {
