@@ -129,6 +129,8 @@ pub const RELEASED: Kind = Kind("/apis/rollouts.kruise.io/v1beta1", "rollouts");
 pub const RELEASES: Kind = Kind("/apis/rollouts.kruise.io/v1beta1", "batchreleases");
 /// Pods.
 pub const PODS: Kind = Kind("/api/v1", "pods");
+/// HorizontalPodAutoscalers.
+pub const AUTOSCALERS: Kind = Kind("/apis/autoscaling/v2", "horizontalpodautoscalers");
 /// PodDisruptionBudgets.
 pub const BUDGETS: Kind = Kind("/apis/policy/v1", "poddisruptionbudgets");
 /// Events of the group events.k8s.io.

@@ -407,6 +407,16 @@ macro_rules! with_scenarios {
                 a_change_that_the_webhook_missed_is_held,
                 a_broken_image_stops_at_its_step_and_is_rolled_back,
             }
+            blue_green {
+                all_old_pods_stay_until_the_last_step_is_approved,
+                a_third_version_is_held_and_a_rollback_replaces_no_old_pod,
+                a_rolled_back_template_removes_no_pod_before_the_release_ends,
+                an_apply_in_mid_release_succeeds_and_lets_no_old_pod_go,
+                scaling_keeps_a_full_set_of_old_pods,
+                a_broken_version_costs_no_old_pod_and_is_rolled_back,
+                the_autoscaler_comes_back_when_the_workload_is_gone,
+                a_restored_blue_green_release_continues_at_its_step,
+            }
             min_ready {
                 paused_stays_false_and_the_strategy_type_rolling_update,
                 min_ready_seconds_and_progress_deadline_are_inflated_and_three_annotations_saved,
@@ -514,7 +524,7 @@ impl Scenario {
                 &[true]
             }
             "min_ready_floor" | "failing" | "own_settings" | "containers" => &[true],
-            "applies" => &[true],
+            "applies" | "blue_green" => &[true],
             "kstatus" | "update_rules" => &[false, true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"
@@ -529,6 +539,7 @@ impl Scenario {
             self.theme,
             "scaled"
                 | "surplus"
+                | "blue_green"
                 | "failing"
                 | "own_settings"
                 | "abort"

@@ -9,5 +9,6 @@ mod model;
 
 mod sizes;
 mod scaling;
+mod surge;
 mod window;
 mod walk;

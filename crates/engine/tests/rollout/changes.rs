@@ -261,3 +261,20 @@ fn pauses_and_thresholds_are_no_other_plan() {
     world.rollout.steps = Ok(plan);
     check(&world, "Progressing InRolling 3>-1 StepUpgrade: update 20% 60% 100% to 2 of v2");
 }
+
+#[test]
+fn blue_green_holds_a_third_version_and_says_so_once() {
+    let mut world = waiting(2);
+    world.rollout.style = engine::front::Style::BlueGreen;
+    v3(&mut world);
+    let decision = engine::front::rollout::decide(&world, crate::fixture::now());
+    assert!(decision.status.message.ends_with("blue-green release, please rollback first"));
+    assert_eq!(decision.action, None);
+    assert_eq!(notice_reasons(&decision), ["Progressing"]);
+    let position = |status: &engine::front::rollout::Status| {
+        status.canary.clone().map(|it| (it.canary_revision, it.current_step, it.state))
+    };
+    assert_eq!(position(&decision.status), position(&world.status));
+    world.status = decision.status;
+    assert!(engine::front::rollout::decide(&world, crate::fixture::now()).notices.is_empty());
+}

@@ -214,6 +214,28 @@ impl Stage {
         }
     }
 
+    /// Changes a Deployment that has an autoscaler, and returns the path of its blue-green Rollout.
+    async fn begin_blue_green(&self) -> String {
+        let (name, path) = ("blue-green", "/apis/apps/v1/namespaces/shop/deployments");
+        self.send("POST", path, &workload("apps/v1", "Deployment", name)).await;
+        let mut rollout = steps("apps/v1", "Deployment", name);
+        rollout["spec"]["strategy"] = json!({"blueGreen": {"steps": [{"replicas": "100%"}]}});
+        let autoscaler = json!({
+            "apiVersion": "autoscaling/v2",
+            "kind": "HorizontalPodAutoscaler",
+            "metadata": {"name": name, "namespace": SERVED},
+            "spec": {"scaleTargetRef": rollout["spec"]["workloadRef"], "maxReplicas": 9},
+        });
+        self.send("POST", &collection(&autoscaler), &autoscaler).await;
+        self.send("POST", STEPS, &rollout).await;
+        let rollout = format!("{STEPS}/{name}");
+        self.until_it(&rollout, |it| it["status"]["phase"] == "Healthy").await;
+        let template = json!({"spec": {"containers": [{"name": "main", "image": "app:v2"}]}});
+        self.send("PATCH", &format!("{path}/{name}"), &json!({"spec": {"template": template}}))
+            .await;
+        rollout
+    }
+
     async fn until_it(&self, path: &str, what: impl Fn(&Value) -> bool) {
         let mut last = Value::Null;
         for _ in 0..600 {
@@ -243,6 +265,9 @@ impl Stage {
     async fn play(&self) {
         let first = self.begin();
         self.release().await;
+        let steps = self.begin_blue_green().await;
+        self.until_it(&steps, |it| it["status"]["currentStepState"] == "StepPaused").await;
+        self.delete_rollout(&steps).await;
         self.send("POST", ROLLOUTS, &rollout()).await;
         self.send("POST", BUDGETS, &budget()).await;
         self.until("RolloutDone").await;
@@ -451,5 +476,23 @@ async fn a_rule_that_is_missing_is_noticed() {
         refused.iter().any(|attributes| attributes.contains("poddisruptionbudgets")),
         "{refused:#?}"
     );
+    life.ends().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_the_rule_for_autoscalers_a_blue_green_release_says_so_and_can_end() {
+    let mut stage = Stage::set(HOME, None).await;
+    stage.authorizer = stage.authorizer.without("horizontalpodautoscalers");
+    let life = stage.begin();
+    let rollout = stage.begin_blue_green().await;
+    let blocked = |it: &Value| {
+        let mut conditions = it["status"]["conditions"].as_array().into_iter().flatten();
+        conditions.any(|it| {
+            it["type"] == "Blocked"
+                && it["message"].to_string().contains("horizontalpodautoscalers")
+        })
+    };
+    stage.until_it(&rollout, blocked).await;
+    stage.delete_rollout(&rollout).await;
     life.ends().await;
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod abort;
 pub(crate) mod applies;
+pub(crate) mod blue_green;
 pub(crate) mod causes;
 pub(crate) mod changes;
 pub(crate) mod containers;

@@ -32,9 +32,14 @@ impl Workload {
         Self::found(env, kind, name).await
     }
 
+    /// One that is there, whatever its Pods do.
+    pub(crate) fn at(env: &Env, kind: Kind, name: &str) -> Self {
+        Self { env: env.clone(), kind, name: name.to_owned(), history: None }
+    }
+
     /// One that is there, once all its Pods are ready.
     pub(crate) async fn found(env: &Env, kind: Kind, name: &str) -> Result<Self, Failure> {
-        let workload = Self { env: env.clone(), kind, name: name.to_owned(), history: None };
+        let workload = Self::at(env, kind, name);
         workload
             .until("all Pods are ready", 120, |it| {
                 let seen = it["status"]["observedGeneration"] == it["metadata"]["generation"];
