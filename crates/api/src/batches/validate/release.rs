@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-use super::steps::{order, size};
+use super::steps::{order, size, whole};
 use super::{ValidationOptions, rollout::threshold, workload};
 use crate::batches::convert::Version;
 use crate::finding::Finding;
@@ -39,6 +39,10 @@ pub(super) fn check(
         })
         .collect();
     order(&sizes, "canaryReplicas", BATCHES, out);
+    let is = |path: String, word: &str| at(&path).is_some_and(|it| it == word);
+    if is(format!("{PLAN}.rollingStyle"), "BlueGreen") && is(format!("{place}.kind"), "CloneSet") {
+        whole(&sizes, "canaryReplicas", BATCHES, out);
+    }
     threshold(at(&format!("{PLAN}.failureThreshold")), PLAN, out);
 
     let path = format!("{PLAN}.batchPartition");

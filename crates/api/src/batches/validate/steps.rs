@@ -38,6 +38,9 @@ pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Fin
         pause(step, &path, out);
     }
     order(&sizes, "replicas", &list, out);
+    if style == Style::BlueGreen && view.workload().is_some_and(|it| it.kind == "CloneSet") {
+        whole(&sizes, "replicas", &list, out);
+    }
     if by_weight && routed {
         weights(steps, &list, out);
     }
@@ -120,6 +123,21 @@ fn old_step(step: &Value, path: &str, limit: u32, out: &mut Vec<Finding>) -> Opt
             Some(IntOrPercent::Percent(share))
         }
     }
+}
+
+/// A blue-green CloneSet starts its surge once, and adds no Pods when `maxSurge` is raised afterwards.
+pub(super) fn whole(
+    sizes: &[Option<IntOrPercent>],
+    field: &str,
+    list: &str,
+    out: &mut Vec<Finding>,
+) {
+    let partial = |size: &Option<IntOrPercent>| size.is_some_and(|it| it != IntOrPercent::ALL);
+    out.extend(sizes.iter().position(partial).map(|index| {
+        let words = "must be \"100%\" in a blue-green release of a CloneSet, whose controller starts new \
+                     Pods beside the old ones only once";
+        Finding::error(format!("{list}[{index}].{field}"), words)
+    }));
 }
 
 fn over(size: IntOrPercent, limit: u32) -> bool {

@@ -168,3 +168,17 @@ fn what_has_no_effect_or_surprises_is_a_warning() {
     );
     check(labels, &["spec.strategy.canary.patchPodTemplateMetadata"]);
 }
+
+#[test]
+fn every_step_of_a_blue_green_clone_set_has_all_pods() {
+    let rollout = |first: &str| {
+        let steps = json!([{"replicas": first}, {"replicas": "100%"}]);
+        with(beta(), "/spec/strategy", json!({"blueGreen": {"steps": steps}}))
+    };
+    let clones =
+        json!({"apiVersion": "apps.kruise.io/v1alpha1", "kind": "CloneSet", "name": "web"});
+    accept(&rollout("50%"));
+    accept(&with(rollout("100%"), "/spec/workloadRef", clones.clone()));
+    let path = "spec.strategy.blueGreen.steps[0].replicas";
+    refuse(&with(rollout("50%"), "/spec/workloadRef", clones), path, "must be \"100%\"");
+}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use scenarios::env::{Kind, SETS};
+use scenarios::env::{AUTOSCALERS, CLONESETS, DEPLOYMENTS, Kind, SETS};
 use scenarios::kinds::{self, meant};
 use serde_json::{Value, json};
 use simulation::{Harness, in_virtual_time, send};
@@ -11,7 +11,7 @@ use verbs::VerbError;
 use verbs::change::RolloutVerb;
 use verbs::wait::Goal;
 
-use super::stage::{MARK, Stage, image, path, rollouts};
+use super::stage::{MARK, NAMESPACE, Stage, image, path, rollout, rollouts};
 use super::user::User;
 
 async fn kill_operator(stage: Stage) -> Harness {
@@ -136,4 +136,40 @@ fn under_on_delete_the_next_operator_replaces_the_aborted_pods() {
         recover(harness, SETS, &before).await;
         user.pods("app:v1", 3).await;
     });
+}
+
+#[test]
+fn a_blue_green_abort_without_the_operator_puts_workload_and_autoscaler_back() {
+    for kind in [DEPLOYMENTS, CLONESETS] {
+        in_virtual_time(async {
+            let stage = Stage::set().await;
+            let user = User::of(&stage.harness);
+            stage.deploy(kind).await;
+            let mut blue_green = rollout(kind);
+            blue_green["spec"]["strategy"] =
+                json!({"blueGreen": {"steps": [{"replicas": "100%"}]}});
+            stage.send("POST", &rollouts(""), &blue_green).await.unwrap();
+            let spec = json!({"scaleTargetRef": kind.named("web"), "maxReplicas": 9});
+            let autoscaler = json!({"metadata": {"name": "web"}, "spec": spec});
+            stage.send("POST", &AUTOSCALERS.path(NAMESPACE), &autoscaler).await.unwrap();
+            user.wait(Goal::Done).await;
+            let (before, old) = (user.workload(kind).await, user.pods("app:v1", 3).await);
+            user.set_image(kind, "app:v2").await;
+            user.wait(Goal::Paused).await;
+            let target = async || {
+                let mut autoscaler = user.session.get(&path(AUTOSCALERS), "web").await.unwrap();
+                autoscaler["spec"]["scaleTargetRef"]["name"].take()
+            };
+            assert_eq!(target().await, "web-DisableByRollout");
+            let harness = kill_operator(stage).await;
+
+            user.apply(RolloutVerb::Abort).await.unwrap();
+            user.pods("app:v2", 0).await;
+            assert_eq!(target().await, "web");
+            let min_ready = user.workload(kind).await["spec"]["minReadySeconds"].take();
+            assert_eq!(min_ready, before["spec"]["minReadySeconds"]);
+            recover(harness, kind, &before).await;
+            assert_eq!(user.pods("app:v1", 3).await, old, "{kind:?}");
+        });
+    }
 }
