@@ -218,6 +218,14 @@ rules:
   verbs:
   - create
 - apiGroups:
+  - autoscaling
+  resources:
+  - horizontalpodautoscalers
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
   - policy
   resources:
   - poddisruptionbudgets

@@ -186,6 +186,14 @@ clusterRules:
   verbs:
   - create
 - apiGroups:
+  - autoscaling
+  resources:
+  - horizontalpodautoscalers
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
   - policy
   resources:
   - poddisruptionbudgets
