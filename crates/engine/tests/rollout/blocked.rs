@@ -99,8 +99,8 @@ fn a_rollout_that_is_born_blocked_stands_at_its_beginning_and_can_go() {
 fn mended_it_goes_on_and_says_no_more_of_it() {
     let mut world = waiting(1);
     world.rollout.not_served = Some("traffic routing is not served".to_owned());
+    let decision = engine::front::rollout::decide(&world, crate::fixture::now());
     (world.rollout.not_served, world.rollout.generation) = (None, 3);
-    world.rollout.not_served = None;
     world.status = decision.status;
     let decision = check(&world, "Progressing InRolling 1>2 StepPaused: -");
     assert!(decision.status.message.starts_with("Rollout is in step(1/3)"));
