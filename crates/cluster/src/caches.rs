@@ -29,6 +29,7 @@ use crate::readings::Readings;
 use crate::rollout_checks::RolloutChecks;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::Table;
+use crate::traffic::cache::Networks;
 use crate::triggers::{Cached, Woken};
 use crate::watch::{self, WatchUpdate};
 use crate::written::PendingStatuses;
@@ -68,6 +69,7 @@ pub(crate) struct Stores {
     pub(crate) events: Table<CachedEvent>,
     pub(crate) nodes: Nodes,
     pub(crate) rollout_checks: RolloutChecks,
+    pub(crate) networks: Networks,
     /// The labels that Pods, and Nodes, have in common.
     pub(crate) label_pool: LabelPool,
     pub(crate) placement_changes: PlacementChanges,
@@ -300,7 +302,7 @@ impl Caches {
             let all = each_table!(K, store_key => {
                 K::source(store_key).title == kind && K::table(&stores, store_key).shows(version)
             });
-            all.into_iter().any(|shown| shown)
+            all.into_iter().any(|shown| shown) || stores.networks.shows(kind, version)
         });
     }
 

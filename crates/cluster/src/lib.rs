@@ -6,6 +6,7 @@
 //! - [`status`] writes the decided status, and [`events`] the Events.
 //! - [`mod@act`] carries out the decided action, using `apply` and [`mod@disrupt`].
 //! - [`workload`] has an adapter for each workload kind.
+//! - [`traffic`] reads and rewrites Services and routes.
 //! - [`ownership`] gives back the fields that those writes borrow.
 //! - [`lease`] and [`elector`] choose the replica that may write.
 
@@ -38,6 +39,7 @@ mod spec_patch;
 mod table;
 pub mod pending;
 pub mod placement;
+pub mod traffic;
 pub mod watch;
 pub mod wire;
 pub mod workload;

@@ -101,6 +101,8 @@ impl Cached for Resource<Rollout> {
 
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         resource(stores, change, woken);
+        let rollout = change.new.as_ref().and_then(|new| new.object.as_deref().ok());
+        stores.networks.note(&change.key, rollout, woken);
         if change.new.is_none() {
             stores.prune_readings();
         }
@@ -307,6 +309,7 @@ impl Cached for CachedPod {
                 stores.wake_for_pods(&workload, woken);
             }
         }
+        stores.networks.wake_for_pod(change, woken);
         let pod = change.new.as_ref().or(change.old.as_ref());
         if let Some(workload) = pod.and_then(|pod| stores.workload_of(pod)) {
             stores.note_pod_change(&workload, change);

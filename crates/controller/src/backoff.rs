@@ -30,8 +30,19 @@ pub(crate) struct Backoff {
     /// The key of the action that failed last, and when its pause ends.
     failed: Option<(String, Timestamp)>,
     repeats: Option<Repeats>,
+    patience: Patience,
     /// The key of the urgent action that is failing, and its own pauses.
     urgent: (Option<String>, cluster::backoff::Backoff),
+}
+
+/// How a reverted write is repeated.
+#[derive(Debug)]
+struct Patience {
+    /// A write only counts as a repeat within this window.
+    window: SignedDuration,
+    /// How many repeats in a row are not delayed.
+    free: u32,
+    longest_pause: SignedDuration,
 }
 
 /// The last revertible write.
@@ -44,25 +55,29 @@ struct Repeats {
 }
 
 impl Backoff {
-    /// A write only counts as a repeat within this window.
-    const REPEAT_WINDOW: SignedDuration = SignedDuration::from_secs(120);
-    /// The longest pause between repeats.
-    const LONGEST_REPEAT_PAUSE: SignedDuration = SignedDuration::from_secs(30);
-
     /// `seed` seeds the jitter.
     pub(crate) fn new(seed: u64) -> Self {
         let pauses = cluster::backoff::Backoff::new(seed);
-        Self { urgent: (None, pauses.clone()), pauses, failed: None, repeats: None }
+        let [window, longest_pause] = [120, 30].map(SignedDuration::from_secs);
+        let patience = Patience { window, free: 1, longest_pause };
+        Self { urgent: (None, pauses.clone()), pauses, failed: None, repeats: None, patience }
+    }
+
+    /// For Services and routes. Every apply of the user's manifests reverts them, and requests go astray until
+    /// the repair, so only a client that reverts them without a break is slowed.
+    pub(crate) fn for_routes(seed: u64) -> Self {
+        let [window, longest_pause] = [3, 2].map(SignedDuration::from_secs);
+        Self { patience: Patience { window, free: 10, longest_pause }, ..Self::new(seed) }
     }
 
     /// Until when `attempt` has to wait; `None` if it may go ahead.
     pub(crate) fn until(&self, attempt: &Attempt, now: Timestamp) -> Option<Timestamp> {
         let failed = self.failed.as_ref().filter(|(key, _)| !attempt.urgent || *key == attempt.key);
-        // The first repeat is not delayed.
-        let repeats = self.repeats.as_ref().filter(|it| it.key == attempt.key && it.times > 0);
+        let Patience { free, longest_pause, .. } = self.patience;
+        let repeats = self.repeats.as_ref().filter(|it| it.key == attempt.key && it.times >= free);
         let reverted = repeats.map(|it| {
             let pause = SignedDuration::from_secs(2_i64.saturating_pow(it.times));
-            after(it.at, pause.min(Self::LONGEST_REPEAT_PAUSE))
+            after(it.at, pause.min(longest_pause))
         });
         failed.map(|(_, until)| *until).max(reverted).filter(|until| *until > now)
     }
@@ -70,7 +85,7 @@ impl Backoff {
     /// Until when the last write counts as contested: it was reverted at least twice, and recently.
     pub(crate) fn contested_until(&self, now: Timestamp) -> Option<Timestamp> {
         let repeats = self.repeats.as_ref().filter(|it| it.times >= 2)?;
-        Some(after(repeats.at, Self::REPEAT_WINDOW)).filter(|until| *until > now)
+        Some(after(repeats.at, self.patience.window)).filter(|until| *until > now)
     }
 
     /// Records a write that could not be made yet, and returns when to try again.
@@ -116,9 +131,8 @@ impl Backoff {
         self.failed = None;
         self.urgent.0 = None;
         if attempt.revertible {
-            let same = |it: &Repeats| {
-                it.key == attempt.key && now.duration_since(it.at) < Self::REPEAT_WINDOW
-            };
+            let window = self.patience.window;
+            let same = |it: &Repeats| it.key == attempt.key && now.duration_since(it.at) < window;
             let times = self.repeats.take().filter(same).map_or(0, |it| it.times.saturating_add(1));
             self.repeats = Some(Repeats { key: attempt.key.clone(), at: now, times });
         }
@@ -174,6 +188,17 @@ mod tests {
         assert_eq!(backoff.contested_until(at(100)), Some(at(211)));
         backoff.action_succeeded(&hold, at(300));
         assert_eq!(backoff.until(&hold, at(300)), None, "that was long ago");
+    }
+
+    #[test]
+    fn a_route_is_repaired_at_once_unless_it_is_reverted_without_a_break() {
+        let (mut backoff, route) = (Backoff::for_routes(1), attempt("route"));
+        for second in (0..100).step_by(4).flat_map(|second| [second; 3]) {
+            assert_eq!(backoff.until(&route, at(second)), None, "an apply every 4 s");
+            backoff.action_succeeded(&route, at(second));
+        }
+        let fight = repeated(&mut Backoff::for_routes(1), &route, 17);
+        assert_eq!(fight[9..], [9, 10, 12, 14, 16]);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use cluster::ownership::Borrowed;
 use cluster::{ActReport, PendingWrites};
+use engine::traffic::TrafficProblem;
 use engine::world::{Labelling, Outcome};
 use jiff::Timestamp;
 
@@ -20,6 +21,10 @@ pub(crate) struct ReconcileState {
     pub(crate) backoff: Backoff,
     /// Paces the writes of labels: the webhook's, or those of a batch.
     pub(crate) label_backoff: Backoff,
+    /// Paces the writes of Services and routes.
+    pub(crate) route_backoff: Backoff,
+    /// Why the API server refused the last of those.
+    pub(crate) route_refused: Option<TrafficProblem>,
     /// Fields in which the StatefulSet differed from the spec right after our own apply.
     pub(crate) accepted_drift: Vec<String>,
     /// Progress in writing the RolloutHistory.
@@ -76,6 +81,8 @@ impl ReconcileState {
             unseen: PendingWrites::default(),
             backoff: Backoff::new(seed),
             label_backoff: Backoff::new(seed),
+            route_backoff: Backoff::for_routes(seed),
+            route_refused: None,
             accepted_drift: Vec::new(),
             history: History::default(),
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },

@@ -36,7 +36,7 @@ impl Labels {
         self.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
     }
 
-    fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         let pairs = self.common.split_terminator(',').chain(self.individual.split_terminator(','));
         pairs.filter_map(|pair| pair.split_once('='))
     }

@@ -15,6 +15,7 @@ pub mod budget;
 pub mod event;
 pub(crate) mod node;
 pub(crate) mod check;
+pub(crate) mod network;
 
 pub use budget::CachedBudget;
 pub use event::CachedEvent;

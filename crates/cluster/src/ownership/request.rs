@@ -1,6 +1,6 @@
 //! The second write that gives fields back, and the objects that still need one.
 //!
-//! RBAC: `get` and `patch` on workloads and on our three resources.
+//! RBAC: `get` and `patch` on workloads, Services, HTTPRoutes and our three resources.
 
 use http::Method;
 use kube::Client;
@@ -8,9 +8,11 @@ use serde_json::{Value, json};
 
 use super::returned;
 use crate::cached::meta::Meta;
-use crate::caches::Caches;
+use crate::caches::{Caches, Stores};
 use crate::error::Error;
+use crate::key::Key;
 use crate::subject::{Front, Subject};
+use crate::traffic::Part;
 use crate::wire::{self, ApiRequest, Content, FIELD_MANAGER};
 
 /// Our first write usually makes a controller write the status at once, so conflicts are common.
@@ -71,7 +73,8 @@ impl Borrowed {
     }
 }
 
-/// What the reconcile of `subject` has to give back: fields of its resource, and of the workload that it holds.
+/// What the reconcile of `subject` has to give back: fields of its resource, of the workload that it holds, and
+/// of the objects that it routes through.
 pub fn borrowed(caches: &Caches, subject: &Subject) -> Vec<Borrowed> {
     let (stores, key) = (caches.lock(), &subject.key);
     let (resource, workload) = match subject.front {
@@ -107,5 +110,23 @@ pub fn borrowed(caches: &Caches, subject: &Subject) -> Vec<Borrowed> {
         let title = workload.kind.facts().source.title;
         Some(of(meta, title, workload.to_string(), stores.path(workload)))
     });
-    resource.into_iter().chain(workload).collect()
+    resource.into_iter().chain(workload).chain(of_network(&stores, subject)).collect()
+}
+
+/// The stable Service and the HTTPRoute of a Rollout.
+fn of_network(stores: &Stores, subject: &Subject) -> Vec<Borrowed> {
+    let namespace = &subject.key.namespace;
+    let targets = stores.networks.targets(&subject.key).filter(|_| subject.front == Front::Rollout);
+    let parts = targets.into_iter().flat_map(Part::all).filter(|(part, _)| part.is_borrowed());
+    let borrowed = parts.filter_map(|(part, name)| {
+        let key = Key::new(namespace, &name);
+        let seen = stores.networks.get(part, &key).filter(|it| it.borrowed)?;
+        Some(Borrowed {
+            title: part.source().title,
+            name: format!("{} {key}", part.kind()),
+            path: format!("{}/{name}", part.collection(namespace)),
+            resource_version: seen.resource_version.clone(),
+        })
+    });
+    borrowed.collect()
 }

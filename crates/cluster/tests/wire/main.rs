@@ -14,6 +14,7 @@ mod batch_release;
 mod rollout;
 mod events;
 mod placement;
+mod traffic;
 mod watch;
 mod status;
 

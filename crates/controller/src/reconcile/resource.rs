@@ -174,6 +174,8 @@ pub(super) enum Role {
     /// Restores the webhook's label. It has its own backoff, so that other writes neither wait for it nor
     /// reset it.
     WebhookLabel,
+    /// Writes Services and routes. It has its own backoff, under which a repair rarely waits.
+    Route,
     /// Lets the object disappear, and with it the notices that are not Events yet.
     RemoveFinalizer,
 }

@@ -47,6 +47,12 @@ impl Resource for Observed {
         }
         observed.world.other_manager = scope.kruise_manager.as_ref().map(|it| it.holder.clone());
         observed.world.label_contested = state.label_backoff.contested_until(scope.now()).is_some();
+        match observed.world.network.as_mut().filter(|network| !network.in_sync) {
+            Some(network) => {
+                network.problem = network.problem.take().or(state.route_refused.clone())
+            }
+            None => state.route_refused = None,
+        }
         Observation::Found(observed)
     }
 
@@ -88,14 +94,18 @@ impl Resource for Observed {
         let role = match action {
             Action::Hold => Role::LateHold,
             Action::Label => Role::WebhookLabel,
+            Action::Route(..) => Role::Route,
             Action::RemoveFinalizer => Role::RemoveFinalizer,
             _ => Role::Ordinary,
         };
         let urgent = match action {
             Action::Create(plan) | Action::Update(plan) => plan.paused,
-            _ => matches!(action, Action::Hold | Action::RollBack),
+            _ => matches!(action, Action::Hold | Action::RollBack | Action::Route(..)),
         };
-        let revertible = matches!(action, Action::Label | Action::Hold | Action::UpdatePlanHash);
+        let revertible = matches!(
+            action,
+            Action::Label | Action::Hold | Action::UpdatePlanHash | Action::Route(..)
+        );
         // Neither a recreated workload nor the hold of a new revision inherits a backoff.
         let uid = self.live.as_ref().map_or("", |live| &live.uid);
         let held = self.world.workload.as_ref().filter(|_| *action == Action::Hold);

@@ -3,6 +3,7 @@
 //! The status holds the intent and the notices, and is written at the resourceVersion that was read. So a
 //! crash after that write loses nothing, and a second leader fails at it before it touches a Pod.
 
+use cluster::act::rollout::routing_problem;
 use cluster::{ActReport, Error, Regarding};
 use engine::front::Notice;
 use engine::front::batch_release::Change;
@@ -215,6 +216,9 @@ fn conclude(
     scope.context().metrics.disruptions("accepted", report.accepted.len());
     scope.context().metrics.disruptions("refused", report.refused.len());
     let retry = back_off(scope, backoff(state, info), info, &report);
+    if info.role == Role::Route {
+        state.route_refused = report.failed.as_ref().and_then(routing_problem);
+    }
     match info.role {
         Role::BatchLabels => state.record_labels(report, scope.now()),
         _ => state.record(report),
@@ -251,6 +255,7 @@ fn back_off(
 fn backoff<'a>(state: &'a mut ReconcileState, info: &ActionInfo) -> &'a mut Backoff {
     match info.role {
         Role::WebhookLabel | Role::BatchLabels => &mut state.label_backoff,
+        Role::Route => &mut state.route_backoff,
         Role::Ordinary | Role::Group | Role::LateHold | Role::RemoveFinalizer => &mut state.backoff,
     }
 }

@@ -1,7 +1,9 @@
-//! Carries out one action of a Rollout: a single write, tracked until the caches show it.
+//! Carries out one action of a Rollout: its writes are tracked until the caches show them.
 //!
 //! RBAC: `patch` on `rollouts` and workloads; `create`, `patch` and `delete` on `batchreleases`;
 //! `get` on BatchRelease and workload before the Rollout's finalizer is removed.
+
+mod route;
 
 use api::batches::engine::rollout as convert;
 use api::batches::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
@@ -11,6 +13,7 @@ use http::Method;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
+pub use self::route::routing_problem;
 use super::work::{ActionRun, Object, managed};
 use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
@@ -57,7 +60,7 @@ impl Writer<'_> {
                 let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
-            Action::Route(..) => unreachable!("no Rollout routes traffic"),
+            Action::Route(targets, routing) => self.route(targets, routing).await,
             Action::RollBack => self.roll_back().await,
             Action::RemoveFinalizer => self.remove_finalizer().await,
             Action::Label => {

@@ -45,6 +45,11 @@ impl CachedPod {
     /// The API endpoint to list and watch.
     pub const SOURCE: Source = Source::of("pods", &["/api/v1"]);
 
+    /// Whether a Service that selects it sends it requests.
+    pub(crate) fn is_serving(&self) -> bool {
+        self.pod.ready_since.is_some() && self.pod.deletion.is_none()
+    }
+
     /// When a check's warm-up begins. A container can be replaced in place while its Pod stays ready.
     pub fn serving_since(&self) -> Option<Timestamp> {
         self.pod.ready_since.and(self.pod.ready_since.max(self.started))

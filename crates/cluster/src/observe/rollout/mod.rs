@@ -1,6 +1,7 @@
 //! Builds the `World` of a `Rollout` from the caches.
 
 pub(crate) mod marks;
+pub(crate) mod network;
 mod stable;
 
 use std::sync::Arc;
@@ -116,6 +117,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         checks: stores.checks(&rollout.metadata),
         settings: *settings,
     };
+    world.network = network::observe(&stores, seen, &rollout, &world);
     let rollback_source = rollback::source(
         &stores,
         seen.workload.as_ref(),

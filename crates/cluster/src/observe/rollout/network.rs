@@ -1,0 +1,157 @@
+//! Builds a Rollout's `Network` from the caches.
+
+use std::collections::BTreeMap;
+
+use api::batches::Rollout;
+use engine::front::rollout as inner;
+use engine::reason::Reason;
+use engine::traffic::{Network, Targets, TrafficProblem};
+
+use crate::cached::{CachedPod, Resource};
+use crate::caches::Stores;
+use crate::key::Key;
+use crate::traffic::cache::Access;
+use crate::traffic::{Objects, Part, Router};
+use crate::workload::Snapshot;
+
+/// `None` if the Rollout routes no traffic, or a kind has not been listed yet.
+pub(super) fn observe(
+    stores: &Stores,
+    seen: &Resource<Rollout>,
+    rollout: &Rollout,
+    world: &inner::World,
+) -> Option<Network> {
+    let (recorded, asked) = (world.status.traffic.as_ref(), world.rollout.traffic.as_ref());
+    let targets = recorded.map(|it| &it.targets).or(asked.map(|it| &it.targets))?;
+    let routing = recorded.map(|it| it.routing.clone()).unwrap_or_default();
+    let (networks, key) = (&stores.networks, seen.meta.key());
+    let with = |access| Part::all(targets).find(|(part, _)| networks.access(*part) == access);
+    if let Some((part, name)) = with(Access::Forbidden) {
+        let problem = Some(forbidden(&format!("read {} {name}", part.kind())));
+        return Some(Network { in_sync: recorded.is_none(), problem, ..Network::default() });
+    }
+    if with(Access::Loading).is_some() {
+        return None;
+    }
+    let cached = |(part, name): (Part, String)| {
+        Some((part, networks.get(part, &Key::new(&key.namespace, name))?.tree()))
+    };
+    let objects: Objects = Part::all(targets).filter_map(cached).collect();
+    let router = Router { rollout, targets, objects: &objects };
+    if let Some(other) = routed_by_another(stores, &key, targets, recorded.is_some(), &router) {
+        let message = format!(
+            "Service {} is in a release of Rollout {other}; let that end, or give each Rollout its own Service",
+            targets.service
+        );
+        return Some(Network {
+            in_sync: true,
+            problem: Some(cannot_route(message)),
+            ..Network::default()
+        });
+    }
+    let not_installed = with(Access::NotInstalled).map(|(part, name)| TrafficProblem {
+        reason: Reason::TrafficTargetNotFound,
+        message: format!(
+            "{} {name} cannot exist, because its CRD is missing; install Gateway API 1.0 or later",
+            part.kind()
+        ),
+    });
+    let problem = not_installed
+        .or_else(|| router.problem(asked.map_or(&[], |it| &it.steps)))
+        .or_else(|| misfit(stores, seen, &router).map(cannot_route));
+    let count = |selector| ready_pods(stores, &key.namespace, selector, router.label());
+    let selectors = router.selectors();
+    Some(Network {
+        in_sync: router.writes(&routing).is_empty(),
+        found: router.found(),
+        problem,
+        unconfirmed: router.unconfirmed(),
+        stable_pods: selectors.as_ref().map(|(stable, _)| count(stable)).unwrap_or_default(),
+        canary_pods: selectors.as_ref().map(|(_, canary)| count(canary)).unwrap_or_default(),
+    })
+}
+
+/// The problem of a missing permission to do `what`.
+pub(crate) fn forbidden(what: &str) -> TrafficProblem {
+    let message = format!(
+        "the operator may not {what}; set the chart value trafficRouting.enabled=true, or apply the \
+         output of `sluice install --traffic-routing`"
+    );
+    TrafficProblem { reason: Reason::TrafficForbidden, message }
+}
+
+fn cannot_route(message: String) -> TrafficProblem {
+    TrafficProblem { reason: Reason::CannotRoute, message }
+}
+
+/// The Rollout whose release has the Service. Of two that have begun, it is the one with the canary Service, or
+/// else the first by name.
+fn routed_by_another(
+    stores: &Stores,
+    key: &Key,
+    targets: &Targets,
+    recorded: bool,
+    router: &Router<'_>,
+) -> Option<String> {
+    let goes_first = |other: &&Key| {
+        let Some(seen) = stores.rollouts.get(other) else { return false };
+        let Ok(rollout) = &seen.object else { return false };
+        let written = stores.written.rollouts.newer_than(&seen.meta).map(|it| &it.status);
+        let status = written.or(rollout.status.as_ref());
+        let has_canary = |router: &Router<'_>| router.found().canary.is_some();
+        status.is_some_and(|status| status.traffic.is_some())
+            && (!recorded
+                || has_canary(&Router { rollout, ..*router })
+                || (*other < key && !has_canary(router)))
+    };
+    stores.networks.sharing(key, &targets.service).find(goes_first).map(|other| other.name.clone())
+}
+
+/// Why the Service cannot be pinned to the workload's revisions.
+fn misfit(stores: &Stores, seen: &Resource<Rollout>, router: &Router<'_>) -> Option<String> {
+    let workload = seen.workload.as_ref()?;
+    let snapshot = Snapshot::of(stores, workload)?;
+    let (service, label) = (&router.targets.service, router.label());
+    let title = format!("{} {}", workload.kind.word(), workload.key.name);
+    let is_headless = router.objects.get(&Part::Service)?["spec"]["clusterIP"] == "None";
+    if is_headless && snapshot.spec()["serviceName"] == **service {
+        return Some(format!(
+            "Service {service} gives the Pods of {title} their DNS names, which new Pods would lack \
+             during a release; route through a second Service"
+        ));
+    }
+    let (selector, _) = router.selectors()?;
+    let mut selected = snapshot.pods.iter().filter(|pod| selects(&selector, pod)).peekable();
+    if snapshot.pods.is_empty() {
+        None
+    } else if selected.peek().is_none() {
+        Some(format!("Service {service} selects no Pod of {title}; correct its selector"))
+    } else if selected.all(|pod| pod.labels.get(label).is_none()) {
+        Some(format!(
+            "the Pods of {title} lack the label {label}, by which Service {service} would tell \
+             revisions apart; upgrade their controller, or remove trafficRoutings"
+        ))
+    } else {
+        None
+    }
+}
+
+fn selects(selector: &BTreeMap<String, String>, pod: &CachedPod) -> bool {
+    selector.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
+}
+
+/// The endpoints of a Service with this selector, by the value of `label`.
+fn ready_pods(
+    stores: &Stores,
+    namespace: &str,
+    selector: &BTreeMap<String, String>,
+    label: &str,
+) -> BTreeMap<String, u32> {
+    let pods = stores.pods.in_namespace(namespace);
+    let serving = pods.filter(|pod| pod.is_serving() && selects(selector, pod));
+    let mut counts = BTreeMap::new();
+    for revision in serving.filter_map(|pod| pod.labels.get(label)) {
+        *counts.entry(revision.to_owned()).or_default() += 1;
+    }
+    counts
+}
