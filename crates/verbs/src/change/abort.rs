@@ -8,8 +8,8 @@ use cluster::{Front, Key, WorkloadKey, autoscaler};
 use engine::history::{NoUndo, ReleaseHistory};
 use serde_json::Value;
 
-use super::Edit;
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
+use super::{Edit, traffic};
 use crate::facts::PercentFacts;
 use crate::facts::revision::Revision;
 use crate::facts::steps::{StepsFacts, plan};
@@ -31,7 +31,7 @@ pub(super) async fn decide(
         Front::Rollout => {
             let facts = StepsFacts::fetch(session, raw).await?;
             let edit = by_steps(found, &facts, operator_down)?;
-            prepare(session, &facts, operator_down).await;
+            prepare(session, found, &facts, operator_down).await?;
             Ok(edit)
         }
         Front::BatchRelease => unsupported(found),
@@ -39,8 +39,14 @@ pub(super) async fn decide(
 }
 
 /// What comes before the write of an abort.
-pub(super) async fn prepare(session: &Session, facts: &StepsFacts, operator_down: bool) {
+pub(super) async fn prepare(
+    session: &Session,
+    found: &FoundRollout,
+    facts: &StepsFacts,
+    operator_down: bool,
+) -> Result<(), VerbError> {
     if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
+        traffic::withdraw(session, found, facts).await?;
         // An abort must not fail because its user may not patch ReplicaSets.
         let lowering = lower_superseded(session, workload);
         let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;
@@ -50,6 +56,14 @@ pub(super) async fn prepare(session: &Session, facts: &StepsFacts, operator_down
             let named = WorkloadKey::new(workload.kind, key);
             let _ = autoscaler::set_enabled(session.client(), &named, true).await;
         }
+    }
+    Ok(())
+}
+
+/// What comes after that write.
+pub(super) async fn finish(session: &Session, found: &FoundRollout, operator_down: bool) {
+    if operator_down && found.front == Front::Rollout {
+        traffic::clean_up(session, found).await;
     }
 }
 

@@ -14,6 +14,7 @@ mod restart;
 mod resume;
 mod retry;
 pub(crate) mod rollback;
+mod traffic;
 pub mod undo;
 
 use std::time::Duration;
@@ -137,9 +138,12 @@ async fn attempt(
             ("approve", percent::decide(&found, to, checks::current(&found)?.as_ref())?)
         }
     };
-    let mut written = found.raw;
+    let mut written = found.raw.clone();
     for request in &change.writes {
         written = request.send(session).await?;
+    }
+    if *verb == RolloutVerb::Abort {
+        abort::finish(session, &found, operator_down).await;
     }
     Ok(VerbResult {
         kind: found.front.kind(),

@@ -118,10 +118,13 @@ async fn attempt(
     let operator_down = webhook_down || seen.silence.is_some();
     let Proposal { writes, effect } = propose(&seen, press, operator_down)?;
     if let (Action::RollBack, RolloutFacts::Steps(facts)) = (press.action, &seen.facts) {
-        abort::prepare(session, facts, operator_down).await;
+        abort::prepare(session, &seen.found, facts, operator_down).await?;
     }
     for write in writes {
         write.send(session).await?;
+    }
+    if press.action == Action::RollBack {
+        abort::finish(session, &seen.found, operator_down).await;
     }
     Ok((effect, seen.silence))
 }
