@@ -253,6 +253,41 @@ pub const NODES: &[Rule] = &[Rule {
           that label itself",
 }];
 
+/// Rules for `trafficRoutings`, in every served namespace. They are optional, because whoever may write Services
+/// and routes can redirect any request.
+pub const TRAFFIC: &[Rule] = &[
+    Rule {
+        group: "",
+        resource: "services",
+        verbs: &["get", "list", "watch", "create", "patch", "delete"],
+        name: None,
+        why: "pin the stable Service to a revision; manage the canary Service",
+    },
+    Rule {
+        group: "networking.k8s.io",
+        resource: "ingresses",
+        verbs: &["get", "list", "watch", "create", "patch", "delete"],
+        name: None,
+        why: "read the user's Ingress; manage the canary Ingress",
+    },
+    Rule {
+        group: "gateway.networking.k8s.io",
+        resource: "httproutes",
+        verbs: &["get", "list", "watch", "patch"],
+        name: None,
+        why: "add the canary Service to a route, and restore the route",
+    },
+];
+
+/// The cluster-scoped rule that goes with [`TRAFFIC`].
+pub const GATEWAY_DEFINITION: &[Rule] = &[Rule {
+    group: "apiextensions.k8s.io",
+    resource: "customresourcedefinitions",
+    verbs: &["list", "watch"],
+    name: Some("httproutes.gateway.networking.k8s.io"),
+    why: "notice when Gateway API is installed",
+}];
+
 /// Rules for leader election, in the operator's own namespace.
 pub const ELECTION: &[Rule] = &[
     Rule {
@@ -395,7 +430,18 @@ mod tests {
 
     #[test]
     fn no_rule_has_a_wildcard() {
-        for rule in [SERVED, NODES, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
+        for rule in [
+            SERVED,
+            NODES,
+            TRAFFIC,
+            GATEWAY_DEFINITION,
+            ELECTION,
+            AUTHORITY,
+            REGISTRATION,
+            OWNERSHIP,
+        ]
+        .concat()
+        {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");
             assert!(!rule.verbs.iter().any(|verb| all(verb)), "{rule:?}");

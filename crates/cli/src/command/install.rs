@@ -37,6 +37,10 @@ pub(crate) struct InstallArgs {
     )]
     crds: Option<bool>,
 
+    /// Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings
+    #[arg(long)]
+    traffic_routing: bool,
+
     /// Output format; text is YAML, and json is one object a line
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "yaml")]
     output: PlainFormat,
@@ -94,6 +98,7 @@ impl InstallArgs {
             namespace: home.unwrap_or_else(|| NAMESPACE.to_owned()),
             crds: self.crds.unwrap_or(only.is_none()),
             image: self.image.clone(),
+            traffic_routing: self.traffic_routing,
             only,
         }
     }

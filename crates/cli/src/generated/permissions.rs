@@ -1,6 +1,8 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
-use operator::permissions::{AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED};
+use operator::permissions::{
+    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC,
+};
 
 const INTRODUCTION: &str = "\
 # Permissions
@@ -9,7 +11,7 @@ Everything that the operator's ServiceAccount `sluice` may do, and why. A test r
 exactly these roles, and fails on a forbidden request or an unused permission.";
 
 /// Heading, role and rules.
-const SECTIONS: [(&str, &str, &[Rule]); 6] = [
+const SECTIONS: [(&str, &str, &[Rule]); 8] = [
     ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
     (
         "Nodes",
@@ -17,6 +19,13 @@ const SECTIONS: [(&str, &str, &[Rule]); 6] = [
          until an administrator grants it.",
         NODES,
     ),
+    (
+        "Traffic routing",
+        "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, in the \
+         same role as the served namespaces. Each kind is watched only while a Rollout names one.",
+        TRAFFIC,
+    ),
+    ("Gateway API", "With traffic routing, in the ClusterRole `sluice`.", GATEWAY_DEFINITION),
     ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
     ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
     ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),

@@ -40,7 +40,13 @@ fn the_chart_installs_what_sluice_install_does() {
     let shell = Shell::new();
     shell.run("helm lint --strict deploy/chart/sluice");
     let chart = render(&shell, "--set crds.keep=false,priorityClassName=");
-    let install = Install { namespace: "ops".into(), only: None, image: IMAGE.into(), crds: true };
+    let install = Install {
+        namespace: "ops".into(),
+        only: None,
+        image: IMAGE.into(),
+        crds: true,
+        traffic_routing: false,
+    };
     let mut manifests = install.manifests();
     manifests.retain(|object| object["kind"] != "Namespace");
     assert_eq!(chart.len(), manifests.len());
@@ -58,6 +64,30 @@ fn the_chart_installs_what_sluice_install_does() {
         }
         assert_eq!(api::to_yaml(&found), api::to_yaml(&expected));
     }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn traffic_routing_adds_the_rules_that_sluice_install_adds() {
+    let install = |traffic_routing| {
+        Install {
+            namespace: "ops".into(),
+            only: None,
+            image: IMAGE.into(),
+            crds: false,
+            traffic_routing,
+        }
+        .manifests()
+    };
+    let added = |without: &[Value], with: &[Value]| {
+        let [without, with] =
+            [without, with].map(|it| items(&find(it, "ClusterRole", "sluice")["rules"]));
+        with.iter().filter(|rule| !without.contains(rule)).cloned().collect::<Vec<_>>()
+    };
+    let shell = Shell::new();
+    let by_chart = added(&render(&shell, ""), &render(&shell, "--set trafficRouting.enabled=true"));
+    assert_eq!(by_chart, added(&install(false), &install(true)));
+    assert!(by_chart.iter().any(|rule| rule["resources"][0] == "services"));
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! The ServiceAccount, its roles and their bindings.
 
 use super::{Install, NAME, labels};
-use crate::permissions::{AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED};
+use crate::permissions::{
+    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, REGISTRATION, Rule, SERVED, TRAFFIC,
+};
 use serde_json::{Value, json};
 
 /// The Role in the operator's own namespace. It needs its own name because the served namespace may
@@ -11,13 +13,16 @@ const OWN: &str = "sluice-own";
 pub(super) fn manifests(install: &Install) -> Vec<Value> {
     let mut all = vec![account(install)];
     let home = Some(install.namespace.as_str());
+    let optional = |rules| if install.traffic_routing { rules } else { [].as_slice() };
     match &install.only {
         None => {
-            all.extend(role(install, NAME, None, &[SERVED, NODES, REGISTRATION].concat()));
+            let rules =
+                [SERVED, NODES, REGISTRATION, optional(TRAFFIC), optional(GATEWAY_DEFINITION)];
+            all.extend(role(install, NAME, None, &rules.concat()));
             all.extend(role(install, OWN, home, &[ELECTION, AUTHORITY].concat()));
         }
         Some(only) => {
-            all.extend(role(install, NAME, Some(only), SERVED));
+            all.extend(role(install, NAME, Some(only), &[SERVED, optional(TRAFFIC)].concat()));
             all.extend(role(install, OWN, home, ELECTION));
         }
     }

@@ -30,6 +30,8 @@ pub struct Install {
     pub image: String,
     /// Whether to include the CRDs, which only an administrator can install.
     pub crds: bool,
+    /// Whether the operator may change Services and routes.
+    pub traffic_routing: bool,
 }
 
 impl Install {
@@ -121,6 +123,7 @@ pub fn generated_files() -> Vec<(String, String)> {
         only: None,
         image: IMAGE.to_owned(),
         crds: false,
+        traffic_routing: false,
     };
     let text = format!("# Made by `cargo xtask generate`; do not edit.\n{}", install.yaml());
     let mut files = vec![("deploy/install.yaml".to_owned(), text)];

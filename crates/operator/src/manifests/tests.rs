@@ -22,6 +22,7 @@ fn install(only: Option<&str>) -> Install {
         only: only.map(str::to_owned),
         image: "registry.example.org/sluice:1".to_owned(),
         crds: false,
+        traffic_routing: false,
     }
 }
 

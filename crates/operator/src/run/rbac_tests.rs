@@ -1,6 +1,8 @@
 //! Runs the operator (without listeners, in virtual time) under the roles of its manifests, to
 //! check that they allow exactly the requests that it makes.
 
+mod traffic;
+
 use super::authorizer::Authorizer;
 use super::*;
 use crate::manifests::Install;
@@ -76,6 +78,7 @@ impl Stage {
             only: only.map(str::to_owned),
             image: "sluice".to_owned(),
             crds: false,
+            traffic_routing: false,
         };
         let authorizer = Authorizer::by(&install.manifests(), cluster.server().clone());
         let stage = Self { cluster, clock, install, authorizer, user };

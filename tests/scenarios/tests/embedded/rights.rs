@@ -27,6 +27,7 @@ pub(crate) async fn of_the_account(harness: &Harness) -> (Router, Refused) {
         only: None,
         image: operator::manifests::IMAGE.to_owned(),
         crds: false,
+        traffic_routing: false,
     };
     let client = harness.client();
     for object in install.manifests() {

@@ -28,6 +28,9 @@ pub(super) struct UninstallPlan {
     held: Vec<HeldWorkload>,
     /// `NAMESPACE/NAME` of Rollouts that are not disabled.
     rollouts: Vec<String>,
+    /// `NAMESPACE/NAME` of Rollouts that have yet to restore Services or routes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routing: Vec<String>,
     steps: Vec<UninstallStep>,
 }
 
@@ -93,7 +96,7 @@ pub(super) fn print(plan: &UninstallPlan, json: bool, out: &mut Out) -> CommandR
     } else {
         out.text(&plan.text())?;
     }
-    Ok(if plan.held.is_empty() { Exit::Done } else { Exit::Blocked })
+    Ok(if plan.held.is_empty() && plan.routing.is_empty() { Exit::Done } else { Exit::Blocked })
 }
 
 impl UninstallPlan {
@@ -104,12 +107,14 @@ impl UninstallPlan {
             .filter_map(|(kind, one)| HeldWorkload::of(*kind, one, found))
             .collect();
         let active = found.rollouts.iter().filter(|it| it["spec"]["disabled"] != true);
-        let rollouts = active.map(|it| format!("{}/{}", namespace(it), name(it))).collect();
+        let key = |it: &Value| format!("{}/{}", namespace(it), name(it));
+        let rollouts = active.map(key).collect();
+        let routing = found.rollouts.iter().filter(|it| is_routing(it)).map(key).collect();
         let mut steps = steps(&held, found, install, commands.program());
         for line in steps.iter_mut().flat_map(|step| &mut step.run) {
             *line = commands.on_cluster(line);
         }
-        Self { held, rollouts, steps }
+        Self { held, rollouts, routing, steps }
     }
 
     fn text(&self) -> String {
@@ -122,6 +127,11 @@ impl UninstallPlan {
         for HeldWorkload { kind, namespace, name, by, .. } in &self.held {
             let by = by.as_deref().unwrap_or("a deleted release: restore it by hand");
             text.push_str(&format!("  {kind} {namespace}/{name}, by {by}\n"));
+        }
+        for rollout in &self.routing {
+            text.push_str(&format!(
+                "Rollout {rollout} has not restored its Services and routes yet.\n"
+            ));
         }
         text.push_str("\nIn this order:\n");
         for (number, UninstallStep { why, run }) in self.steps.iter().enumerate() {
@@ -249,7 +259,7 @@ fn hand_back(
     if !alone.is_empty() {
         steps.push(step("Delete the BatchReleases that no Rollout owns.", alone));
     }
-    if !held.is_empty() {
+    if !held.is_empty() || found.rollouts.iter().any(is_routing) {
         let run = format!("{sluice} install --uninstall-plan{}", namespace_flags(install));
         let why = "Wait until nothing is held: the operator has to run until then.";
         steps.push(step(why, vec![run]));
@@ -276,6 +286,10 @@ fn by_hand(held: &HeldWorkload) -> String {
     let patch = format!("{{\"metadata\":{{\"annotations\":{marks}}},\"spec\":{spec}}}");
     let kind = kind::word(*of);
     format!("kubectl -n {namespace} patch {kind} {name} --type=merge -p '{patch}'")
+}
+
+fn is_routing(rollout: &Value) -> bool {
+    rollout["status"]["traffic"].is_object()
 }
 
 fn name(object: &Value) -> &str {

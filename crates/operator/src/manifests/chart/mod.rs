@@ -7,7 +7,9 @@ mod values;
 
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
-use crate::permissions::{AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED};
+use crate::permissions::{
+    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC,
+};
 use serde_json::{Value, json};
 use values::Setting;
 
@@ -18,6 +20,7 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
     let operator = json!({
         "gates": gates::accepted().collect::<Vec<_>>(),
         "clusterRules": rules(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
+        "trafficRules": rules(&[TRAFFIC, GATEWAY_DEFINITION]),
         "ownRules": rules(&[ELECTION, AUTHORITY]),
     });
     let crds = api::crd_manifests(api::crds::WEBHOOK);

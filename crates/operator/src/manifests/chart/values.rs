@@ -36,6 +36,11 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             json!(""),
             "As in AdvancedDeployment=true,MinReadySecondsStrategy=true.",
         ),
+        (
+            "trafficRouting.enabled",
+            json!(false),
+            "Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.",
+        ),
         ("clusterName", json!(""), "This cluster's name in Slack, callbacks and bedrock.yaml."),
         (
             "clusterDomain",

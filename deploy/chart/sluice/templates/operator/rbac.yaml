@@ -14,6 +14,9 @@ metadata:
   name: sluice
   labels: {{- include "sluice.labels" (list $ "operator") | nindent 4 }}
 rules: {{- toYaml $generated.clusterRules | nindent 0 }}
+{{- if (.Values.trafficRouting).enabled }}
+{{- toYaml $generated.trafficRules | nindent 0 }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -8,6 +8,7 @@ fn install(only: Option<&str>) -> Install {
         only: only.map(str::to_owned),
         image: "sluice".to_owned(),
         crds: only.is_none(),
+        traffic_routing: false,
     }
 }
 
@@ -66,6 +67,15 @@ fn a_held_workload_is_given_back_before_the_operator_goes() {
         "6. Take the label off",
         "7. If nobody else serves them",
     ];
+    check(&found, &install(None), &says);
+}
+
+#[test]
+fn routes_are_restored_before_the_operator_goes() {
+    let mut ending = rollout("web", true);
+    ending["status"] = json!({"traffic": {"service": "web", "pinnedRevision": "abc"}});
+    let found = Inventory { rollouts: vec![ending], ..Inventory::default() };
+    let says = ["shop/web-rollout has not restored its Services", "1. Wait until nothing is held"];
     check(&found, &install(None), &says);
 }
 
