@@ -21,6 +21,10 @@ rollout:
   # As in AdvancedDeployment=true,MinReadySecondsStrategy=true.
   featureGates: ""
 
+trafficRouting:
+  # Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.
+  enabled: false
+
 # This cluster's name in Slack, callbacks and bedrock.yaml.
 clusterName: ""
 
