@@ -17,6 +17,7 @@ use crate::kind::{Kind, RevisionSource};
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::{Row, RowChange, Table};
 use crate::watch::Source;
+use crate::workload::canary::copy::copied;
 
 /// Subjects to be woken.
 pub(crate) type Woken = BTreeMap<Subject, Trigger>;
@@ -172,6 +173,11 @@ impl Row for CachedWorkload {
         self.meta.key()
     }
 
+    /// Only canary Deployments are indexed, and by their label: unlike their owner, it survives a restore.
+    fn owner(&self) -> Option<&str> {
+        copied(&self.meta)
+    }
+
     fn is_equivalent(&self, other: &Self) -> bool {
         same_version(&self.meta, &other.meta)
     }
@@ -194,6 +200,11 @@ impl Cached for CachedWorkload {
 
     fn on_change(stores: &mut Stores, kind: Kind, change: &RowChange<Self>, woken: &mut Woken) {
         stores.wake_naming(&WorkloadKey::new(kind, change.key.clone()), woken);
+        for seen in [&change.old, &change.new].into_iter().flatten() {
+            if let Some(workload) = stores.copied_by(&seen.meta) {
+                stores.wake_naming(&workload, woken);
+            }
+        }
         if kind == Kind::AdvancedStatefulSet && (change.old.is_none() || change.new.is_none()) {
             // Its Pod names collide with those of a native StatefulSet of the same name.
             stores.wake_naming(&WorkloadKey::new(Kind::StatefulSet, change.key.clone()), woken);
@@ -215,7 +226,7 @@ fn wake_for_owners<'a>(stores: &Stores, metas: impl Iterator<Item = &'a Meta>, w
     for meta in metas {
         let owner = meta.owner.as_ref();
         if let Some(workload) = owner.and_then(|owner| owner.workload(&meta.namespace)) {
-            stores.wake_naming(&workload, woken);
+            stores.wake_naming(&stores.released_through(workload), woken);
         }
     }
 }
@@ -392,7 +403,7 @@ impl Stores {
         let (owner, namespace) = (pod.owner.as_ref()?, pod.key.namespace.as_str());
         owner.workload(namespace).or_else(|| {
             let set = self.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;
-            set.meta.owner.as_ref()?.workload(namespace)
+            Some(self.released_through(set.meta.owner.as_ref()?.workload(namespace)?))
         })
     }
 

@@ -84,6 +84,13 @@ pub const SERVED: &[Rule] = &[
     },
     Rule {
         group: "rollouts.kruise.io",
+        resource: "batchreleases/finalizers",
+        verbs: &["update"],
+        name: None,
+        why: "let a canary Deployment block its BatchRelease's deletion, as for Rollouts",
+    },
+    Rule {
+        group: "rollouts.kruise.io",
         resource: "rollouthistories",
         verbs: &["get", "create"],
         name: None,
@@ -106,10 +113,10 @@ pub const SERVED: &[Rule] = &[
     Rule {
         group: "apps",
         resource: "deployments",
-        verbs: &["get", "list", "watch", "patch"],
+        verbs: &["get", "list", "watch", "create", "patch", "delete"],
         name: None,
         why: "hold them during a release and hand them back; check that before removing a \
-              Rollout's finalizer",
+              Rollout's finalizer; create, scale and delete a canary Deployment",
     },
     Rule {
         group: "apps",

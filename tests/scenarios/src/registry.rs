@@ -256,6 +256,14 @@ macro_rules! with_scenarios {
                 a_statefulset_rollout_is_current_at_its_percent_and_stalled_when_failed,
                 a_block_stalls_at_once_only_if_it_needs_a_person,
             }
+            canary {
+                a_canary_deployment_runs_the_steps_and_goes_at_the_end,
+                a_third_version_and_a_rollback_only_replace_the_canary,
+                a_canary_follows_scaling_and_comes_back_when_deleted,
+                disabling_and_deleting_a_rollout_leave_no_canary,
+                a_patch_that_leaves_the_selector_blocks_until_it_is_fixed,
+                a_restored_canary_release_continues_with_one_canary,
+            }
             abort {
                 only_a_complete_abort_skips_the_webhook,
             }
@@ -524,7 +532,7 @@ impl Scenario {
                 &[true]
             }
             "min_ready_floor" | "failing" | "own_settings" | "containers" => &[true],
-            "applies" | "blue_green" => &[true],
+            "applies" | "blue_green" | "canary" => &[true],
             "kstatus" | "update_rules" => &[false, true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"

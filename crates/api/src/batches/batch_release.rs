@@ -83,16 +83,16 @@ pub struct ReleasePlanSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finalizing_policy: Option<String>,
 
-    /// Metadata for the Pods of a canary Deployment. Stored, but has no effect on batches.
+    /// Metadata for the Pods of a canary Deployment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::pod_template_metadata")]
     pub patch_pod_template_metadata: Option<Value>,
 
-    /// Must be Partition; Canary and BlueGreen are not supported.
+    /// Partition, Canary or BlueGreen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolling_style: Option<String>,
 
-    /// Requests a canary Deployment, which is not supported. Ignored for other workload kinds.
+    /// Requests a canary Deployment, unless rollingStyle is set. Ignored for other workload kinds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enable_extra_workload_for_canary: Option<bool>,
 

@@ -88,6 +88,19 @@ pub const PAUSED_BY: &str = "sluice.dev/paused-by";
 pub const CONTROLLED_BY_ADVANCED: &str =
     "rollouts.kruise.io/controlled-by-advanced-deployment-controller";
 
+/// Sluice's label `true` of a Deployment that is held in the canary style. It is no annotation, because
+/// Kubernetes would copy that to the ReplicaSets and back.
+pub const CANARY_STYLE: &str = "sluice.dev/canary-style";
+
+/// Label of a canary Deployment: the name of the Deployment that it copies.
+pub const CANARY_DEPLOYMENT: &str = "rollouts.kruise.io/canary-deployment";
+
+/// Sluice's annotation of a canary Deployment: the hash of the template that it copies, before any patch.
+pub const CANARY_TEMPLATE: &str = "sluice.dev/canary-template";
+
+/// Finalizer of a canary Deployment.
+pub const CANARY_FINALIZER: &str = "finalizer.rollouts.kruise.io/batch-release";
+
 /// Annotation of a native DaemonSet: `{"canary-revision", "stable-revision"}` as JSON.
 pub const DAEMONSET_REVISION: &str = "rollouts.kruise.io/daemonset-revision";
 

@@ -10,6 +10,7 @@ use api::batches::names::{
     BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
 };
 use engine::action::{Action as PodAction, Victim};
+use engine::front::Style;
 use engine::front::batch_release::{
     Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,
 };
@@ -25,7 +26,7 @@ use serde_json::{Value, json};
 use tracing::warn;
 
 use super::work::{ActionRun, Object, managed, patch, patch_spec};
-use super::{ActReport, ApiClient, Proceed, autoscalers};
+use super::{ActReport, ApiClient, Proceed, autoscalers, canary};
 use crate::cached::{CachedPod, CachedReplicaSet};
 use crate::caches::Caches;
 use crate::disrupt::Removal;
@@ -59,7 +60,7 @@ pub async fn act(
     }
     match action {
         Action::AddFinalizer => writer.finalizers(true).await,
-        Action::RemoveFinalizer => writer.finalizers(false).await,
+        Action::RemoveFinalizer => writer.remove_finalizer().await,
         Action::Take { keep, held } => writer.take(*keep, *held).await,
         Action::HandBack { restore } => writer.hand_back(*restore).await,
         Action::Surge(opening) => writer.surge(*opening).await,
@@ -77,6 +78,11 @@ pub async fn act(
             writer.work.disrupt(caches, pods, Removal::Delete).await;
         }
         Action::Size(Size::Create { size }) => writer.create(*size).await,
+        Action::Canary(write) => {
+            if let Err(error) = canary::write(&mut writer.work, observed, write).await {
+                writer.failed(error);
+            }
+        }
         Action::Window(to) => writer.window(*to).await,
         Action::Pause(paused) => writer.pause(*paused).await,
         Action::LowerMinReady { name } => writer.replica_set(name, lowered_min_ready).await,
@@ -99,6 +105,18 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
+    async fn remove_finalizer(&mut self) {
+        let left = match self.observed.world.release.style {
+            Style::Canary => canary::left_over(&self.work.api_client.client, self.observed).await,
+            Style::Partition | Style::BlueGreen => Ok(None),
+        };
+        match left {
+            Ok(None) => self.finalizers(false).await,
+            Ok(why) => self.work.report.postponed = why,
+            Err(error) => self.failed(error),
+        }
+    }
+
     async fn finalizers(&mut self, stands: bool) {
         let observed = self.observed;
         let others =
@@ -114,13 +132,8 @@ impl Writer<'_> {
         let (Some(live), Target::Found(body)) = (&observed.workload, &observed.world.target) else {
             return;
         };
-        let control = json!({
-            "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "BatchRelease",
-            "name": observed.key.name, "uid": observed.uid.0,
-            "controller": true, "blockOwnerDeletion": true,
-        });
         let take = TakeoverParams {
-            control: &control.to_string(),
+            control: &observed.reference().to_string(),
             keep,
             held,
             stable: body.stable_revision.as_deref(),

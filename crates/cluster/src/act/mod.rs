@@ -13,6 +13,7 @@ use crate::pending::PendingWrites;
 mod autoscalers;
 pub mod batch_release;
 pub mod annotations;
+mod canary;
 mod evictions;
 pub mod history;
 pub mod rollout;

@@ -36,6 +36,9 @@ pub struct Meta {
     pub creation_timestamp: Option<Timestamp>,
     /// Set while the object is being deleted.
     pub deletion_timestamp: Option<Timestamp>,
+    /// Finalizers.
+    #[serde(deserialize_with = "null_is_empty")]
+    pub finalizers: Vec<String>,
     /// The controller owner reference, if any.
     #[serde(rename = "ownerReferences", deserialize_with = "controller")]
     pub owner: Option<Owner>,

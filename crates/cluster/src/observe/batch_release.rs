@@ -6,11 +6,13 @@ use std::sync::Arc;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{self, BatchRelease};
 use api::bedrock::OWNER_ANNOTATION;
-use engine::front::batch_release::{Control, Phase, PodMarks, Target, TargetWorkload, World};
+use engine::front::batch_release::{
+    Canaries, Control, Phase, PodMarks, Target, TargetWorkload, World,
+};
 use engine::front::rollout::ConditionKind;
 use engine::world::{Outcome, Settings, Uid};
 use jiff::SignedDuration;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::rollout::marks::is_restored_copy;
 use crate::cached::meta::Meta;
@@ -20,6 +22,7 @@ use crate::key::Key;
 use crate::pending::PendingWrites;
 use crate::placement::{Basis, engine_rules};
 use crate::subject::WorkloadKey;
+use crate::workload::canary::copy;
 use crate::workload::{Ownership, Snapshot, annotation, hand_back, own_availability, replica_sets};
 
 /// The progress deadline in seconds, for workloads that don't set one.
@@ -47,6 +50,8 @@ pub struct Observed {
     pub min_ready_gate: bool,
     /// The workload, if it exists.
     pub workload: Option<LiveWorkload>,
+    /// The canary Deployments of the world.
+    pub canaries: Vec<Meta>,
     /// What the order of its Pods rests on.
     pub basis: Basis,
     /// The engine's input.
@@ -133,7 +138,16 @@ pub fn observe(
     let (mut placement, basis) =
         stores.place(rules, &pods, &status.domains, status.phase == Some(Phase::Completed));
     placement.last_updated = stores.status_of_owner(seen).and_then(|it| it.last_domain.clone());
+    let canaries = canaries(&stores, seen);
+    let patch = release.spec.release_plan.patch_pod_template_metadata.as_ref();
     let world = World {
+        canaries: Canaries {
+            all: canaries.iter().map(copy::Canary::facts).collect(),
+            unselected_by: live
+                .as_ref()
+                .zip(patch)
+                .and_then(|(live, patch)| copy::unselected_by(&live.object, patch)),
+        },
         release: asked,
         status,
         target,
@@ -165,9 +179,22 @@ pub fn observe(
         paused_by_rollout,
         min_ready_gate: release_settings.min_ready_gate && stores.owner_of(seen).is_some(),
         workload: live,
+        canaries: canaries.iter().map(|canary| canary.seen.meta.clone()).collect(),
         basis,
         world,
     })
+}
+
+/// The workload's canary Deployments, except those of another existing release.
+fn canaries<'a>(stores: &'a Stores, seen: &Resource<BatchRelease>) -> Vec<copy::Canary<'a>> {
+    let mut all = seen.workload.as_ref().map(|it| stores.canaries(it)).unwrap_or_default();
+    all.retain(|canary| {
+        let owner = canary.seen.meta.owner.as_ref().filter(|it| it.name != seen.meta.name);
+        let other =
+            owner.and_then(|it| stores.releases.get(&Key::new(&seen.meta.namespace, &it.name)));
+        other.is_none()
+    });
+    all
 }
 
 /// A workload with its Pods.
@@ -274,6 +301,17 @@ pub fn progress_deadline(
 ) -> SignedDuration {
     let own = rollout.and_then(batches::engine::rollout::progress_deadline);
     own.unwrap_or_else(|| deadline(workload))
+}
+
+impl Observed {
+    /// The owner reference to the release, which is also the value of control-info.
+    pub(crate) fn reference(&self) -> Value {
+        json!({
+            "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "BatchRelease",
+            "name": self.key.name, "uid": self.uid.0,
+            "controller": true, "blockOwnerDeletion": true,
+        })
+    }
 }
 
 impl LiveWorkload {

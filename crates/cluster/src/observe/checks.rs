@@ -74,7 +74,8 @@ fn watched_pods(workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
 fn is_short(workload: &Snapshot<'_>) -> bool {
     let daemons = u64::from(workload.seen.status.desired_number_scheduled);
     let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
-    lacks_pods(replicas, workload.sets.iter().copied(), workload.pods.iter().map(|seen| &seen.pod))
+    let sets = workload.sets.iter().copied().chain(workload.canary_set());
+    lacks_pods(replicas, sets, workload.pods.iter().map(|seen| &seen.pod))
 }
 
 /// Whether a workload's controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.

@@ -9,6 +9,7 @@ use crate::cached::meta::Meta;
 use crate::caches::{Caches, Stores};
 use crate::kind::Kind;
 use crate::subject::WorkloadKey;
+use crate::workload::canary::copy::copied;
 
 /// A held workload that no resource manages any more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +46,7 @@ pub fn orphans(caches: &Caches) -> Vec<Orphan> {
 
 fn orphan(stores: &Stores, kind: Kind, meta: &Meta) -> Option<Orphan> {
     let marked = [IN_PROGRESSING, CONTROL_INFO].iter().any(|it| meta.annotations.contains_key(*it));
-    if !marked || meta.deletion_timestamp.is_some() {
+    if !marked || meta.deletion_timestamp.is_some() || copied(meta).is_some() {
         return None;
     }
     let workload = WorkloadKey::new(kind, meta.key());

@@ -88,6 +88,7 @@ impl Reader for Deployments {
             stable_is_guessed: false,
             update,
             hash,
+            own_hash: None,
             partition: 0,
         }
     }

@@ -46,6 +46,7 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
         pods,
         sets,
         revisions,
+        canary: None,
         create_failure: None,
     };
     let ownership = Ownership { control: Control::Free, in_progressing: marked(object) };

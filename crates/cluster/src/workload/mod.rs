@@ -15,6 +15,7 @@ mod advanced_daemonset;
 mod advanced_statefulset;
 mod admission;
 mod blue_green;
+pub mod canary;
 mod cloneset;
 mod daemonset;
 mod deployment;
@@ -157,6 +158,8 @@ pub(crate) struct WorkloadCounts {
     pub(crate) update: String,
     /// The revision label of updated Pods.
     pub(crate) hash: String,
+    /// While those are a canary Deployment's: the label of the workload's own Pods of the template, or else `update`.
+    pub(crate) own_hash: Option<String>,
     /// The partition that holds all Pods that have not moved; 0 for kinds without one.
     pub(crate) partition: u32,
 }
@@ -289,9 +292,10 @@ impl Kind {
     /// The kind's default adapter, and its variants.
     fn adapters(self) -> (Adapter, &'static [Variant]) {
         match self {
-            Self::Deployment => {
-                (deployment::ADAPTER, &[blue_green::DEPLOYMENT, min_ready::VARIANT])
-            }
+            Self::Deployment => (
+                deployment::ADAPTER,
+                &[canary::VARIANT, blue_green::DEPLOYMENT, min_ready::VARIANT],
+            ),
             Self::StatefulSet => (statefulset::ADAPTER, &[]),
             Self::DaemonSet => (daemonset::ADAPTER, &[]),
             Self::CloneSet => (

@@ -70,6 +70,7 @@ pub(super) fn read(
         stable: stable.unwrap_or_else(|| update.clone()),
         stable_is_guessed: noted(&snapshot.object).is_none(),
         hash: update.clone(),
+        own_hash: None,
         update,
         partition,
     }

@@ -3,6 +3,7 @@
 use engine::world::CreateFailure;
 use serde_json::Value;
 
+use super::canary::{self, copy};
 use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, event};
 use crate::caches::Stores;
 use crate::kind::RevisionSource;
@@ -14,12 +15,14 @@ pub(crate) struct Snapshot<'a> {
     pub(crate) seen: &'a CachedWorkload,
     /// As a tree.
     pub(crate) object: Value,
-    /// Its Pods, by name; those of ReplicaSets by that first.
+    /// Its Pods, by name; those of ReplicaSets by that first. In the canary style those of its canaries follow.
     pub(crate) pods: Vec<&'a CachedPod>,
     /// Its ReplicaSets, by name.
     pub(crate) sets: Vec<&'a CachedReplicaSet>,
     /// Its ControllerRevisions, by name.
     pub(crate) revisions: Vec<&'a CachedRevision>,
+    /// The canary Deployment of its template, while it is held in that style.
+    pub(crate) canary: Option<copy::Canary<'a>>,
     /// Why its Pods cannot be created.
     pub(crate) create_failure: Option<CreateFailure>,
 }
@@ -30,18 +33,29 @@ impl<'a> Snapshot<'a> {
         let seen = stores.workload(workload)?;
         let uid = seen.meta.uid.as_str();
         let sets: Vec<_> = stores.replica_sets.owned_by(uid).collect();
+        let object = seen.live();
+        let canaries =
+            if canary::applies(&object) { stores.canaries(workload) } else { Vec::new() };
+        let all_sets = sets.iter().chain(canaries.iter().flat_map(|canary| &canary.sets));
         let pods: Vec<&CachedPod> = match workload.kind.facts().owns {
             RevisionSource::ReplicaSets => {
-                sets.iter().flat_map(|set| stores.pods.owned_by(&set.meta.uid)).collect()
+                all_sets.clone().flat_map(|set| stores.pods.owned_by(&set.meta.uid)).collect()
             }
             RevisionSource::Pods | RevisionSource::Revisions => stores.pods.owned_by(uid).collect(),
         };
         let revisions = stores.revisions.owned_by(uid).collect();
-        let mut short = sets.iter().filter(|set| set.pods < set.size);
-        let create_failure = short.find_map(|set| set.create_failure.clone()).or_else(|| {
+        let refused =
+            all_sets.filter(|set| set.pods < set.size).find_map(|set| set.create_failure.clone());
+        let create_failure = refused.or_else(|| {
             event::create_failure(uid, pods.iter().map(|it| &it.pod), stores.events.owned_by(uid))
         });
-        Some(Self { seen, object: seen.live(), pods, sets, revisions, create_failure })
+        let canary = canaries.into_iter().find(|it| copy::is_current(&it.seen.meta, &object));
+        Some(Self { seen, object, pods, sets, revisions, canary, create_failure })
+    }
+
+    /// The ReplicaSet of that canary Deployment.
+    pub(crate) fn canary_set(&self) -> Option<&'a CachedReplicaSet> {
+        self.canary.as_ref()?.set()
     }
 
     /// Its `spec`.

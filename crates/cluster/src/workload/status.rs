@@ -65,6 +65,7 @@ pub(super) fn read(
         stable: stable(by, snapshot, &named, stable_before),
         stable_is_guessed: !by.rolls(&snapshot.object) || named.current == named.update,
         hash: named.update.clone(),
+        own_hash: None,
         partition: keeps.max(stands),
         update: named.update,
     }

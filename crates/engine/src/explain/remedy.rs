@@ -36,6 +36,7 @@ pub enum Remedy {
     DeleteOrRenameRollout,
     UseRollingUpdate,
     UsePartitionStyle,
+    PatchOtherLabel,
     UnpauseWorkload,
     ResumeDeployment,
     ReplaceRelease,
@@ -147,6 +148,9 @@ impl Remedy {
             Self::DeleteOrRenameRollout => "delete it, or give the Rollout another name".into(),
             Self::UseRollingUpdate => "set spec.strategy.type to RollingUpdate".into(),
             Self::UsePartitionStyle => "set it to Partition".into(),
+            Self::PatchOtherLabel => {
+                "remove that label from the patch, or use one that the selector does not name".into()
+            }
             Self::UnpauseWorkload => "remove `paused: true` from its updateStrategy".into(),
             Self::ResumeDeployment => {
                 format!("to begin it: kubectl rollout resume deployment/{name} -n {namespace}")

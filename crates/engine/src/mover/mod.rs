@@ -7,6 +7,7 @@ pub mod evict;
 pub mod partition;
 pub mod slices;
 pub mod revert;
+pub mod canary;
 pub mod replica_sets;
 pub mod surge;
 pub mod window;

@@ -9,7 +9,7 @@ use crate::said::check;
 fn unsaved(fixture: Fixture) -> Fixture {
     fixture.preparing().body(|body| match &mut body.mechanism {
         Mechanism::Pods { saved, .. } => *saved = None,
-        Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+        Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_) => {
             unreachable!("the simulation covers this strategy")
         }
         Mechanism::Deployment(deployment) => deployment.saved = None,

@@ -14,7 +14,7 @@ fn given_back(fixture: Fixture) -> Fixture {
         body.control = Control::Free;
         match &mut body.mechanism {
             Mechanism::Pods { saved, .. } => *saved = None,
-            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_) => {
                 unreachable!("the simulation covers this strategy")
             }
             Mechanism::Deployment(deployment) => {

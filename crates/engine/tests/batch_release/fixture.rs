@@ -105,6 +105,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         outcome: Outcome::default(),
         unseen: false,
         keep_paused: false,
+        canaries: engine::front::batch_release::Canaries::default(),
         aborted: false,
         cancelled: false,
         inherited_replicas: None,

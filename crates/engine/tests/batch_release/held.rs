@@ -20,7 +20,10 @@ pub(crate) fn strategy_after(body: &TargetWorkload, action: &Action) -> Strategy
 fn traits(body: &TargetWorkload) -> Option<KindTraits> {
     match body.mechanism {
         Mechanism::Pods { traits, .. } => Some(traits),
-        Mechanism::Deployment(_) | Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => None,
+        Mechanism::Deployment(_)
+        | Mechanism::MinReady(_)
+        | Mechanism::BlueGreen(_)
+        | Mechanism::Canary(_) => None,
     }
 }
 

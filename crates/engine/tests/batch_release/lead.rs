@@ -119,6 +119,7 @@ impl Led {
             stable_revision: stable,
             update_revision: template.clone(),
             pod_template_hash: template.clone(),
+            own_hash: None,
             marked: body.in_progressing,
             rollout_id: None,
             labelled: self.labelled,

@@ -13,6 +13,7 @@ mod begin;
 mod statefulset;
 mod daemonset;
 mod deployment;
+mod canary;
 mod clones;
 mod advanced;
 mod daemons;

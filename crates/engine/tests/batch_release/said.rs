@@ -2,6 +2,7 @@
 
 use engine::action::Action as PodAction;
 use engine::front::batch_release::{Action, Decision, HoldBy, Label, Mark, Original, Phase};
+use engine::mover::canary::CanaryWrite;
 use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::world::Strategy;
 
@@ -51,6 +52,9 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         }
         Some(Action::Size(ReplicaSetWrite::Create { size })) => format!("create {size}"),
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
+        Some(Action::Canary(CanaryWrite::Create { size })) => format!("create canary {size}"),
+        Some(Action::Canary(CanaryWrite::Scale { name, size })) => format!("scale {name} {size}"),
+        Some(Action::Canary(CanaryWrite::Delete { name })) => format!("delete {name}"),
         Some(Action::Window(to)) => format!("window {to}"),
         Some(Action::Surge(it)) => {
             format!("surge {} {}", it.max_surge, if it.open { "open" } else { "closed" })

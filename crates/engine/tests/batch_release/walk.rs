@@ -180,7 +180,7 @@ pub(crate) fn given_back(cluster: &Cluster) {
             assert_eq!(*saved, None);
             assert_eq!(cluster.body.workload.strategy, own(cluster.make.kind));
         }
-        Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+        Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_) => {
             unreachable!("the simulation covers this strategy")
         }
         Mechanism::Deployment(deployment) => {

@@ -63,6 +63,7 @@ pub(crate) fn workload() -> WorkloadSummary {
         stable_revision: String::new(),
         update_revision: "v1".to_owned(),
         pod_template_hash: "hash-v1".to_owned(),
+        own_hash: None,
         in_rollback: false,
         marked: false,
         held: false,

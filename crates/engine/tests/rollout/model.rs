@@ -397,6 +397,7 @@ fn project(work: &Work, rolls_back_in_batches: bool) -> WorkloadSummary {
         stable_revision: work.stable.map(name).unwrap_or_default(),
         update_revision: name(work.template),
         pod_template_hash: name(work.template),
+        own_hash: None,
         in_rollback: work.marked && work.stable == Some(work.template),
         marked: work.marked,
         held: work.held || work.controlled || work.stable.is_some(),

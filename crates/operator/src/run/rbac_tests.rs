@@ -217,12 +217,12 @@ impl Stage {
         }
     }
 
-    /// Changes a Deployment that has an autoscaler, and returns the path of its blue-green Rollout.
-    async fn begin_blue_green(&self) -> String {
-        let (name, path) = ("blue-green", "/apis/apps/v1/namespaces/shop/deployments");
+    /// Changes a Deployment that has an autoscaler, and returns the path of its Rollout with this strategy.
+    async fn begin_in_style(&self, name: &str, strategy: Value) -> String {
+        let path = "/apis/apps/v1/namespaces/shop/deployments";
         self.send("POST", path, &workload("apps/v1", "Deployment", name)).await;
         let mut rollout = steps("apps/v1", "Deployment", name);
-        rollout["spec"]["strategy"] = json!({"blueGreen": {"steps": [{"replicas": "100%"}]}});
+        rollout["spec"]["strategy"] = strategy;
         let autoscaler = json!({
             "apiVersion": "autoscaling/v2",
             "kind": "HorizontalPodAutoscaler",
@@ -268,9 +268,15 @@ impl Stage {
     async fn play(&self) {
         let first = self.begin();
         self.release().await;
-        let steps = self.begin_blue_green().await;
-        self.until_it(&steps, |it| it["status"]["currentStepState"] == "StepPaused").await;
-        self.delete_rollout(&steps).await;
+        let canary = json!({"enableExtraWorkloadForCanary": true, "steps": [{"replicas": 1}]});
+        for (name, strategy) in [
+            ("blue-green", json!({"blueGreen": {"steps": [{"replicas": "100%"}]}})),
+            ("canary", json!({"canary": canary})),
+        ] {
+            let steps = self.begin_in_style(name, strategy).await;
+            self.until_it(&steps, |it| it["status"]["currentStepState"] == "StepPaused").await;
+            self.delete_rollout(&steps).await;
+        }
         self.send("POST", ROLLOUTS, &rollout()).await;
         self.send("POST", BUDGETS, &budget()).await;
         self.until("RolloutDone").await;

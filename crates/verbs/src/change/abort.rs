@@ -60,11 +60,14 @@ pub(super) async fn prepare(
     Ok(())
 }
 
-/// What comes after that write.
-pub(super) async fn finish(session: &Session, found: &FoundRollout, operator_down: bool) {
-    if operator_down && found.front == Front::Rollout {
-        traffic::clean_up(session, found).await;
+/// What comes after that write. Returns what to add to the message.
+pub(super) async fn finish(session: &Session, found: &FoundRollout, operator_down: bool) -> String {
+    if !operator_down || found.front != Front::Rollout {
+        return String::new();
     }
+    let message = super::canary::remove(session, found).await;
+    traffic::clean_up(session, found).await;
+    message
 }
 
 /// Does what the operator does before it hands a Deployment back under a raised `minReadySeconds`, so that

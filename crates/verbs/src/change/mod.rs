@@ -6,6 +6,7 @@
 pub mod adopt;
 pub(crate) mod abort;
 mod approve;
+mod canary;
 mod checks;
 pub mod offer;
 mod pause;
@@ -120,7 +121,7 @@ async fn attempt(
     operator_down: bool,
 ) -> Result<VerbResult, VerbError> {
     let found = find(session, name).await?;
-    let (action, change) = match *verb {
+    let (action, mut change) = match *verb {
         RolloutVerb::Approve { step } => {
             let check = checks::current(&found)?;
             ("approve", approve::decide(&found, step.map(i64::from), check.as_ref())?)
@@ -143,7 +144,7 @@ async fn attempt(
         written = request.send(session).await?;
     }
     if *verb == RolloutVerb::Abort {
-        abort::finish(session, &found, operator_down).await;
+        change.message.push_str(&abort::finish(session, &found, operator_down).await);
     }
     Ok(VerbResult {
         kind: found.front.kind(),

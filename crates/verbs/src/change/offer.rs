@@ -116,7 +116,7 @@ async fn attempt(
         return seen.found.refuse(RefusalReason::Changed, "has changed since you saw it");
     }
     let operator_down = webhook_down || seen.silence.is_some();
-    let Proposal { writes, effect } = propose(&seen, press, operator_down)?;
+    let Proposal { writes, mut effect } = propose(&seen, press, operator_down)?;
     if let (Action::RollBack, RolloutFacts::Steps(facts)) = (press.action, &seen.facts) {
         abort::prepare(session, &seen.found, facts, operator_down).await?;
     }
@@ -124,7 +124,7 @@ async fn attempt(
         write.send(session).await?;
     }
     if press.action == Action::RollBack {
-        abort::finish(session, &seen.found, operator_down).await;
+        effect.message.push_str(&abort::finish(session, &seen.found, operator_down).await);
     }
     Ok((effect, seen.silence))
 }

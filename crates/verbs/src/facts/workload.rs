@@ -3,10 +3,13 @@
 use std::collections::BTreeMap;
 
 use api::batches::names::IN_PROGRESSING;
-use cluster::Kind;
+use cluster::cached::meta::Meta;
+use cluster::cached::replica_set::fingerprint;
 use cluster::cached::{CachedBudget, CachedPod, CachedReplicaSet};
 use cluster::kind::RevisionSource;
 use cluster::rollback::clean;
+use cluster::workload::canary::{self, copy};
+use cluster::{Key, Kind};
 use engine::world::Pod;
 use futures::try_join;
 use jiff::Timestamp;
@@ -33,7 +36,7 @@ pub struct WorkloadFacts {
     pub labels: Vec<BTreeMap<String, String>>,
     /// Its revisions, newest first.
     pub revisions: Vec<Revision>,
-    /// A Deployment's ReplicaSets.
+    /// A Deployment's ReplicaSets, and those of its canaries.
     pub sets: Vec<CachedReplicaSet>,
     /// The budgets that select its Pods.
     pub budgets: Vec<CachedBudget>,
@@ -73,7 +76,12 @@ impl WorkloadFacts {
             session.list(&revisions, &words_revisions),
             session.list(&budgets, &words_budgets),
         )?;
-        Self::of(kind, raw, &pods, &revisions, &budgets, session.now()).map(Some)
+        let mut canaries = Vec::new();
+        if canary::applies(&raw) {
+            let path = copy::list_path(&Key::new(namespace, name));
+            canaries = session.list(&path, &of("canary deployments")).await?;
+        }
+        Self::of(kind, raw, &pods, &revisions, &canaries, &budgets, session.now()).map(Some)
     }
 
     /// Keeps the listed objects that belong to the workload.
@@ -82,6 +90,7 @@ impl WorkloadFacts {
         raw: Value,
         pods: &[Value],
         revisions: &[Value],
+        canaries: &[Value],
         budgets: &[Value],
         read_at: Timestamp,
     ) -> Result<Self, VerbError> {
@@ -91,8 +100,10 @@ impl WorkloadFacts {
             revisions.iter().filter(|one| is_controlled_by(one, &uid)).collect();
         let mut owners = vec![uid.clone()];
         let mut sets: Vec<CachedReplicaSet> = Vec::new();
+        let (of_canaries, canary_hash) = canary_sets(&raw, canaries, revisions)?;
         if kind.facts().owns == RevisionSource::ReplicaSets {
             sets = kept.iter().map(|set| decoded(set, "replicaset")).collect::<Result<_, _>>()?;
+            sets.extend(of_canaries);
             owners = sets.iter().map(|set| set.meta.uid.clone()).collect();
         }
         let pods: Vec<CachedPod> = all(pods, "pod")?;
@@ -112,7 +123,7 @@ impl WorkloadFacts {
                 let mut template = raw["spec"]["template"].clone();
                 clean(&mut template);
                 let same = revisions.iter().find(|one| one.template == template);
-                same.map(|one| one.hash.clone()).unwrap_or_default()
+                canary_hash.or(same.map(|one| one.hash.clone())).unwrap_or_default()
             }
         };
         let batches = pods
@@ -177,6 +188,27 @@ impl WorkloadFacts {
     pub fn revision(&self, word: &str) -> Option<&Revision> {
         self.revisions.iter().find(|one| one.is_called(word))
     }
+}
+
+/// The ReplicaSets of the canary Deployments of `live`, and the hash of the one that runs its template.
+fn canary_sets(
+    live: &Value,
+    canaries: &[Value],
+    sets: &[Value],
+) -> Result<(Vec<CachedReplicaSet>, Option<String>), VerbError> {
+    let (mut found, mut hash) = (Vec::new(), None);
+    for canary in canaries {
+        let meta: Meta = decoded(&canary["metadata"], "deployment")?;
+        let template = fingerprint(&canary["spec"]["template"]);
+        for set in sets.iter().filter(|set| is_controlled_by(set, &meta.uid)) {
+            let set: CachedReplicaSet = decoded(set, "replicaset")?;
+            if set.template == template && copy::is_current(&meta, live) {
+                hash = Some(set.hash().to_owned());
+            }
+            found.push(set);
+        }
+    }
+    Ok((found, hash))
 }
 
 /// Pods that a workload asks for.

@@ -3,6 +3,7 @@
 pub(crate) mod abort;
 pub(crate) mod applies;
 pub(crate) mod blue_green;
+pub(crate) mod canary;
 pub(crate) mod causes;
 pub(crate) mod changes;
 pub(crate) mod containers;

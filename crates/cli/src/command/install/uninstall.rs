@@ -6,7 +6,9 @@
 mod removal;
 
 use api::batches::WorkloadRef;
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
+use api::batches::names::{
+    CANARY_DEPLOYMENT, CANARY_STYLE, CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE,
+};
 use cluster::Kind;
 use operator::manifests::Install;
 use serde::Serialize;
@@ -43,6 +45,8 @@ struct HeldWorkload {
     /// The patch of its spec that lifts the hold.
     #[serde(skip)]
     spec: Value,
+    #[serde(skip)]
+    in_canary_style: bool,
     kind: String,
     namespace: String,
     name: String,
@@ -148,7 +152,9 @@ impl HeldWorkload {
     fn of(of: Kind, workload: &Value, found: &Inventory) -> Option<Self> {
         let annotation = |name: &str| workload["metadata"]["annotations"][name].as_str();
         let (mark, control) = (annotation(IN_PROGRESSING), annotation(CONTROL_INFO));
-        if mark.is_none() && control.is_none() {
+        // A canary Deployment goes with its release.
+        let is_canary = workload["metadata"]["labels"][CANARY_DEPLOYMENT].is_string();
+        if is_canary || (mark.is_none() && control.is_none()) {
             return None;
         }
         let names = |one: &&Value| {
@@ -164,6 +170,7 @@ impl HeldWorkload {
         Some(Self {
             of,
             spec: of.unheld_spec(workload),
+            in_canary_style: cluster::workload::canary::applies(workload),
             kind: of.word().to_owned(),
             namespace: namespace(workload).to_owned(),
             name: name(workload).to_owned(),
@@ -283,7 +290,11 @@ fn step(why: &str, run: Vec<String>) -> UninstallStep {
 fn by_hand(held: &HeldWorkload) -> String {
     let HeldWorkload { of, spec, namespace, name, .. } = held;
     let marks = format!("{{\"{IN_PROGRESSING}\":null,\"{CONTROL_INFO}\":null}}");
-    let patch = format!("{{\"metadata\":{{\"annotations\":{marks}}},\"spec\":{spec}}}");
+    let labels = match held.in_canary_style {
+        true => format!(",\"labels\":{{\"{CANARY_STYLE}\":null}}"),
+        false => String::new(),
+    };
+    let patch = format!("{{\"metadata\":{{\"annotations\":{marks}{labels}}},\"spec\":{spec}}}");
     let kind = kind::word(*of);
     format!("kubectl -n {namespace} patch {kind} {name} --type=merge -p '{patch}'")
 }

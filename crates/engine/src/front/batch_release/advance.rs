@@ -13,7 +13,7 @@ use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
 use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
-use super::{rules, take, verified};
+use super::{canary, rules, take, verified};
 use crate::explain::{Hold, PodProblem};
 use crate::world::Labelling;
 
@@ -33,7 +33,7 @@ pub(super) fn advance(
         begun(status);
         return Progress::act(world.explain(ReleaseCause::TakingOverAgain), action);
     }
-    if let Some(remark) = degraded(world, body) {
+    if let Some(remark) = degraded(world, body).or_else(|| canary::refusal(world, body)) {
         begun(status);
         return Progress {
             action: mover.freeze().map(|(_, action)| action),

@@ -36,6 +36,9 @@ causes! {
          release now would restore {fallback}";
     Recreates => Reason::MinReadyDegradedDriftDetected,
         "{object} has the strategy Recreate, which replaces all Pods at once and allows no batches";
+    CanaryUnselected { label: String } => Reason::CannotWriteWorkload,
+        "patchPodTemplateMetadata sets the label {label}, so the selector of {object} would not match the Pods \
+         of its canary Deployment";
 
     // It writes
     Starting => Reason::Beginning,
@@ -54,6 +57,10 @@ causes! {
         "creating the new ReplicaSet with {}", pods(*size);
     ScalingReplicaSet { name: String, size: u32 } => Reason::Sizing,
         "scaling ReplicaSet {name} to {}", pods(*size);
+    CreatingCanary { size: u32 } => Reason::Sizing,
+        "creating a canary Deployment with {}", pods(*size);
+    ScalingCanary { name: String, size: u32 } => Reason::Sizing,
+        "scaling canary Deployment {name} to {}", pods(*size);
     MovingWindow { to: crate::quantity::IntOrPercent } => Reason::Moving,
         "setting maxUnavailable of {object} to {to}";
     Pausing => Reason::Moving,
@@ -109,6 +116,13 @@ causes! {
         "ending the release; {object} stays held";
     HandingBack => Reason::GivingBack,
         "handing {object} back with its own strategy";
+    CanaryStays { name: String, ready: u32, replicas: u32 } => Reason::WaitingForPods,
+        "{object} is updating its own Pods, of which {ready} of {replicas} are ready; canary Deployment {name} \
+         is removed afterwards";
+    CanaryEmptying { name: String } => Reason::WaitingForController,
+        "waiting for canary Deployment {name} to remove its Pods";
+    DeletingCanary { name: String } => Reason::Sizing,
+        "deleting canary Deployment {name}";
     StrategyLost { annotation: String, fallback: Original } => Reason::AnnotationSpoilt,
         "annotation {annotation} of {object} cannot be read, so the strategy saved in it is lost: it will be \
          handed back with {}", strategy(*fallback);

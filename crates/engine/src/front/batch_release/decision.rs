@@ -6,6 +6,7 @@ use super::min_ready::Availability;
 use super::status::Status;
 use super::world::{ExtraStatus, Rolling};
 use crate::action::Action as PodAction;
+use crate::mover::canary::CanaryWrite;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::mover::surge::Opening;
 use crate::quantity::IntOrPercent;
@@ -51,6 +52,8 @@ pub enum Action {
     Move(PodAction),
     /// A write of the mover of ReplicaSets.
     Size(ReplicaSetWrite),
+    /// A write to a canary Deployment.
+    Canary(CanaryWrite),
     /// Set a Deployment's `maxUnavailable` under the MinReadySeconds strategy.
     Window(IntOrPercent),
     /// Pause a Deployment under the MinReadySeconds strategy, or end the release's own pause.
@@ -91,6 +94,7 @@ impl Action {
             Self::HandBack { .. } => "release",
             Self::Move(action) => action.name(),
             Self::Size(_) => "size",
+            Self::Canary(_) => "canary",
             Self::Window(_) => "window",
             Self::Pause(_) => "pause",
             Self::Surge(_) => "surge",
@@ -120,7 +124,7 @@ pub enum HoldBy {
     AsItIs,
     /// The update strategy of a StatefulSet or DaemonSet.
     Strategy(Strategy),
-    /// A Deployment's `paused: true` and type Recreate.
+    /// A Deployment's `paused: true` and, except in the canary style, type Recreate.
     Paused,
     /// A raised `minReadySeconds`. The same write saves the values that it overrides.
     MinReady,

@@ -55,6 +55,10 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
         let done = done.min(replicas);
         return done + share(step, body, replicas - done);
     }
+    if let Mechanism::Canary(_) = body.mechanism {
+        // It takes no Pod from the stable revision, however few there are.
+        return share(step, body, replicas);
+    }
     step_size(|pods| share(step, body, pods), replicas, status.baseline.map(|it| it.replicas))
 }
 
@@ -62,7 +66,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
 pub(super) fn share(step: IntOrPercent, body: &TargetWorkload, pods: u32) -> u32 {
     match body.mechanism {
         Mechanism::Deployment(_) | Mechanism::MinReady(_) => step.of_deployment(pods),
-        Mechanism::Pods { .. } | Mechanism::BlueGreen(_) => step.of(pods),
+        Mechanism::Pods { .. } | Mechanism::BlueGreen(_) | Mechanism::Canary(_) => step.of(pods),
     }
 }
 
@@ -71,6 +75,7 @@ pub(super) fn bounds(body: &TargetWorkload) -> Option<Bounds> {
     let rolling = match &body.mechanism {
         Mechanism::Deployment(it) => it.saved.or(it.rolling).unwrap_or_default(),
         Mechanism::MinReady(it) => it.rolling,
+        Mechanism::Canary(it) => it.rolling,
         Mechanism::Pods { .. } | Mechanism::BlueGreen(_) => return None,
     };
     Some(Bounds::of(rolling.max_surge, rolling.max_unavailable, body.workload.replicas))

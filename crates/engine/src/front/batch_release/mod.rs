@@ -20,6 +20,7 @@ mod mover;
 mod rules;
 mod min_ready;
 mod blue_green;
+mod canary;
 mod take;
 mod prepare;
 mod advance;
@@ -33,6 +34,7 @@ mod notice;
 use jiff::Timestamp;
 
 pub use blue_green::BlueGreenWorkload;
+pub use canary::{Canaries, CanaryStyle};
 pub use decision::{Action, Decision, HoldBy, Label, Mark, Original, SURPLUS_REVISION};
 pub use min_ready::{Availability, MinReadyDeployment, SavedValuesError};
 pub use notice::notices_between;
@@ -57,7 +59,8 @@ use progress::{Progress, Remark};
 /// Decides about one release.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut status = begin(world);
-    let mut progress = assess(world, &mut status, now);
+    let progress = assess(world, &mut status, now);
+    let mut progress = canary::conclude(world, &mut status, progress, now);
     let early = gate(world, &mut progress, now);
     status.domains = rules::record(world, &status, progress.action.as_ref(), now);
     announce(&mut status, world, progress.action.as_ref(), now);
@@ -168,7 +171,7 @@ fn reconcile_workload(
     }
     if phase == Phase::Progressing && !other {
         // If another manager began the release, continue under our name for the revision.
-        status.update_revision.clone_from(&body.workload.update_revision);
+        status.update_revision.clone_from(body.revision());
     }
     if phase == Phase::Preparing || other {
         status.phase = Some(Phase::Preparing);

@@ -4,6 +4,7 @@
 use jiff::Timestamp;
 
 use super::blue_green;
+use super::canary;
 use super::cause::ReleaseCause;
 use super::decision::Action;
 use super::limits::{approved, inputs, revert_to};
@@ -16,6 +17,7 @@ use crate::account::Account;
 use crate::action::Action as PodAction;
 use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
 use crate::inputs::Inputs;
+use crate::mover::canary::CanarySizes;
 use crate::mover::replica_sets::{self, Bounds};
 use crate::mover::surge::{Surge, SurgeWrite};
 use crate::mover::window::{Window, WindowWrite};
@@ -32,6 +34,8 @@ pub(super) enum BatchMover<'a> {
     Window(Window, ObjectName),
     /// By the `maxSurge` of a blue-green workload.
     Surge(Surge, ObjectName),
+    /// By the size of a canary Deployment.
+    Canary(CanarySizes<'a>, ObjectName),
 }
 
 /// What comes next.
@@ -75,6 +79,9 @@ impl<'a> BatchMover<'a> {
                 let surge = blue_green::surge(world, status, body, workload, target, now);
                 return Self::Surge(surge, world.object());
             }
+            Mechanism::Canary(style) => {
+                return Self::Canary(canary::sizes(world, style, target, approved), world.object());
+            }
             Mechanism::Deployment(deployment) => {
                 let mut sizes = sizes(deployment, body.workload.replicas, target, approved);
                 sizes.held_back = ceiling.is_some();
@@ -90,7 +97,7 @@ impl<'a> BatchMover<'a> {
     pub(super) fn account(&self) -> Option<(&Inputs<'a>, &Account<'a>)> {
         match self {
             Self::Pods(inputs, account, _) => Some((inputs, account)),
-            Self::Sizes(..) | Self::Window(..) | Self::Surge(..) => None,
+            Self::Sizes(..) | Self::Window(..) | Self::Surge(..) | Self::Canary(..) => None,
         }
     }
 
@@ -99,6 +106,7 @@ impl<'a> BatchMover<'a> {
         match self {
             Self::Pods(_, account, _) => account.moved(),
             Self::Surge(surge, _) => surge.pods() * u32::from(surge.opening.open),
+            Self::Canary(sizes, _) => sizes.current.map_or(0, |canary| canary.size),
             Self::Sizes(deployment, _) | Self::Window(Window { sizes: deployment, .. }, _) => {
                 deployment.new.as_ref().map_or(0, |set| set.size)
             }
@@ -115,6 +123,10 @@ impl<'a> BatchMover<'a> {
             Self::Sizes(deployment, object) => sized(deployment, object.clone()),
             Self::Window(window, object) => slide(window, object.clone()),
             Self::Surge(surge, object) => surging(surge.next(), object.clone()),
+            Self::Canary(sizes, object) => sizes.next().map_or(BatchMove::Rest, |write| {
+                let (remark, action) = canary::writing(write, object.clone());
+                BatchMove::Act(remark, action)
+            }),
         }
     }
 
@@ -137,6 +149,7 @@ impl<'a> BatchMover<'a> {
                 slide(&still, object.clone()).write()
             }
             Self::Surge(surge, object) => surging(surge.freeze(), object.clone()).write(),
+            Self::Canary(sizes, object) => Some(canary::writing(sizes.shrink()?, object.clone())),
         }
     }
 

@@ -41,7 +41,7 @@ pub(super) fn prepare(
     }
     status.no_need_update = back.then(|| Count::new(world, body, now).updated);
     status.phase = Some(Phase::Progressing);
-    status.update_revision.clone_from(&body.workload.update_revision);
+    status.update_revision.clone_from(body.revision());
     status.stable_revision = status.stable(body).cloned().unwrap_or_default();
     status.baseline = None;
     status.verified_batch = None;

@@ -51,7 +51,9 @@ pub(super) fn ceiling(
             updated.min(spare.unwrap_or(u32::MAX)).max(1)
         }
         // One Pod stays to show the failure and its end, unless it would be the only one.
-        (true, 0) => u32::from(body.workload.replicas > 1),
+        (true, 0) => {
+            u32::from(body.workload.replicas > 1 || matches!(body.mechanism, Mechanism::Canary(_)))
+        }
         // With fewer failing Pods than that, the revision would pass for healthy and grow again.
         (true, 1..) => {
             let kept = tolerated(&world.release, body, updated).saturating_add(1);

@@ -46,6 +46,8 @@ enum Outlook {
     NoStableRevision,
     /// The Deployment controller would remove any stable Pod that is added.
     WindowTooNarrow,
+    /// They belong to the paused Deployment itself, or to a canary Deployment that is going.
+    BesideCanary,
 }
 
 /// Reports the surplus, and adds the next write against it if the batch has none of its own.
@@ -91,6 +93,10 @@ pub(super) fn revert(
             (0, Some(_)) => (Outlook::Reverting, None),
             (0, None) => (Outlook::NoOldPods, None),
         },
+        (Some(_), BatchMover::Canary(sizes, _)) => (
+            if sizes.shrink().is_some() { Outlook::Reverting } else { Outlook::BesideCanary },
+            None,
+        ),
         _ => (Outlook::NoStableRevision, None),
     };
     let (target, approved) = (with_surge(body, target), with_surge(body, approved));
@@ -193,6 +199,9 @@ impl std::fmt::Display for Surplus {
             Outlook::WindowTooNarrow => {
                 "not reverted: this batch is too small to swap Pods under the MinReadySeconds strategy; go on \
                  or roll back"
+            }
+            Outlook::BesideCanary => {
+                "not reverted: the canary style leaves the Deployment's own Pods alone; go on or roll back"
             }
             Outlook::NoOldPods => {
                 "not reverted: this workload only creates Pods from its newest template; go on or roll back"

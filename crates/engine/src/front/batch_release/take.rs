@@ -38,7 +38,8 @@ fn held(
         (Mechanism::Deployment(deployment), _) if deployment.paused && deployment.recreate => {
             HoldBy::AsItIs
         }
-        (Mechanism::Deployment(_), _) => HoldBy::Paused,
+        (Mechanism::Canary(canary), _) if canary.paused => HoldBy::AsItIs,
+        (Mechanism::Deployment(_) | Mechanism::Canary(_), _) => HoldBy::Paused,
         (Mechanism::MinReady(deployment), _) if deployment.held => HoldBy::AsItIs,
         (Mechanism::BlueGreen(workload), _) if workload.held => HoldBy::AsItIs,
         (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => HoldBy::MinReady,
@@ -100,6 +101,7 @@ pub fn original(body: &TargetWorkload) -> Original {
         }
         Mechanism::MinReady(deployment) => Original::Availability(deployment.restore),
         Mechanism::BlueGreen(workload) => Original::Availability(workload.own),
+        Mechanism::Canary(canary) => Original::Rolling(canary.rolling),
         Mechanism::Deployment(deployment) => {
             let rolling = deployment.saved.or(deployment.rolling);
             Original::Rolling(rolling.unwrap_or_else(Rolling::default))
@@ -113,7 +115,7 @@ pub fn is_held(body: &TargetWorkload) -> bool {
         (Mechanism::Deployment(deployment), _) => {
             deployment.saved.is_some() || (body.in_progressing && deployment.paused)
         }
-        (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => true,
+        (Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_), _) => true,
         (Mechanism::Pods { saved, .. }, Strategy::OnDelete) => saved.is_some(),
         (Mechanism::Pods { traits, saved }, Strategy::RollingUpdate { partition }) => {
             let above_all = partition >= ABOVE_ALL && traits.holds != PartitionScope::Nothing;

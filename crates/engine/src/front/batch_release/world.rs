@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 
 use super::blue_green::BlueGreenWorkload;
+use super::canary::{Canaries, CanaryStyle};
 use super::min_ready::MinReadyDeployment;
 use super::status::Status;
 use crate::explain::{Explain, Explanation, ObjectName};
@@ -28,6 +29,8 @@ pub struct World {
     pub target: Target,
     /// The Pods of the workload, in any order; of a Deployment those of all its ReplicaSets.
     pub pods: Vec<Pod>,
+    /// The workload's canary Deployments. They may outlast it.
+    pub canaries: Canaries,
     /// Names of the workload's ControllerRevisions.
     pub revisions: Vec<String>,
     /// Release labels by Pod. A Pod without an entry has none.
@@ -159,6 +162,14 @@ pub struct TargetWorkload {
 }
 
 impl TargetWorkload {
+    /// The name under which a release records the template's revision.
+    pub(super) fn revision(&self) -> &String {
+        match &self.mechanism {
+            Mechanism::Canary(canary) => &canary.revision,
+            _ => &self.workload.update_revision,
+        }
+    }
+
     /// Whether `revision` is one of the names of the template's revision.
     pub(super) fn is_at(&self, revision: &str) -> bool {
         self.workload.update_revision == revision
@@ -198,6 +209,8 @@ pub enum Mechanism {
     MinReady(MinReadyDeployment),
     /// A Deployment or CloneSet in a blue-green release: by its own controller, within `maxSurge`.
     BlueGreen(BlueGreenWorkload),
+    /// A Deployment in the canary style: by the size of a second Deployment.
+    Canary(CanaryStyle),
 }
 
 /// Deployment-specific state.

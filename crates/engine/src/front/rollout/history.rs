@@ -27,7 +27,8 @@ pub(super) fn record(cx: &mut Reconcile<'_>) {
         history.record(&canary.pod_template_hash, true);
     }
     // A Deployment's template has no hash until its ReplicaSet exists.
-    let revision = match workload.pod_template_hash.as_str() {
+    let revision = match workload.own_hash.as_ref().unwrap_or(&workload.pod_template_hash).as_str()
+    {
         "" => &workload.update_revision,
         hash => hash,
     };

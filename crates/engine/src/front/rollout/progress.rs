@@ -107,6 +107,7 @@ fn complete(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
         // Another change arrived before the hand-back, which would now release that change too.
         return cx.go_on(Stage::Rolling);
     }
+    release::read_hash(cx, workload);
     end(cx, workload, FinaliseCause::Succeeded)
 }
 

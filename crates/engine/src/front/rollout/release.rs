@@ -122,6 +122,12 @@ pub(super) fn read(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
         canary.canary_ready_replicas = release.updated_ready;
     }
     canary.message = message(release);
+    read_hash(cx, workload);
+}
+
+/// Records the label of the updated Pods. It changes when a Deployment takes over from its canary.
+pub(super) fn read_hash(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
+    let Some(canary) = &mut cx.status.canary else { return };
     // Before the first batch no Pod has the label.
     let begun = canary.state != StepState::BeforeStepUpgrade || canary.current_step > 1;
     let known = !workload.pod_template_hash.is_empty();

@@ -162,6 +162,9 @@ pub struct WorkloadSummary {
     pub update_revision: String,
     /// The label value that identifies Pods of the update revision; empty while unknown.
     pub pod_template_hash: String,
+    /// While that is a canary Deployment's: a name of the template that outlasts the canary. It is the label of
+    /// the workload's own Pods if it has run the template before, or else `update_revision`.
+    pub own_hash: Option<String>,
     /// The template is back at the stable revision, and not all Pods are, or another one was to be released.
     pub in_rollback: bool,
     /// Annotation `rollouts.kruise.io/in-progressing` is there: a change is held.
@@ -212,6 +215,7 @@ impl WorkloadSummary {
     pub fn is_at(&self, revision: &str) -> bool {
         revision == self.update_revision
             || (!revision.is_empty() && revision == self.pod_template_hash)
+            || self.own_hash.as_deref() == Some(revision)
     }
 
     /// The id of the release of this revision, as its Pods are labelled.

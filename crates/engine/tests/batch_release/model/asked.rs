@@ -66,6 +66,7 @@ impl Cluster {
             outcome: self.operator.outcome.clone(),
             unseen: self.unseen,
             keep_paused: false,
+            canaries: engine::front::batch_release::Canaries::default(),
             aborted: false,
             cancelled: false,
             inherited_replicas: None,

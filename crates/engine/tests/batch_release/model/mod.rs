@@ -163,7 +163,7 @@ impl Cluster {
                 }
                 Mechanism::Pods { traits, saved: None }
             }
-            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) => {
+            Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_) => {
                 unreachable!("the simulation covers this strategy")
             }
             Mechanism::Deployment(deployment) => Mechanism::Deployment(Deployment {
@@ -244,7 +244,7 @@ impl Cluster {
         self.write(|body| {
             body.in_progressing = true;
             match (&mut body.mechanism, body.workload.strategy) {
-                (Mechanism::MinReady(_) | Mechanism::BlueGreen(_), _) => {
+                (Mechanism::MinReady(_) | Mechanism::BlueGreen(_) | Mechanism::Canary(_), _) => {
                     unreachable!("the simulation covers this strategy")
                 }
                 (Mechanism::Deployment(deployment), _) => deployment.paused = true,

@@ -48,6 +48,7 @@ impl Cluster {
             Action::Surge(_)
             | Action::RaiseMinReady { .. }
             | Action::Window(_)
+            | Action::Canary(_)
             | Action::Pause(_)
             | Action::LowerMinReady { .. } => {
                 unreachable!("the simulation covers this strategy")

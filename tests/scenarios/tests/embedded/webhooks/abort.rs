@@ -14,13 +14,13 @@ use verbs::wait::Goal;
 use super::stage::{MARK, NAMESPACE, Stage, image, path, rollout, rollouts};
 use super::user::User;
 
-async fn kill_operator(stage: Stage) -> Harness {
+pub(super) async fn kill_operator(stage: Stage) -> Harness {
     stage.take_the_webhook_away();
     stage.operator.kill().await;
     stage.harness
 }
 
-async fn remove_webhooks(harness: &Harness) {
+pub(super) async fn remove_webhooks(harness: &Harness) {
     for kind in ["validating", "mutating"] {
         let path =
             format!("/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations/sluice");
@@ -29,7 +29,7 @@ async fn remove_webhooks(harness: &Harness) {
 }
 
 /// Starts another operator, and checks that it leaves the workload as it was `before` the release.
-async fn recover(harness: Harness, kind: Kind, before: &Value) -> Stage {
+pub(super) async fn recover(harness: Harness, kind: Kind, before: &Value) -> Stage {
     let user = User::of(&harness);
     let generation = user.workload(kind).await["metadata"]["generation"].as_u64();
     let operator =

@@ -4,6 +4,7 @@
 
 mod abort;
 mod applier;
+mod canary;
 mod conversion;
 mod gone;
 mod held;
