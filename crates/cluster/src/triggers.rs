@@ -107,6 +107,15 @@ impl Cached for Resource<Rollout> {
         if change.new.is_none() {
             stores.prune_readings();
         }
+        // Its BatchRelease may be waiting to remove the last Pod behind that Service.
+        let [was, is] = [&change.old, &change.new].map(|it| {
+            let status = it.as_ref().and_then(|it| it.object.as_ref().ok()?.status.as_ref());
+            status.is_some_and(|status| status.has_canary_service())
+        });
+        if was && !is {
+            let release = Subject::new(Front::BatchRelease, change.key.clone());
+            woken.entry(release).or_insert(Trigger::Event);
+        }
     }
 
     fn listed(stores: &mut Stores) {

@@ -92,6 +92,11 @@ pub struct RolloutStatus {
 }
 
 impl RolloutStatus {
+    /// Whether the release has a canary Service.
+    pub fn has_canary_service(&self) -> bool {
+        self.traffic.as_ref().is_some_and(|it| it.canary_revision.is_some() || it.all_revisions)
+    }
+
     /// The current or last release, from `canaryStatus` or `blueGreenStatus`. The spec does not tell which:
     /// its style may have changed since.
     pub fn release(&self) -> Option<&CanaryStatus> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use api::batches::RolloutStatus;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::batches::{self, BatchRelease};
 use api::bedrock::OWNER_ANNOTATION;
@@ -168,6 +169,7 @@ pub fn observe(
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
         cancelled: is_cancelled(&stores, seen),
+        routed: stores.status_of_owner(seen).is_some_and(RolloutStatus::has_canary_service),
         settings: *release_settings.settings,
     };
     Some(Observed {

@@ -108,6 +108,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         canaries: engine::front::batch_release::Canaries::default(),
         aborted: false,
         cancelled: false,
+        routed: false,
         inherited_replicas: None,
         rules: UpdateRules::default(),
         placement: Placement::default(),

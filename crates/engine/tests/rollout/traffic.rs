@@ -131,6 +131,14 @@ fn a_scale_down_that_leaves_no_old_pod_unpins_at_once() {
 }
 
 #[test]
+fn a_scale_down_that_leaves_no_new_pod_takes_the_share_away_and_keeps_the_pin() {
+    let mut world = shared(1, 5);
+    world.status.inherited_replicas = Some(5);
+    set(&mut world, |it| it.replicas = 1);
+    assert_eq!(writes(&mut world), ["0: v1 hash-v2 -", "4: v1 - -"]);
+}
+
+#[test]
 fn a_canary_without_ready_pods_gets_nothing_until_one_is_back() {
     let mut world = shared(1, 5);
     ready(&mut world, 4, 0);

@@ -43,6 +43,11 @@ pub(super) fn advance(
     if world.release.paused || body.stopped {
         return paused(world, status, &mover, count.updated, wanted);
     }
+    // A scale-down has left no room for an updated Pod.
+    if world.routed && wanted == 0 && count.updated > 0 {
+        let action = mover.freeze().map(|(_, action)| action);
+        return Progress { action, ..Progress::new(world.explain(ReleaseCause::Routed)) };
+    }
     let restarts = restarts(world, body, now);
     let refusal = rules::refusal(world, &seen, body, &mover).filter(|_| count.updated < wanted);
     // No more Pods get a version that keeps crashing. A surplus is still the mover's to deal with.

@@ -98,6 +98,8 @@ causes! {
         "the Rollout is paused; {updated} of {target} Pods run the new revision";
     WorkloadPaused { updated: u32, target: u32 } => Reason::WorkloadPaused,
         "{object} was paused during the release; {updated} of {target} Pods run the new revision";
+    Routed => Reason::Waiting,
+        "the last updated Pod of {object} stays until the Rollout has routed its requests elsewhere";
     PausedBefore => Reason::WorkloadPaused,
         "{object} was paused before the change, so its release has not begun";
     Superseded { current: String, released: String } => Reason::TemplateChanged,

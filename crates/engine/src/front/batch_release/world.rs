@@ -55,6 +55,8 @@ pub struct World {
     pub aborted: bool,
     /// The Rollout is ending this release because of a rollback, so its remaining batches are not approved.
     pub cancelled: bool,
+    /// The Rollout has a canary Service, through which the updated Pods may get requests.
+    pub routed: bool,
     /// The initial size of the unfinished release that this one superseded. It also inherits that one's
     /// stable revision.
     pub inherited_replicas: Option<u32>,

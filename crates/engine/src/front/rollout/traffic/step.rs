@@ -6,6 +6,7 @@ use super::super::world::WorkloadSummary;
 use super::super::{Flow, Reconcile, change, health, release};
 use super::{apply, ending, endpoints, grace, is_settled, routing, service, set, settle};
 use crate::front::Style;
+use crate::quantity::step_size;
 use crate::reason::Reason;
 use crate::traffic::{CanaryPods, Split};
 
@@ -25,6 +26,11 @@ pub(in super::super) fn prepare(
     }
     if planned(cx, index).is_none() {
         return ending::restore(cx);
+    }
+    // After a scale-down, the BatchRelease waits for this before it takes the last updated Pod away.
+    if new_pods(cx, workload, index) == 0 && routing(cx).canary.is_some() {
+        return apply(cx, |routing| routing.split = None)
+            .or_else(|| apply(cx, |routing| routing.canary = None));
     }
     let pods = endpoints::stable(cx);
     let kept = kept_pods(cx, workload, index);
@@ -109,16 +115,23 @@ fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
 
 /// The step's split, unless it has no new Pods or no old ones to split between.
 fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Split> {
-    let new = cx.step(index)?.replicas.of(workload.replicas).min(workload.replicas);
-    planned(cx, index).filter(|_| new > 0 && kept_pods(cx, workload, index) > 0)
+    planned(cx, index)
+        .filter(|_| new_pods(cx, workload, index) > 0 && kept_pods(cx, workload, index) > 0)
 }
 
-/// How many old Pods are left at the end of the step.
+/// How many updated Pods there are at the end of the step.
+fn new_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
+    let Some(step) = cx.step(index) else { return 0 };
+    let baseline = cx.release().and_then(|it| it.baseline).map(|it| it.replicas);
+    let initial = baseline.or(cx.status.inherited_replicas).filter(|_| replaces_pods(cx));
+    step_size(|pods| step.replicas.of(pods), workload.replicas, initial)
+}
+
+/// How many old Pods are left then.
 fn kept_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
-    match (cx.world.rollout.style, cx.step(index)) {
-        (Style::Partition, Some(step)) => {
-            workload.replicas.saturating_sub(step.replicas.of(workload.replicas))
-        }
-        _ => workload.replicas,
-    }
+    workload.replicas - if replaces_pods(cx) { new_pods(cx, workload, index) } else { 0 }
+}
+
+fn replaces_pods(cx: &Reconcile<'_>) -> bool {
+    cx.world.rollout.style == Style::Partition
 }
