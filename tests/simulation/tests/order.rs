@@ -33,7 +33,7 @@ fn seeds_3_to_49() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn seeds_50_to_99() {
     check(50..100);
 }

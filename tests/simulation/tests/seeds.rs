@@ -32,10 +32,10 @@ shards! {
     seeds_0_to_9: check(0..10);
     #[ignore = "slow"] seeds_10_to_49: check(10..50);
     #[ignore = "slow"] seeds_50_to_99: check(50..100);
-    #[ignore = "slow"] seeds_100_to_149: check(100..150);
-    #[ignore = "slow"] seeds_150_to_199: check(150..200);
-    #[ignore = "slow"] seeds_200_to_249: check(200..250);
-    #[ignore = "slow"] seeds_250_to_319: check(250..320);
+    #[ignore = "very slow"] seeds_100_to_149: check(100..150);
+    #[ignore = "very slow"] seeds_150_to_199: check(150..200);
+    #[ignore = "very slow"] seeds_200_to_249: check(200..250);
+    #[ignore = "very slow"] seeds_250_to_319: check(250..320);
     seeds_0_to_3_among_neighbours: check_among_neighbours(0..4);
     #[ignore = "slow"] seeds_4_to_39_among_neighbours: check_among_neighbours(4..40);
 }

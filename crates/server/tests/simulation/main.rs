@@ -44,6 +44,12 @@ fn first_seeds() {
 
 #[test]
 #[ignore = "slow"]
-fn seeds_3_to_17() {
-    check(3..18);
+fn seeds_3_to_8() {
+    check(3..9);
+}
+
+#[test]
+#[ignore = "very slow"]
+fn seeds_9_to_17() {
+    check(9..18);
 }
