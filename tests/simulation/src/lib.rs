@@ -4,7 +4,7 @@
 //! checked; [`pods`] has the shared checks; [`testbed`] runs user actions, faults, crashes and restores. [`bedrock`] and
 //! [`batches`] each have four parts: stored state (`snapshot`), seeded user actions (`script`), invariants for
 //! writes (`writes`), and the run that combines them (`run`). [`order`] runs both resources with zones
-//! and a leader, and [`checks`] with a Prometheus.
+//! and a leader, [`checks`] with a Prometheus, and [`traffic`] with Services and routes.
 
 pub mod services;
 pub mod recorder;
@@ -16,6 +16,7 @@ pub mod bedrock;
 pub mod batches;
 pub mod order;
 pub mod checks;
+pub mod traffic;
 
 pub use rehearsal::harness::{self, Harness, Operator, in_virtual_time, send, wait_for};
 pub use testbed::{FaultMode, Report};

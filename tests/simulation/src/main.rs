@@ -3,7 +3,7 @@
 use clap::Parser;
 use simulation::batches::kind::{KRUISE, Kind, NATIVE};
 use simulation::batches::script::Script;
-use simulation::{FaultMode, Report, batches, bedrock, checks, in_virtual_time, order};
+use simulation::{FaultMode, Report, batches, bedrock, checks, in_virtual_time, order, traffic};
 
 /// Runs simulations of the whole operator and says which promises were broken.
 #[derive(Parser)]
@@ -38,6 +38,9 @@ struct Flags {
     /// Run either resource with checks, among restarts of the operator and outages of Prometheus.
     #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "order", "pods"])]
     checks: bool,
+    /// Run a Rollout that routes traffic, in any style and through any provider.
+    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "order", "checks", "pods"])]
+    traffic: bool,
     /// Print every request of the operator.
     #[arg(long)]
     log: bool,
@@ -80,6 +83,13 @@ fn main() -> std::process::ExitCode {
                     println!("{script:?}");
                 }
                 in_virtual_time(checks::run_script(seed, &script, &fault_mode))
+            }
+            false if flags.traffic => {
+                let script = traffic::Script::of(seed);
+                if flags.log {
+                    println!("{script:?}");
+                }
+                in_virtual_time(traffic::run_script(seed, &script, &fault_mode))
             }
             false if flags.neighbours => in_virtual_time(bedrock::run_script(
                 seed,
