@@ -129,9 +129,17 @@ impl Run<'_> {
                 let second = self.image.clone();
                 self.roll_new().await;
                 if self.script.style == Style::BlueGreen {
-                    // It is held until the template goes back.
-                    self.pass(Duration::from_secs(20)).await;
-                    self.roll(second).await;
+                    // It is held until the template goes back, unless the release had not begun.
+                    let is_held = |run: &Self| {
+                        let message = &run.rollout()["status"]["message"];
+                        message.as_str().is_some_and(|it| it.contains("please rollback first"))
+                    };
+                    self.until("it is held or released", |run| is_held(run) || run.is_at_rest())
+                        .await;
+                    if is_held(self) {
+                        self.pass(Duration::from_secs(20)).await;
+                        self.roll(second).await;
+                    }
                 }
             }
             Mishap::Disable => {
