@@ -40,13 +40,12 @@ pub(super) fn advance(
             ..Progress::new(remark)
         };
     }
-    if world.release.paused || body.stopped {
-        return paused(world, status, &mover, count.updated, wanted);
-    }
     // A scale-down has left no room for an updated Pod.
     if world.routed && wanted == 0 && count.updated > 0 {
-        let action = mover.freeze().map(|(_, action)| action);
-        return Progress { action, ..Progress::new(world.explain(ReleaseCause::Routed)) };
+        return Progress::new(world.explain(ReleaseCause::Routed));
+    }
+    if world.release.paused || body.stopped {
+        return paused(world, status, &mover, count.updated, wanted);
     }
     let restarts = restarts(world, body, now);
     let refusal = rules::refusal(world, &seen, body, &mover).filter(|_| count.updated < wanted);

@@ -55,7 +55,7 @@ fn pods_of(step: IntOrPercent, status: &Status, body: &TargetWorkload) -> u32 {
         let done = done.min(replicas);
         return done + share(step, body, replicas - done);
     }
-    if let Mechanism::Canary(_) = body.mechanism {
+    if let Mechanism::Canary(_) | Mechanism::BlueGreen(_) = body.mechanism {
         // It takes no Pod from the stable revision, however few there are.
         return share(step, body, replicas);
     }

@@ -29,9 +29,10 @@ pub(in super::super) fn read(cx: &mut Reconcile<'_>) {
         set(cx, |routing| routing.split = Some(Split::CLOSED));
     }
     let pods = endpoints::stable(cx);
-    if pin.is_some() && ((pods.stable == 0 && pods.others > 0) || step::replaces_all_pods(cx)) {
+    if pin.is_some() && pods.stable == 0 && pods.others > 0 {
         set(cx, |routing| routing.pin = None);
     }
+    step::spare_empty_side(cx);
     if routing(cx) == Routing::default() && is_settled(cx) {
         cx.status.traffic = None;
     }

@@ -27,11 +27,6 @@ pub(in super::super) fn prepare(
     if planned(cx, index).is_none() {
         return ending::restore(cx);
     }
-    // After a scale-down, the BatchRelease waits for this before it takes the last updated Pod away.
-    if new_pods(cx, workload, index) == 0 && routing(cx).canary.is_some() {
-        return apply(cx, |routing| routing.split = None)
-            .or_else(|| apply(cx, |routing| routing.canary = None));
-    }
     let pods = endpoints::stable(cx);
     let kept = kept_pods(cx, workload, index);
     // A pin that comes late, as after a third version, must not leave all requests to a few Pods.
@@ -97,15 +92,26 @@ pub(in super::super) fn is_reached(
     wanted(cx, workload, index).is_none_or(|it| routing(cx).split == Some(it) && is_settled(cx))
 }
 
-/// Whether the current step leaves no old Pod. A scale-down can make it so at any time.
-pub(super) fn replaces_all_pods(cx: &Reconcile<'_>) -> bool {
+/// Takes requests off a side that the current step leaves without Pods. A scale-down can make it so at any time,
+/// and the BatchRelease keeps the last updated Pod until the canary Service is gone.
+pub(super) fn spare_empty_side(cx: &mut Reconcile<'_>) {
     let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
-    let Some((canary, workload)) = cx.status.canary.as_ref().zip(cx.workload()) else {
-        return false;
-    };
-    matches!(stage, Some(Reason::InRolling | Reason::Paused))
-        && !change::changed(cx, workload)
-        && kept_pods(cx, workload, canary.current_step) == 0
+    let rolls = matches!(stage, Some(Reason::InRolling | Reason::Paused));
+    let workload = cx.workload().filter(|it| rolls && !change::changed(cx, it));
+    let Some((canary, workload)) = cx.status.canary.as_ref().zip(workload) else { return };
+    let index = canary.current_step;
+    if cx.step(index).is_none() {
+        return;
+    }
+    if kept_pods(cx, workload, index) == 0 {
+        set(cx, |routing| routing.pin = None);
+    }
+    if new_pods(cx, workload, index) == 0 {
+        set(cx, |routing| routing.split = None);
+        if is_settled(cx) {
+            set(cx, |routing| routing.canary = None);
+        }
+    }
 }
 
 fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
