@@ -157,6 +157,13 @@ fn the_demo_of_batches_ends_with_every_pod_at_the_second_version_and_nothing_hel
     assert_eq!([in_batch(1), in_batch(2), in_batch(3)], [1, 9, 10], "{view}");
 }
 
+/// The demo exits with 1 if a request fails.
+#[test]
+fn the_demo_of_traffic_ends_with_every_pod_at_the_second_version() {
+    let view = demo(&["traffic"]);
+    assert_eq!((&view["version"], &view["updatedReplicas"]), (&"v2".into(), &10.into()), "{view}");
+}
+
 #[test]
 fn the_demo_of_checks_ends_with_a_failed_check_and_every_pod_back_at_the_first_version() {
     let view = demo(&["checks"]);

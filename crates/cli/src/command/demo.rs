@@ -11,7 +11,7 @@ use verbs::Session;
 use crate::connection::ConnectionArgs;
 use crate::demo::page::DemoPage;
 use crate::demo::slack::Transcript;
-use crate::demo::{batches, checks, install, operator, percent};
+use crate::demo::{batches, checks, install, operator, percent, traffic};
 use crate::embedded;
 use crate::embedded::Embedded;
 use crate::exit::{CommandResult, Exit, Failure};
@@ -26,6 +26,8 @@ enum Demo {
     Batches,
     /// A Rollout whose new version is ready but slow: its checks fail, and it is rolled back
     Checks,
+    /// A Rollout that sends 5% and then 50% of the requests to its new Pods, through an HTTPRoute
+    Traffic,
 }
 
 /// Show a rollout on an embedded cluster, and serve the release page
@@ -115,6 +117,7 @@ async fn play(
         Demo::Percent => percent::play(session, printer, &clock, channel).await?,
         Demo::Batches => batches::play(session, printer, &clock, channel).await?,
         Demo::Checks => checks::play(session, printer, &clock, channel).await?,
+        Demo::Traffic => traffic::play(session, printer, &clock, channel).await?,
     };
     if let Some(mut slack) = slack {
         slack.print(out).await?;
@@ -122,7 +125,9 @@ async fn play(
     if !text {
         match flags.story {
             Demo::Percent => document(flags, out, &percent::view(session).await?)?,
-            Demo::Batches | Demo::Checks => document(flags, out, &batches::view(session).await?)?,
+            Demo::Batches | Demo::Checks | Demo::Traffic => {
+                document(flags, out, &batches::view(session).await?)?
+            }
         }
     }
     if exit == Exit::Done && text {
@@ -148,6 +153,7 @@ impl Demo {
             Self::Percent => "every Pod runs v2",
             Self::Batches => "every Pod runs v2, and the Deployment is handed back to Kubernetes",
             Self::Checks => "v2 reached 2 of 10 Pods, and every Pod runs v1 again",
+            Self::Traffic => "every Pod runs v2, and the Service and the route are as before",
         }
     }
 
@@ -169,7 +175,7 @@ impl Demo {
                      {sluice} undo {name}\n"
                 )
             }
-            Self::Batches => {
+            Self::Batches | Self::Traffic => {
                 let name = batches::NAME;
                 format!(
                     "kubectl get rollouts,batchreleases,deployments,replicasets,pods\n  \

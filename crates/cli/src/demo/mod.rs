@@ -11,6 +11,7 @@ pub(crate) mod percent;
 mod printer;
 pub(crate) mod slack;
 mod text;
+pub(crate) mod traffic;
 
 use std::time::Duration;
 

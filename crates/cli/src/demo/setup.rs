@@ -8,33 +8,40 @@ use verbs::{Session, VerbError, resource};
 use super::{POLL_INTERVAL, TIMEOUT};
 use crate::exit::Failure;
 
+const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+
 /// Makes the kinds known that the operator serves.
 pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
-    let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     for crd in api::crds() {
         let name = crd.metadata.name.clone().unwrap_or_default();
         let body =
             serde_json::to_value(&crd).map_err(|error| Failure::Failed(error.to_string()))?;
-        session.create(path, &body, &format!("customresourcedefinition {name}")).await?;
+        session.create(DEFINITIONS, &body, &format!("customresourcedefinition {name}")).await?;
     }
-    // A kind is served a moment after its definition is taken.
-    let (percent, steps) = (
-        resource::collection(Front::StatefulsetRollout, None),
-        resource::collection(Front::Rollout, None),
-    );
-    for (path, kind) in [(percent, "statefulsetrollouts"), (steps, "rollouts")] {
-        let began = Instant::now();
-        loop {
-            match session.list(&path, kind).await {
-                Ok(_) => break,
-                Err(VerbError::NotServed(_)) if began.elapsed() < TIMEOUT => {
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                }
-                Err(failure) => return Err(failure.into()),
+    let percent = resource::collection(Front::StatefulsetRollout, None);
+    wait_until_served(session, &percent, "statefulsetrollouts").await?;
+    wait_until_served(session, &resource::collection(Front::Rollout, None), "rollouts").await
+}
+
+/// Makes HTTPRoutes known.
+pub(super) async fn install_routes(session: &Session) -> Result<(), Failure> {
+    let definition = serde_json::Value::from(simcluster::gateway::http_route_definition());
+    session.create(DEFINITIONS, &definition, "customresourcedefinition httproutes").await?;
+    wait_until_served(session, &super::traffic::routes(&session.namespace), "httproutes").await
+}
+
+/// A kind is served a moment after its definition is taken.
+async fn wait_until_served(session: &Session, path: &str, kind: &str) -> Result<(), Failure> {
+    let began = Instant::now();
+    loop {
+        match session.list(path, kind).await {
+            Ok(_) => return Ok(()),
+            Err(VerbError::NotServed(_)) if began.elapsed() < TIMEOUT => {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
+            Err(failure) => return Err(failure.into()),
         }
     }
-    Ok(())
 }
 
 /// Waits until the operator has registered its webhook.

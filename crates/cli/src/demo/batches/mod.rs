@@ -24,7 +24,7 @@ pub(crate) const NAME: &str = "web";
 
 const MANIFEST: &str = include_str!("web.yaml");
 
-const IMAGE: &str = "registry.example.com/web:v2";
+pub(super) const IMAGE: &str = "registry.example.com/web:v2";
 
 /// What is approved after a step, and what that is called.
 const APPROVALS: [(&str, &str); 2] =
@@ -75,7 +75,7 @@ pub(crate) async fn view(session: &Session) -> Result<StepsView, Failure> {
     Ok(StepsView::of(&StepsFacts::fetch(session, find(session, &name()).await?.raw).await?))
 }
 
-fn name() -> RolloutName {
+pub(super) fn name() -> RolloutName {
     RolloutName { kind: Some(NamedKind::Rollout), name: NAME.to_owned() }
 }
 
@@ -90,6 +90,8 @@ pub(super) async fn apply(
         super::slack::subscribe(&mut object, channel);
         let (path, kind) = match object["kind"].as_str() {
             Some("Deployment") => (deployments(namespace), "deployment"),
+            Some("Service") => (format!("/api/v1/namespaces/{namespace}/services"), "service"),
+            Some("HTTPRoute") => (super::traffic::routes(namespace), "httproute"),
             Some(api::checks::KIND) => (resource::rollout_checks(namespace), "rolloutcheck"),
             _ => (resource::collection(Front::Rollout, Some(namespace)), "rollout"),
         };
