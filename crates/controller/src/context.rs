@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use cluster::{ApiClient, Caches, Clock, Front, KruiseManager, Leadership, Subject, Trigger};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use tokio::sync::{Notify, watch};
 
@@ -25,6 +25,8 @@ pub struct ControllerSettings {
     pub namespace: Option<String>,
     /// The maximum number of concurrent reconciles.
     pub concurrency: usize,
+    /// The least time between two reconciles of a rollout for watch events.
+    pub least_rest: SignedDuration,
     /// Seeds the backoff jitter; the same seed gives the same delays.
     pub seed: u64,
     /// The name of this replica in Events.
@@ -39,6 +41,7 @@ impl Default for ControllerSettings {
             gates: Gates::default(),
             namespace: None,
             concurrency: 16,
+            least_rest: crate::pace::LEAST_REST,
             seed: 0,
             identity: "sluice".to_owned(),
         }

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::backoff::after;
 
 /// The events of one change come in a burst, which one reconcile should cover.
-const LEAST_REST: SignedDuration = SignedDuration::from_millis(20);
+pub(crate) const LEAST_REST: SignedDuration = SignedDuration::from_millis(20);
 
 /// A subject rests this many times as long as it took to decide, so that a large one leaves CPU for others.
 const REST_FACTOR: i32 = 9;
@@ -30,9 +30,9 @@ impl Pace {
     }
 
     /// Records a decision that was begun at `began`.
-    pub(crate) fn decided(&mut self, began: Timestamp, now: Timestamp) {
+    pub(crate) fn decided(&mut self, began: Timestamp, now: Timestamp, least: SignedDuration) {
         let rest = now.duration_since(began).saturating_mul(REST_FACTOR);
-        self.rests_until = Some(after(now, rest.clamp(LEAST_REST, SignedDuration::from_secs(2))));
+        self.rests_until = Some(after(now, rest.min(SignedDuration::from_secs(2)).max(least)));
     }
 
     /// Ignores events until `until`.
@@ -64,7 +64,7 @@ mod tests {
         for (took, next) in [(0, 20), (10, 100), (1000, 3000)] {
             let mut pace = Pace::default();
             assert_eq!(pace.next_look(at(0)), at(0));
-            pace.decided(at(0), at(took));
+            pace.decided(at(0), at(took), LEAST_REST);
             assert_eq!(pace.next_look(at(took)), at(next));
         }
     }

@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use crate::admission::WebhookCaller;
 use crate::behaviour::kubelet::script::Scripts;
 use crate::behaviour::{WriteRequest, kruise};
-use crate::driver::{Conduct, Driver};
+use crate::driver::{Conduct, Driver, Thrift};
 use crate::http::access::Access;
 use crate::http::{Clock, HttpState, router};
 use crate::json::json;
@@ -31,6 +31,8 @@ pub struct Options {
     pub start_up: SignedDuration,
     /// What Pods do; by default what their images and annotations say.
     pub scripts: Option<Scripts>,
+    /// What its controllers leave out to be faster.
+    pub thrift: Thrift,
     /// How many changes of its collection a watch can go back before it gets a 410. Each holds what
     /// the object of its time had of its own, and, once a watch has sent it, its text.
     pub window: usize,
@@ -54,6 +56,7 @@ impl Options {
             nodes: 3,
             start_up: SignedDuration::from_secs(2),
             scripts: None,
+            thrift: Thrift::default(),
             window: 4_000,
             address: "127.0.0.1:6443".to_owned(),
             access: Access::default(),
@@ -124,8 +127,8 @@ impl SimCluster {
 
     /// The controllers, kubelets and nodes, to be run by hand: `run_due(now)`, `next_due()`.
     pub fn driver(&self) -> Driver {
-        let Options { seed, start_up, .. } = self.options;
-        let conduct = Conduct { seed, start_up, scripts: self.options.scripts.clone() };
+        let Options { seed, start_up, thrift, .. } = self.options;
+        let conduct = Conduct { seed, start_up, thrift, scripts: self.options.scripts.clone() };
         let driver = Driver::standard(self.server.clone(), &conduct);
         let driver = if self.options.publisher { driver.with_publisher() } else { driver };
         if self.options.kruise { driver.with_kruise() } else { driver }

@@ -35,7 +35,7 @@ use crate::behaviour::statefulset::StatefulSets;
 use crate::behaviour::{Behaviour, Change, Refusal, Verb, WriteRequest};
 use crate::error::ApiError;
 use crate::http::Clock;
-use crate::object::Key;
+use crate::object::{self, Key};
 use crate::server::Server;
 use queue::{Queue, Slotted};
 
@@ -51,6 +51,29 @@ pub struct Conduct {
     pub start_up: SignedDuration,
     /// What Pods do; by default what their images and annotations say.
     pub scripts: Option<Scripts>,
+    pub thrift: Thrift,
+}
+
+/// Work that a large cluster can do without; by default none. Some controllers read all their Pods at
+/// each look, and would look for each of them.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Thrift {
+    /// The least time between two looks at a workload that owns Pods, unless its spec changes.
+    pub workload_rest: SignedDuration,
+    /// The same for a budget.
+    pub budget_rest: SignedDuration,
+    /// Whether only warnings become Events.
+    pub only_warnings: bool,
+}
+
+impl Thrift {
+    fn rest(&self, key: &Key) -> SignedDuration {
+        match &*key.collection.plural {
+            "statefulsets" | "replicasets" | "daemonsets" | "clonesets" => self.workload_rest,
+            "poddisruptionbudgets" => self.budget_rest,
+            _ => SignedDuration::ZERO,
+        }
+    }
 }
 
 struct Slot {
@@ -72,6 +95,9 @@ pub struct Driver {
     telling: FuturesUnordered<BoxFuture<'static, ()>>,
     /// Their keys, and whether there was reason to look again meanwhile.
     busy: BTreeMap<Slotted, bool>,
+    thrift: Thrift,
+    /// Until when a key rests after its last look.
+    resting: BTreeMap<Slotted, Timestamp>,
     rng: fastrand::Rng,
     /// Only there so that tests can count: looks taken so far.
     looks: u64,
@@ -88,6 +114,8 @@ impl Driver {
             waiting: FuturesUnordered::new(),
             telling: FuturesUnordered::new(),
             busy: BTreeMap::new(),
+            thrift: Thrift::default(),
+            resting: BTreeMap::new(),
             rng: fastrand::Rng::with_seed(seed),
             looks: 0,
         }
@@ -99,7 +127,7 @@ impl Driver {
             Some(scripts) => Kubelets::following(scripts.clone()),
             None => Kubelets::new(conduct.start_up, conduct.seed),
         };
-        Self::new(server, conduct.seed)
+        Self { thrift: conduct.thrift, ..Self::new(server, conduct.seed) }
             .with(Definitions, 5..=20)
             .with(Scheduler::default(), 2..=10)
             .with(kubelets, 2..=10)
@@ -233,13 +261,15 @@ impl Driver {
             for change in &changes {
                 for (i, slot) in self.slots.iter().enumerate() {
                     let keys = slot.behaviour.concerns(&*view, change);
-                    dirty.extend(keys.into_iter().map(|key| (i, key)));
+                    dirty.extend(keys.into_iter().map(|key| (i, key, change)));
                 }
             }
         }
-        for (slot, key) in dirty {
+        for (slot, key, change) in dirty {
             let latency = self.rng.i64(self.slots[slot].latency.clone());
-            self.queue.put_after((slot, key), now, latency);
+            let of = (slot, key);
+            let rests = self.resting.get(&of).filter(|_| !is_new_spec(change, &of.1));
+            self.queue.put_after(of, rests.map_or(now, |until| now.max(*until)), latency);
         }
         true
     }
@@ -262,10 +292,17 @@ impl Driver {
     fn look(&mut self, slot: usize, key: Key, now: Timestamp) {
         self.looks += 1;
         let behaviour = &self.slots[slot].behaviour;
-        let step = {
+        let mut step = {
             let view = self.server.view();
             behaviour.step(&*view, &key, now, &mut self.rng)
         };
+        let rest = self.thrift.rest(&key);
+        if rest.is_positive() {
+            self.resting.insert((slot, key.clone()), now + rest);
+        }
+        if self.thrift.only_warnings {
+            step.writes.retain(|it| !matches!(it, WriteRequest::Event { type_: "Normal", .. }));
+        }
         if let Some(wake) = step.wake {
             // Never at this instant: a behaviour that keeps asking for it would stop the clock.
             self.queue.put((slot, key.clone()), wake.max(now + SignedDuration::from_millis(1)));
@@ -307,6 +344,13 @@ impl Driver {
         tracing::debug!(actor, name = key.name, error, "a write failed, will be tried again");
         self.queue.failed(of, now);
     }
+}
+
+/// Whether the change makes the object under `key`, removes it, or changes its spec.
+fn is_new_spec(change: &Change, key: &Key) -> bool {
+    let [before, after] =
+        [&change.before, &change.after].map(|it| it.as_deref().map(object::generation));
+    change.key == *key && before != after
 }
 
 /// What became of the writes of one look.

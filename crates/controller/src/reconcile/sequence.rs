@@ -46,7 +46,7 @@ pub(super) async fn run<R: Resource>(
     state.notices.send(scope.outbox(), scope.subject, resource.uid(), resource.stored_notices());
     let now = scope.now();
     let plan = resource.decide(scope, state, now);
-    state.pace.decided(began, scope.now());
+    state.pace.decided(began, scope.now(), scope.context().settings.least_rest);
     let wake = Sequence { scope, state, resource, now }.carry_out(&plan).await;
     Some(Next { wake, gauges: Some(plan.gauges) })
 }

@@ -65,9 +65,11 @@ fn read(hook: &Value, kind: Arc<Kind>, mutating: bool) -> Hook {
 
 /// In which version it wants to hear of this, if it does.
 fn wants(inner: &Inner, hook: &Value, subject: &Subject) -> Option<Arc<Kind>> {
-    let ruled = |kind: &Kind| {
-        hook["rules"].as_array().into_iter().flatten().any(|rule| rules(rule, kind, subject))
-    };
+    let all = || hook["rules"].as_array().into_iter().flatten();
+    // Most writes are of a group that no rule names, and need no search for other versions.
+    let mut groups = all().filter_map(|rule| rule["apiGroups"].as_array()).flatten();
+    groups.find(|group| **group == "*" || **group == *subject.kind.group)?;
+    let ruled = |kind: &Kind| all().any(|rule| rules(rule, kind, subject));
     let kind = if ruled(&subject.kind) {
         subject.kind.clone()
     } else if hook["matchPolicy"] == "Exact" {

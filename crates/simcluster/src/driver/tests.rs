@@ -34,7 +34,8 @@ impl Lab {
     fn new(seed: u64) -> Self {
         let server = Arc::new(Server::new(seed, 100_000));
         let start_up = SignedDuration::from_secs(2);
-        let driver = Driver::standard(server.clone(), &Conduct { seed, start_up, scripts: None });
+        let conduct = Conduct { seed, start_up, scripts: None, thrift: Thrift::default() };
+        let driver = Driver::standard(server.clone(), &conduct);
         let lab = Self { server, driver, now: start() };
         lab.create(NAMESPACES, json!({"metadata": {"name": "default"}}));
         for i in 0..3 {

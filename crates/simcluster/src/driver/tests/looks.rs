@@ -41,6 +41,22 @@ fn slow_controllers_notice_late_and_come_to_the_same_end() {
 }
 
 #[test]
+fn a_resting_controller_notices_its_pods_late_and_its_spec_at_once() {
+    let mut lab = Lab::with_set(3, 3, |_| ());
+    lab.driver.thrift.workload_rest = SignedDuration::from_secs(30);
+    for (image, generation) in [("app:v2", 2), ("app:v3", 3)] {
+        lab.set_image(image);
+        lab.pass(1);
+        assert_eq!(lab.status()["observedGeneration"], generation);
+    }
+    lab.evict(2).unwrap();
+    lab.pass(20);
+    assert!(lab.server.view().find(&PODS, "default", "web-2").is_none());
+    lab.pass(20);
+    assert!(lab.server.view().find(&PODS, "default", "web-2").is_some());
+}
+
+#[test]
 fn a_cluster_at_rest_takes_no_look_at_all() {
     let mut lab = Lab::with_set(14, 3, |_| ());
     lab.create(BUDGETS, budget(&json!(1)));
