@@ -171,6 +171,8 @@ names!(
         BatchReady,
         /// The next batch is starting.
         NextBatch,
+        /// A blue-green release holds a third version.
+        ThirdVersionHeld,
         /// The template is no longer the one being released.
         TemplateChanged,
         /// The release is ending, and the workload stays held.
@@ -242,6 +244,7 @@ impl Reason {
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
+            | ThirdVersionHeld
             | InvalidAnnotation | CheckFailed | TrafficForbidden | CannotRoute => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
@@ -288,6 +291,7 @@ impl Reason {
             NoWebhook => Remedy::EnableWebhook,
             LabelRemoved => Remedy::AddLabelToManifest,
             WorkloadPaused => Remedy::UnpauseWorkload,
+            ThirdVersionHeld => Remedy::RollBack,
             TemplateChanged => Remedy::ReplaceRelease,
             UnsupportedStyle => Remedy::UsePartitionStyle,
             AnnotationSpoilt => Remedy::ReapplyStrategy,

@@ -424,6 +424,8 @@ macro_rules! with_scenarios {
                 a_broken_version_costs_no_old_pod_and_is_rolled_back,
                 the_autoscaler_comes_back_when_the_workload_is_gone,
                 a_restored_blue_green_release_continues_at_its_step,
+                no_new_pod_starts_while_the_deployment_or_the_rollout_is_paused,
+                new_pods_that_a_cloneset_loses_count_against_the_threshold,
             }
             min_ready {
                 paused_stays_false_and_the_strategy_type_rolling_update,

@@ -1,5 +1,6 @@
 #![expect(clippy::needless_pass_by_value, reason = "its callers read better")]
 
+mod blue_green;
 mod kruise;
 mod min_ready;
 

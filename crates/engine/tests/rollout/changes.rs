@@ -268,9 +268,9 @@ fn blue_green_holds_a_third_version_and_says_so_once() {
     world.rollout.style = engine::front::Style::BlueGreen;
     v3(&mut world);
     let decision = engine::front::rollout::decide(&world, crate::fixture::now());
-    assert!(decision.status.message.ends_with("blue-green release, please rollback first"));
+    assert!(decision.status.message.contains("blue-green release, please rollback first"));
     assert_eq!(decision.action, None);
-    assert_eq!(notice_reasons(&decision), ["Progressing"]);
+    assert_eq!(notice_reasons(&decision), ["ThirdVersionHeld"]);
     let position = |status: &engine::front::rollout::Status| {
         status.canary.clone().map(|it| (it.canary_revision, it.current_step, it.state))
     };

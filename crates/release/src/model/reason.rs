@@ -228,6 +228,7 @@ impl From<Reason> for ReasonCode {
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
+            | ThirdVersionHeld
             | TrafficForbidden | TrafficTargetNotFound | CannotRoute | Reason::None
             => Self::Other,
         }

@@ -142,7 +142,7 @@ pub(crate) async fn a_third_version_is_held_and_a_rollback_replaces_no_old_pod(
         let (both, stood) = (web.web.uids().await?, web.read().await?);
         let is_held = |it: &Value| it["status"]["message"].to_string().contains("rollback first");
         web.slip("app:v3").await?;
-        let held = web.until("held", is_held).await?;
+        let held = web.is_blocked("ThirdVersionHeld").await?;
         for field in ["updatedRevision", "stableRevision", "podTemplateHash"] {
             let of = |it: &Value| it["status"]["blueGreenStatus"][field].clone();
             same(field, of(&held), of(&stood))?;
@@ -270,4 +270,35 @@ pub(crate) async fn a_restored_blue_green_release_continues_at_its_step(env: Env
     stands(&web, 2, 4).await?;
     web.slip("app:v1").await?;
     web.is_back(&before).await
+}
+
+pub(crate) async fn no_new_pod_starts_while_the_deployment_or_the_rollout_is_paused(
+    env: Env,
+) -> Outcome {
+    let (mut web, _) = deploy(&env, DEPLOYMENTS).await?;
+    let old = web.web.uids().await?;
+    web.web.change(&json!({"spec": {"paused": true}})).await?;
+    web.slip("app:v2").await?;
+    web.is_blocked("WorkloadPaused").await?;
+    web.pause().await?;
+    web.web.change(&json!({"spec": {"paused": false}})).await?;
+    keeps(&web, &old).await?;
+    web.set(&json!({"strategy": {"paused": false}})).await?;
+    stands(&web, 1, 2).await
+}
+
+pub(crate) async fn new_pods_that_a_cloneset_loses_count_against_the_threshold(
+    env: Env,
+) -> Outcome {
+    let (web, _) = at_first_step(&env, CLONESETS).await?;
+    for pod in web.web.pods().await?.iter().filter(|pod| pod.image == "app:v2").take(2) {
+        env.delete(PODS, &pod.name).await?;
+    }
+    let is_short = |it: &Value| it["status"].to_string().contains("starts no more");
+    web.until("the lost Pods are reported", is_short).await?;
+    approve(&web).await?;
+    keeps(&web, &web.web.uids().await?).await?;
+    same("the step", &web.read().await?["status"]["currentStepIndex"], &json!(1))?;
+    web.set(&json!({"strategy": {"blueGreen": {"failureThreshold": 2}}})).await?;
+    stands(&web, 2, 2).await
 }

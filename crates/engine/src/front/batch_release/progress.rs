@@ -48,7 +48,7 @@ impl Remark {
             | ReleaseTaken | NoWebhook | LabelRemoved | WorkloadPaused | NoStableRevision
             | Beginning | TakingOver | Moving | Sizing | Labelling | NextBatch | LettingGo
             | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
-            | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
+            | ThirdVersionHeld | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
             | CheckFailed | CheckInconclusive | TrafficForbidden | TrafficTargetNotFound | CannotRoute
             | Reason::None => {

@@ -3,19 +3,37 @@
 //! The release stays at its step, with its revisions, until the template is rolled back or returns.
 
 use super::cause::Stage;
-use super::{Flow, Reconcile};
+use super::status::ConditionKind;
+use super::{Flow, Reconcile, change};
 use crate::front::Style;
+use crate::reason::Reason;
 
-/// Holds a new template; `None` if the release can start over, because it has no Pods of its own.
+/// Holds a new template; `None` if the release can start over.
 pub(super) fn hold_third_version(cx: &mut Reconcile<'_>) -> Option<Flow> {
-    let begun = cx.release().is_some() || cx.world.evidence.running.len() > 1;
-    if cx.world.rollout.style != Style::BlueGreen || !begun {
-        return None;
-    }
-    let message = cx.explain(Stage::ThirdVersion).to_string();
-    if !cx.world.status.message.starts_with(&message) {
-        cx.notify("Progressing", true, message);
-    }
-    cx.set_stage(Stage::ThirdVersion);
-    Some(Flow::Rest)
+    has_begun(cx).then(|| {
+        cx.set_stage(Stage::ThirdVersion);
+        Flow::Rest
+    })
+}
+
+/// The condition `Blocked` of a held third version.
+pub(super) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    let workload = cx.workload().filter(|it| change::changed(cx, it) && !it.in_rollback)?;
+    let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let ends = cx.world.rollout.deleted || cx.world.rollout.disabled;
+    let released = &cx.status.canary.as_ref()?.canary_revision;
+    (has_begun(cx) && stage == Some(Reason::InRolling) && !ends).then(|| {
+        let text = format!(
+            "{} is now at revision {}, which gets no Pods during the release of {released}: roll back and \
+             apply it again, or return to the template of the release",
+            cx.world.rollout.workload, workload.update_revision
+        );
+        (Reason::ThirdVersionHeld, text)
+    })
+}
+
+/// Whether this is a blue-green release that may have Pods of its own.
+fn has_begun(cx: &Reconcile<'_>) -> bool {
+    cx.world.rollout.style == Style::BlueGreen
+        && (cx.release().is_some() || cx.world.evidence.running.len() > 1)
 }

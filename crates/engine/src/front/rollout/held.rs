@@ -1,7 +1,7 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::status::{ConditionKind, Phase};
-use super::{Reconcile, check, restore, traffic};
+use super::{Reconcile, blue_green, check, restore, traffic};
 use crate::analysis::Verdict;
 use crate::reason::Reason;
 
@@ -38,6 +38,9 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     if let Some(cause) = restore::unknown(cx).or_else(|| traffic::problem(cx)) {
         return Some(cause);
+    }
+    if let Some(third) = blue_green::block(cx) {
+        return Some(third);
     }
     // A degraded release needs a repair even while its step is paused.
     let held = cx.release().and_then(|release| release.held.as_ref());
