@@ -31,12 +31,16 @@ pub async fn set_enabled(
     let namespace = &workload.key.namespace;
     let collection =
         format!("/apis/autoscaling/v2/namespaces/{namespace}/horizontalpodautoscalers");
-    let list = wire::get(client, &format!("the autoscalers of {workload}"), &collection).await?;
-    for before in list["items"].as_array().into_iter().flatten() {
-        let Some(body) = patch(before, workload, enabled) else { continue };
-        let name = before["metadata"]["name"].as_str().unwrap_or_default();
+    // The server answers this from its cache, which is enough to find them.
+    let cached = format!("{collection}?resourceVersion=0");
+    let list = wire::get(client, &format!("the autoscalers of {workload}"), &cached).await?;
+    let scales = |it: &&Value| [true, false].iter().any(|to| patch(it, workload, *to).is_some());
+    for listed in list["items"].as_array().into_iter().flatten().filter(scales) {
+        let name = listed["metadata"]["name"].as_str().unwrap_or_default();
         let (object, path) =
             (format!("HorizontalPodAutoscaler {namespace}/{name}"), format!("{collection}/{name}"));
+        let before = wire::get(client, &object, &path).await?;
+        let Some(body) = patch(&before, workload, enabled) else { continue };
         let request = ApiRequest {
             verb: "patch",
             object: &object,
@@ -47,7 +51,7 @@ pub async fn set_enabled(
         };
         let written = wire::request_json(client, &request).await?;
         info!(object, enabled, "switched an autoscaler");
-        if let Err(error) = ownership::give_back(client, &object, &path, before, written).await {
+        if let Err(error) = ownership::give_back(client, &object, &path, &before, written).await {
             debug!(%error, "a server-side apply of the autoscaler may conflict");
         }
     }
