@@ -42,8 +42,7 @@ const WORKLOAD_SPECS: [&[&str]; 2] = [&["f:spec"], &["f:spec", "f:statefulset", 
 pub fn returned(before: &Value, after: &Value) -> Option<Value> {
     let mut entries = Entry::all_of(after);
     let borrowed = take_borrowed(&mut entries);
-    // An empty list would turn the tracking off, and the next apply would conflict on every field.
-    if borrowed.is_empty() || entries.iter().all(Entry::borrows) {
+    if borrowed.is_empty() {
         return None;
     }
     let mut earlier = Entry::all_of(before);
@@ -52,6 +51,10 @@ pub fn returned(before: &Value, after: &Value) -> Option<Value> {
     // Otherwise the write is somebody else's, and what it has taken is theirs.
     if !newly_borrowed.is_empty() {
         restore_owners(&mut entries, earlier);
+    }
+    // An empty list would turn the tracking off, and the next apply would conflict on every field.
+    if entries.iter().all(|entry| entry.borrows() || entry.fields.is_empty()) {
+        return None;
     }
     for spec in WORKLOAD_SPECS {
         let mut path = [spec, &["f:template"]].concat();
