@@ -7,7 +7,7 @@ use super::{Part, Router, canary_name, gateway, ingress, service};
 
 impl Router<'_> {
     /// The first thing in the way of `steps`, which has the split of each step that is routed.
-    pub(crate) fn problem(&self, steps: &[Option<Split>]) -> Option<TrafficProblem> {
+    pub fn problem(&self, steps: &[Option<Split>]) -> Option<TrafficProblem> {
         let users = [Part::Service, Part::Ingress, Part::HttpRoute];
         let mut named = Part::all(self.targets).filter(|(part, _)| users.contains(part));
         if let Some((part, name)) = named.find(|(part, _)| self.get(*part).is_none()) {

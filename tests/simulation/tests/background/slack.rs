@@ -46,6 +46,10 @@ async fn roll_out_by_percent(harness: &Harness) {
 }
 
 async fn release_one_step(harness: &Harness) {
+    begin_release(harness, json!({"steps": [{"replicas": 1}, {"replicas": "100%"}]})).await;
+}
+
+async fn begin_release(harness: &Harness, canary: Value) {
     let mut set = statefulset("app:v1");
     set["spec"]["updateStrategy"] = json!({"type": "OnDelete"});
     request(harness, "POST", SETS, set).await;
@@ -54,7 +58,7 @@ async fn release_one_step(harness: &Harness) {
         "metadata": {"name": "web", "annotations": {api::slack::CHANNEL: CHANNEL}},
         "spec": {
             "workloadRef": {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "web"},
-            "strategy": {"canary": {"steps": [{"replicas": 1}, {"replicas": "100%"}]}},
+            "strategy": {"canary": canary},
         },
     });
     request(harness, "POST", ROLLOUTS, rollout).await;
@@ -143,6 +147,27 @@ fn a_refusal_is_a_condition_until_the_result_gets_through() {
             assert!(!conditions().await.contains("SlackFailing"));
         });
     }
+}
+
+#[test]
+fn the_message_has_the_share_of_the_traffic() {
+    run(async |harness, services| {
+        let service = json!({"metadata": {"name": "web"},
+            "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}});
+        request(harness, "POST", "/api/v1/namespaces/default/services", service).await;
+        let backend = json!({"service": {"name": "web", "port": {"number": 80}}});
+        let paths = json!([{"path": "/", "pathType": "Prefix", "backend": backend}]);
+        let ingress =
+            json!({"metadata": {"name": "web"}, "spec": {"rules": [{"http": {"paths": paths}}]}});
+        let ingresses = "/apis/networking.k8s.io/v1/namespaces/default/ingresses";
+        request(harness, "POST", ingresses, ingress).await;
+        let canary = json!({
+            "trafficRoutings": [{"service": "web", "ingress": {"name": "web"}}],
+            "steps": [{"replicas": 1, "traffic": "20%"}, {"replicas": "100%"}],
+        });
+        begin_release(harness, canary).await;
+        assert_channel(services, &["Traffic to the new Pods: 20%"]);
+    });
 }
 
 #[test]

@@ -105,7 +105,7 @@ fn ingress(ingress: Ingress, path: &str, out: &mut Vec<Finding>) -> Option<Ingre
     if class.is_none() {
         let known: Vec<&str> = IngressClass::ALL.iter().map(|class| class.name()).collect();
         let (class, known) = (ingress.class_type.unwrap_or_default(), known.join(", "));
-        let what = format!("the class {class:?}, which needs a Lua script unlike {known},");
+        let what = format!("a Lua script for the class {class:?} (built in are {known})");
         out.push(not_served(format!("{path}.classType"), &what));
     }
     Some(IngressTarget { name, class: class? })

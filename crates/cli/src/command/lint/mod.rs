@@ -7,6 +7,7 @@ pub(super) mod cross;
 mod fields;
 pub(super) mod kind;
 mod report;
+mod routes;
 #[cfg(test)]
 mod tests;
 
@@ -27,7 +28,7 @@ use crate::show::paint::Paint;
 
 /// Check manifests offline: StatefulsetRollouts, Rollouts, BatchReleases, RolloutChecks, bedrock.yaml
 ///
-/// Their workloads and PodDisruptionBudgets are checked too, if they are in the files.
+/// Their workloads, PodDisruptionBudgets, Services and routes are checked too, if they are in the files.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LintArgs {
     /// Manifests in YAML or JSON, or folders of them; - is standard input
@@ -211,6 +212,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
     if !denies(&findings) && object["kind"] == "Rollout" {
         findings.extend(cross::check(object, manifests.objects));
         findings.extend(cross::misnamed(object, manifests.objects, &manifests.managed));
+        findings.extend(routes::check(object, manifests.objects));
     }
     // The webhook keeps the wording of OpenKruise, which has no remedy.
     for finding in findings.iter_mut().filter(|it| it.kind == api::FindingKind::InvalidSize) {

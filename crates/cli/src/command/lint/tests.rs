@@ -281,3 +281,25 @@ fn steps_that_only_move_traffic_are_fine_but_a_split_needs_old_pods() {
     let two = batches.replace("replicas: 10\n", "replicas: 2\n");
     check(&two, &["steps[1].replicas: leaves no old Pod of 2"]);
 }
+
+#[test]
+fn the_service_and_routes_in_the_files_must_carry_the_traffic() {
+    let gateway = include_str!("../../../../../examples/traffic-gateway.yaml");
+    let ingress = include_str!("../../../../../examples/traffic-canary.yaml");
+    check(ingress, &["0 errors, 0 warnings"]);
+    for (example, from, to, words) in [
+        (gateway, "httpRouteName: shop", "httpRouteName: x", "HTTPRoute \"x\" is not in the files"),
+        (
+            gateway,
+            "- name: shop\n      port",
+            "- name: x\n      port",
+            "HTTPRoute shop has no backend",
+        ),
+        (gateway, "  selector:\n    app: shop\n", "", "Service shop has no selector"),
+        (ingress, "search\n            port", "x\n            port", "Ingress search has no path"),
+    ] {
+        let warning = format!("warning: spec.strategy.canary.trafficRoutings[0]: {words}");
+        check(&example.replace(from, to), &[&warning]);
+    }
+    check(gateway.rsplit("---\n").next().unwrap(), &["0 errors, 0 warnings"]);
+}

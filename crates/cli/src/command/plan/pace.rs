@@ -23,7 +23,7 @@ pub(super) fn beside(style: Style, replicas: u32, most: u32) -> Option<(String, 
     };
     let all = replicas.saturating_add(most);
     let bounds =
-        format!("all {replicas} old Pods stay through the steps, so {all} Pods run at the last");
+        format!("all {replicas} old Pods stay through the steps; {all} Pods run at the last step");
     Some((order.to_owned(), bounds))
 }
 

@@ -225,6 +225,8 @@ fn which(
         }
     };
     let named = |view: &StepView| match (by_ordinal, view.pods, view.adds) {
+        // Such a step moves traffic, so it is no surprise.
+        (_, _, Some(0)) if view.traffic.is_some() => String::new(),
         (_, _, Some(0)) => "none: as many as before".to_owned(),
         (true, Some(upto), Some(adds)) => pods(upto, adds),
         _ => String::new(),

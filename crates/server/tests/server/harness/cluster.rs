@@ -177,7 +177,8 @@ impl TestCluster {
             "rollouts" => "apis/rollouts.kruise.io/v1beta1",
             "poddisruptionbudgets" => "apis/policy/v1",
             "rolloutchecks" => "apis/sluice.dev/v1alpha1",
-            "pods" => "api/v1",
+            "ingresses" => "apis/networking.k8s.io/v1",
+            "pods" | "services" => "api/v1",
             _ => "apis/apps/v1",
         };
         send(&self.client, method, &format!("/{group}/namespaces/default/{path}"), &body)

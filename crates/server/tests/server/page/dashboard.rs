@@ -125,6 +125,30 @@ async fn another_site_can_neither_read_nor_press() {
 }
 
 #[tokio::test]
+async fn the_page_has_the_style_and_the_traffic() {
+    let cluster = TestCluster::start().await;
+    let example =
+        include_str!("../../../../../examples/traffic-canary.yaml").replace("search", "web");
+    let mut objects = api::parse(&example).unwrap();
+    objects[3]["spec"]["strategy"] = json!({"blueGreen": {
+        "trafficRoutings": [{"service": "web", "ingress": {"name": "web"}, "gracePeriodSeconds": 0}],
+        "steps": [{"replicas": "20%", "traffic": "10%"}],
+    }});
+    let plurals = ["deployments", "services", "ingresses", "rollouts"];
+    for (plural, object) in plurals.into_iter().zip(objects) {
+        cluster.send("POST", plural, object).await;
+    }
+    settled(&cluster, "web").await;
+    upgrade(&cluster, "web", "v2").await;
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    let html = page_with(&site, WEB, "Waits for approval at step 1 of 1").await;
+    for text in ["<dd>blue-green</dd>", "<dd>to the new Pods: 10%</dd>", "2 Pods, traffic: 10%"] {
+        assert!(html.contains(text), "{text} in {html}");
+    }
+    page_with(&site, "/rollouts", "step 1/1, 10% traffic").await;
+}
+
+#[tokio::test]
 async fn a_button_acts_once_and_only_with_the_persons_rights() {
     let (cluster, site, html) = waiting().await;
     let (approve, form) = (format!("{WEB}/approve"), form_of(&html, "approve"));
