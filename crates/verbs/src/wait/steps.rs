@@ -102,6 +102,8 @@ fn reached(
         // A pipeline that runs again finds nothing to release, and must pass.
         _ if done => true,
         Goal::Done => false,
+        // The step is that of the version before.
+        _ if blocked == Some(Reason::ThirdVersionHeld) => false,
         // A step whose Pods have died since is not reached. A pause that a user asked for still is.
         _ if unhealthy => goal == Goal::Paused && matches!(all.state, RolloutState::Paused(_)),
         Goal::Paused => match all.state {

@@ -10,10 +10,10 @@ use crate::reason::Reason;
 
 /// Holds a new template; `None` if the release can start over.
 pub(super) fn hold_third_version(cx: &mut Reconcile<'_>) -> Option<Flow> {
-    has_begun(cx).then(|| {
-        cx.set_stage(Stage::ThirdVersion);
-        Flow::Rest
-    })
+    let generation = cx.workload().filter(|_| has_begun(cx))?.generation;
+    cx.status.canary.as_mut()?.observed_workload_generation = generation;
+    cx.set_stage(Stage::ThirdVersion);
+    Some(Flow::Rest)
 }
 
 /// The condition `Blocked` of a held third version.

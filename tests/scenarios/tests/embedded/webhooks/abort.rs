@@ -9,7 +9,7 @@ use simulation::{Harness, in_virtual_time, send};
 use tokio::time::sleep;
 use verbs::VerbError;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use verbs::wait::{Goal, WaitState};
 
 use super::stage::{MARK, NAMESPACE, Stage, image, path, rollout, rollouts};
 use super::user::User;
@@ -161,6 +161,10 @@ fn a_blue_green_abort_without_the_operator_puts_workload_and_autoscaler_back() {
                 autoscaler["spec"]["scaleTargetRef"]["name"].take()
             };
             assert_eq!(target().await, "web-DisableByRollout");
+            user.set_image(kind, "app:v3").await;
+            sleep(Duration::from_secs(5)).await;
+            let third = user.observe(Goal::Paused).await.verdict;
+            assert!(matches!(third, WaitState::Blocked { lasting: true, .. }), "{third:?}");
             let harness = kill_operator(stage).await;
 
             user.apply(RolloutVerb::Abort).await.unwrap();
