@@ -25,7 +25,7 @@ pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
 
 /// Makes HTTPRoutes known.
 pub(super) async fn install_routes(session: &Session) -> Result<(), Failure> {
-    let definition = serde_json::Value::from(simcluster::gateway::http_route_definition());
+    let definition = Value::from(&simcluster::gateway::http_route_definition());
     session.create(DEFINITIONS, &definition, "customresourcedefinition httproutes").await?;
     wait_until_served(session, &super::traffic::routes(&session.namespace), "httproutes").await
 }

@@ -49,7 +49,7 @@ impl Resource for Observed {
         observed.world.label_contested = state.label_backoff.contested_until(scope.now()).is_some();
         match observed.world.network.as_mut().filter(|network| !network.in_sync) {
             Some(network) => {
-                network.problem = network.problem.take().or(state.route_refused.clone())
+                network.problem = network.problem.take().or(state.route_refused.clone());
             }
             None => state.route_refused = None,
         }

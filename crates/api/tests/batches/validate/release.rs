@@ -50,7 +50,7 @@ fn a_batch_release_of_ones_own_is_checked() {
     for style in ["Partition", "Canary", "BlueGreen"] {
         accept(&plan("rollingStyle", json!(style)));
     }
-    refuse(&plan("rollingStyle", json!("Rolling")), &at("rollingStyle"), "is not one of");
+    refuse(&plan("rollingStyle", json!("Rolling")), &at("rollingStyle"), "\"Rolling\" is not");
     accept(&plan("enableExtraWorkloadForCanary", json!(true)));
     let blue_green = plan("rollingStyle", json!("BlueGreen"));
     let set = with(blue_green, "/spec/workloadRef/kind", json!("StatefulSet"));
