@@ -48,8 +48,13 @@ fn object(canary: &Meta) -> Object<'_> {
 async fn create(work: &mut ActionRun<'_>, observed: &Observed, size: u32) -> Result<(), Error> {
     let Some(live) = &observed.workload else { return Ok(()) };
     let patch = observed.release.spec.release_plan.patch_pod_template_metadata.as_ref();
-    let canary =
-        copy::build(&live.object, &observed.reference(), patch.unwrap_or(&Value::Null), size);
+    let canary = copy::build(
+        &live.object,
+        live.sets.values(),
+        &observed.reference(),
+        patch.unwrap_or(&Value::Null),
+        size,
+    );
     let object = format!("the canary of {}", live.workload);
     let path = managed(&copy::collection(&observed.key.namespace));
     if let Some(made) = send(work, "create", Method::POST, &object, path, &canary).await? {

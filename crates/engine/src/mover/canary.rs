@@ -1,5 +1,7 @@
 //! The mover of the canary style: a second Deployment runs the new Pods, beside all the old ones.
 
+use super::replica_sets::ReplicaSetWrite;
+
 /// A canary Deployment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CanaryDeployment {
@@ -62,6 +64,8 @@ pub struct CanarySizes<'a> {
     pub current: Option<&'a CanaryDeployment>,
     /// Those that an earlier release has left, or that somebody has deleted.
     pub others: Vec<&'a CanaryDeployment>,
+    /// Name of an earlier canary's ReplicaSet that the workload has adopted.
+    pub adopted: Option<String>,
 }
 
 impl CanarySizes<'_> {
@@ -78,6 +82,12 @@ impl CanarySizes<'_> {
             }
             Some(_) => self.shrink(),
         }
+    }
+
+    /// Empties an adopted ReplicaSet once the canary can take over. The workload shares its replicas with it.
+    pub fn empty_adopted(&self) -> Option<ReplicaSetWrite> {
+        self.current.filter(|canary| canary.available > 0)?;
+        Some(ReplicaSetWrite::Size { name: self.adopted.clone()?, size: 0 })
     }
 
     /// Follows a scale-down. A jump back removes no Pod, because they stay approved.

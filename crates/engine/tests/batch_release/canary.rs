@@ -18,6 +18,7 @@ fn held(replicas: u32, size: Option<u32>) -> Fixture {
         revision: "v2".into(),
         current: size.map(|_| "copy".into()),
         needed: true,
+        adopted: None,
     };
     deployment(replicas).body(|body| body.mechanism = Mechanism::Canary(style)).with(|world| {
         world.release.style = Style::Canary;
@@ -123,6 +124,13 @@ fn canaries_that_are_not_the_current_one_go() {
     check(&held(5, Some(1)).with(|it| it.target = Target::Missing), "1 Upgrading: scale copy 0");
     let over = stray.release(|it| it.deleted = true).status(|it| it.phase = Some(Phase::Completed));
     check(&over, "Completed: scale copy 0");
+}
+
+#[test]
+fn an_adopted_replica_set_is_emptied_once_the_canary_has_a_pod() {
+    let restored = style(held(5, Some(1)), |it| it.adopted = Some("earlier".into()));
+    check(&restored, "1 Upgrading: size earlier 0");
+    check(&restored.unready(100).with(|it| it.canaries.all[0].available = 0), "1 Verifying: -");
 }
 
 #[test]

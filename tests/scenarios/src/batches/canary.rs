@@ -68,7 +68,9 @@ pub(crate) async fn a_canary_deployment_runs_the_steps_and_goes_at_the_end(env: 
     )?;
     let release = env.get(RELEASES, "web").await?;
     same("owner", &metadata["ownerReferences"][0]["uid"], &release["metadata"]["uid"])?;
-    same("selector", &canary["spec"]["selector"], &before["spec"]["selector"])?;
+    let not_stable = json!({"key": "pod-template-hash", "operator": "NotIn", "values": [status["stableRevision"]]});
+    let selector = json!({"matchLabels": {"app": "web"}, "matchExpressions": [not_stable]});
+    same("selector", &canary["spec"]["selector"], &selector)?;
     let hash = status["podTemplateHash"].as_str().unwrap_or_default();
     let patched = env.list(PODS, &format!("track=canary,pod-template-hash={hash}")).await?;
     same("patched Pods with the hash of the status", patched.len(), 1)?;

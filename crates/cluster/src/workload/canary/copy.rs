@@ -120,7 +120,13 @@ pub fn without_finalizer(canary: &Meta) -> Value {
 ///
 /// The name looks generated, but follows from the owner and the template. So a second try, after a lost answer
 /// or from a stale cache, is refused as a duplicate.
-pub(crate) fn build(live: &Value, owner: &Value, patch: &Value, size: u32) -> Value {
+pub(crate) fn build<'a>(
+    live: &Value,
+    own_sets: impl Iterator<Item = &'a CachedReplicaSet>,
+    owner: &Value,
+    patch: &Value,
+    size: u32,
+) -> Value {
     let name = live["metadata"]["name"].as_str().unwrap_or_default();
     let template = fingerprint(&live["spec"]["template"]);
     let suffix = replica_sets::hash(&format!("{} {template}", owner["uid"]), 0);
@@ -132,6 +138,7 @@ pub(crate) fn build(live: &Value, owner: &Value, patch: &Value, size: u32) -> Va
     for map in ["annotations", "labels"].into_iter().filter(|map| patch[map].is_object()) {
         json_patch::merge(&mut spec["template"]["metadata"][map], &patch[map]);
     }
+    exclude(&mut spec, own_sets);
     json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
@@ -145,6 +152,21 @@ pub(crate) fn build(live: &Value, owner: &Value, patch: &Value, size: u32) -> Va
         },
         "spec": spec,
     })
+}
+
+/// Keeps the user's ReplicaSets out of the canary's selector. Once a restore or `--cascade=orphan` has left the
+/// stable one without an owner, the canary would adopt it and remove all its Pods.
+fn exclude<'a>(spec: &mut Value, own_sets: impl Iterator<Item = &'a CachedReplicaSet>) {
+    // One of the same template has the hash that the canary's is going to get.
+    let template = fingerprint(&spec["template"]);
+    let others = own_sets.filter(|set| set.template != template).map(CachedReplicaSet::hash);
+    let hashes: Vec<&str> = others.filter(|hash| !hash.is_empty()).collect();
+    if hashes.is_empty() {
+        return;
+    }
+    let mut all = spec["selector"]["matchExpressions"].as_array().cloned().unwrap_or_default();
+    all.push(json!({"key": POD_TEMPLATE_HASH, "operator": "NotIn", "values": hashes}));
+    spec["selector"]["matchExpressions"] = all.into();
 }
 
 /// The first label of `patch` with which the Pods would not match the selector of `live`, or of their
@@ -180,7 +202,13 @@ mod tests {
     #[test]
     fn the_name_follows_from_the_release_and_the_template() {
         let name = |name: &str, uid: &str, image: &str, size| {
-            let canary = build(&live(name, image), &json!({"uid": uid}), &Value::Null, size);
+            let canary = build(
+                &live(name, image),
+                std::iter::empty(),
+                &json!({"uid": uid}),
+                &Value::Null,
+                size,
+            );
             canary["metadata"]["name"].as_str().unwrap().to_owned()
         };
         assert_eq!(name("web", "a", "v2", 1), name("web", "a", "v2", 3));
@@ -194,7 +222,7 @@ mod tests {
         let live = live("web", "v2");
         let patch = json!({"labels": {"track": "canary"}, "annotations": {"note": "x"}});
         assert_eq!(
-            build(&live, &json!({}), &patch, 1)["spec"]["template"]["metadata"],
+            build(&live, std::iter::empty(), &json!({}), &patch, 1)["spec"]["template"]["metadata"],
             json!({"labels": {"app": "web", "track": "canary"}, "annotations": {"note": "x"}})
         );
         for (labels, expect) in [

@@ -4,7 +4,7 @@
 pub mod copy;
 
 use api::batches::names::{
-    CANARY_STYLE, CONTROL_INFO, CONTROLLED_BY_ADVANCED, PAUSED_BY, STABLE_REVISION,
+    CANARY_STYLE, CANARY_TEMPLATE, CONTROL_INFO, CONTROLLED_BY_ADVANCED, PAUSED_BY, STABLE_REVISION,
 };
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;
@@ -47,6 +47,17 @@ fn runs_template(snapshot: &Snapshot<'_>) -> bool {
     snapshot.canary.is_none() && new.is_some_and(|new| stable == Some(new.hash()) || alone(new))
 }
 
+/// The ReplicaSet of an earlier canary, if the Deployment has adopted it and its stable Pods can take over. It
+/// still has that canary's annotations.
+fn adopted(snapshot: &Snapshot<'_>) -> Option<String> {
+    let stable = label(&snapshot.object, STABLE_REVISION)?;
+    let mut active = snapshot.sets.iter().filter(|set| set.size > 0);
+    active.clone().find(|set| set.hash() == stable)?;
+    let set = active
+        .find(|set| set.hash() != stable && set.meta.annotations.contains_key(CANARY_TEMPLATE))?;
+    Some(set.meta.name.clone())
+}
+
 impl Reader for Canary {
     fn body(&self, snapshot: &Snapshot<'_>, claimed: Ownership) -> TargetWorkload {
         let mut body = DEFAULT.reader.body(snapshot, claimed);
@@ -63,6 +74,7 @@ impl Reader for Canary {
             revision,
             current: snapshot.canary.as_ref().map(|canary| canary.seen.meta.name.clone()),
             needed,
+            adopted: adopted(snapshot),
         });
         body
     }

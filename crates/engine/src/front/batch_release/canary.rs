@@ -28,6 +28,8 @@ pub struct CanaryStyle {
     pub current: Option<String>,
     /// False if the Deployment's own Pods run the template: in a rollback, or when only the id is new.
     pub needed: bool,
+    /// Name of an earlier canary's ReplicaSet that the Deployment has adopted, as after a restore.
+    pub adopted: Option<String>,
 }
 
 /// The canary Deployments of a release's workload.
@@ -50,6 +52,7 @@ pub(super) fn sizes<'a>(
     CanarySizes {
         target: style.needed.then_some(target),
         approved,
+        adopted: style.adopted.clone(),
         current: all.clone().find(is_current),
         others: all.filter(|it| !is_current(it)).collect(),
     }

@@ -123,10 +123,14 @@ impl<'a> BatchMover<'a> {
             Self::Sizes(deployment, object) => sized(deployment, object.clone()),
             Self::Window(window, object) => slide(window, object.clone()),
             Self::Surge(surge, object) => surging(surge.next(), object.clone()),
-            Self::Canary(sizes, object) => sizes.next().map_or(BatchMove::Rest, |write| {
-                let (remark, action) = canary::writing(write, object.clone());
-                BatchMove::Act(remark, action)
-            }),
+            Self::Canary(sizes, object) => match (sizes.next(), sizes.empty_adopted()) {
+                (Some(write), _) => {
+                    let (remark, action) = canary::writing(write, object.clone());
+                    BatchMove::Act(remark, action)
+                }
+                (None, Some(write)) => scaling(write, object.clone()),
+                (None, None) => BatchMove::Rest,
+            },
         }
     }
 
