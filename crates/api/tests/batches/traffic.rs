@@ -305,3 +305,13 @@ fn every_routing_comes_back_from_the_status() {
         assert_eq!(engine_rollout_status(&serde_json::from_value(stored).unwrap()), status);
     }
 }
+
+#[test]
+fn matches_override_the_share_in_an_http_route_but_not_in_an_ingress() {
+    let beta = json!([{"headers": [{"name": "user", "value": "beta"}]}]);
+    let steps = json!([{"replicas": 1, "traffic": "5%", "matches": beta}, {"replicas": "100%"}]);
+    for (routing, weight) in [(gateway(), None), (ingress("nginx"), Some(5))] {
+        let spec = traffic::read(&typed(&routed(&routing, &steps))).unwrap().unwrap();
+        assert_eq!(spec.steps[0], Some(Split { weight, rules_of: Some(1) }));
+    }
+}

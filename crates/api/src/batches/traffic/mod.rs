@@ -28,7 +28,7 @@ pub use self::status::TrafficStatus;
 use super::names::TRAFFIC_ROUTING;
 use super::replicas::count;
 use super::rollout::{CanaryStep, CanaryStrategy, Rollout};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Severity};
 
 /// What the names of the canary Service and the canary Ingress add to those of the user's.
 pub const CANARY_SUFFIX: &str = "-canary";
@@ -45,6 +45,7 @@ pub fn read(rollout: &Rollout) -> Result<Option<TrafficSpec>, Finding> {
     let shared = rollout.annotations().get(TRAFFIC_ROUTING).map_or("", String::as_str);
     let mut found = Vec::new();
     let spec = check(&settings, strategy.path(), shared, &mut found);
+    found.retain(|it| it.severity == Severity::Error);
     let first = found.into_iter().min_by_key(|it| it.kind != FindingKind::NotServed);
     first.map_or(Ok(spec), Err)
 }
@@ -95,7 +96,7 @@ pub(super) fn check(
     let mut steps = Vec::new();
     for (number, step) in (1..).zip(settings.steps.iter().flatten()) {
         let path = format!("{path}.steps[{}]", number - 1);
-        let weight = weight(step, &path, out);
+        let mut weight = weight(step, &path, out);
         let rules = step::read(&step.common, &path, out).unwrap_or_default();
         if let Some(target) = &targets.ingress {
             ingress::check(&rules, target.class, &path, out);
@@ -105,6 +106,11 @@ pub(super) fn check(
         if rules.header_changes.is_some() && rules.matches.is_empty() && !has_share {
             let words = "applies to no request; give the step a share of the traffic, or matches";
             out.push(Finding::error(format!("{path}.requestHeaderModifier"), words));
+        }
+        // As in OpenKruise Rollouts, whose users count on ordinary requests staying away.
+        if targets.http_route.is_some() && !rules.matches.is_empty() && weight.take().is_some() {
+            let words = "override the step's share of the traffic in an HTTPRoute; give the share a step of its own";
+            out.push(Finding::warning(format!("{path}.matches"), words));
         }
         let is_routed = weight.is_some() || !rules.matches.is_empty();
         let rules_of = (!rules.is_empty()).then_some(number);
