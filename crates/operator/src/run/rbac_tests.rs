@@ -493,7 +493,8 @@ async fn without_the_rule_for_autoscalers_a_blue_green_release_says_so_and_can_e
     let mut stage = Stage::set(HOME, None).await;
     stage.authorizer = stage.authorizer.without("horizontalpodautoscalers");
     let life = stage.begin();
-    let rollout = stage.begin_blue_green().await;
+    let strategy = json!({"blueGreen": {"steps": [{"replicas": "100%"}]}});
+    let rollout = stage.begin_in_style("blue-green", strategy).await;
     let blocked = |it: &Value| {
         let mut conditions = it["status"]["conditions"].as_array().into_iter().flatten();
         conditions.any(|it| {

@@ -62,7 +62,7 @@ pub(super) async fn describe(
         RolloutView::Batch(_) => Default::default(),
     };
     let (style, traffic) = match &view {
-        RolloutView::Steps(it) => (it.summary.style, it.summary.traffic.as_ref()),
+        RolloutView::Steps(it) => (it.summary.style, it.summary.traffic.as_deref()),
         RolloutView::Percent(_) | RolloutView::Batch(_) => (None, None),
     };
     let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);

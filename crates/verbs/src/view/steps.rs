@@ -70,7 +70,7 @@ pub struct StepsSummary {
     pub ready_replicas: i64,
     /// The requests that the routes send to the new Pods; absent while they are the user's own.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub traffic: Option<Share>,
+    pub traffic: Option<Box<Share>>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
@@ -151,7 +151,7 @@ impl StepsSummary {
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
             waits_for,
             style: rollout.spec.style_name(),
-            traffic: status.split.map(|split| Share::of(rollout, split)),
+            traffic: status.split.map(|split| Box::new(Share::of(rollout, split))),
             remedy: state.remedy(&format!(
                 "rollout/{name} -n {}",
                 meta.namespace.as_deref().unwrap_or("default")
