@@ -37,6 +37,8 @@ pub(super) struct Case {
     pub(super) replicas: usize,
     pub(super) bound: Bound,
     pub(super) start_seconds: u32,
+    /// Whether `sluice rehearse` plays each release first.
+    pub(super) is_rehearsed: bool,
 }
 
 impl Case {
@@ -49,6 +51,7 @@ impl Case {
             replicas: 100,
             bound: Bound::Quarter,
             start_seconds: 1,
+            is_rehearsed: false,
         }
     }
 

@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 /// The image of a revision is this and its number.
 pub(super) const IMAGE: &str = "app:v";
 
+/// How long a Pod takes to stop.
+pub(super) const SHUT_DOWN: &str = "200ms";
+
 /// What a user applies to release `revision`. The Pods of revision 0 start at once.
 pub(super) fn workloads(case: Case, revision: u32) -> Vec<Value> {
     names(case).map(|name| workload(case, &name, revision)).collect()
@@ -42,7 +45,7 @@ fn workload(case: Case, name: &str, revision: u32) -> Value {
                 "labels": {"app": name},
                 "annotations": {
                     "simcluster.sluice.dev/startup": format!("{start_seconds}s"),
-                    "simcluster.sluice.dev/terminate-after": "200ms",
+                    "simcluster.sluice.dev/terminate-after": SHUT_DOWN,
                 },
             },
             "spec": {"containers": [{"name": "app", "image": format!("{IMAGE}{revision}")}]},

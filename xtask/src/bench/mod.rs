@@ -12,6 +12,7 @@ mod namespace;
 mod options;
 mod phases;
 mod play;
+mod rehearsed;
 mod report;
 mod requests;
 mod rows;

@@ -3,12 +3,15 @@
 use super::case::{Case, Driver};
 use super::clock::Clock;
 use super::manifests;
+use super::rehearsed::Rehearsed;
 use super::timeline::Timeline;
 use super::watch::Watches;
 use crate::command;
 use crate::processes::{Plane, lines, output};
 use anyhow::{Context, ensure};
 use serde_json::Value;
+use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 /// How often the timeline is looked at. No figure depends on it.
@@ -40,6 +43,27 @@ impl Namespace<'_> {
         self.apply(&manifests::workloads(self.case, revision))?;
         self.wait_for_pods(self.case.pods(), revision)?;
         self.wait_for_rollouts()
+    }
+
+    /// Rehearses that release against the live objects, if the case asks for it.
+    pub(super) fn rehearse(
+        &self,
+        sluice: &Path,
+        revision: u32,
+    ) -> anyhow::Result<Option<Rehearsed>> {
+        if !self.case.is_rehearsed {
+            return Ok(None);
+        }
+        let workloads = manifests::workloads(self.case, revision);
+        let name = workloads[0]["metadata"]["name"].as_str().context("a workload has a name")?;
+        let mut command = Command::new(sluice);
+        command
+            .args(["rehearse", name, "--filename=-", "--namespace", &self.name, "--output=json"])
+            .arg(format!("--start-up={}s", self.case.start_seconds))
+            .args(["--jitter=0", "--shut-down", manifests::SHUT_DOWN, "--kubeconfig"])
+            .arg(self.plane.directory.join("kubeconfig"));
+        let report: Value = output(&mut command, &lines(&workloads))?.parse()?;
+        Rehearsed::of(&report).context("the rehearsal replaced no Pod").map(Some)
     }
 
     /// Removes the Pods and what would bring them back. Deleting the namespace would take longer.

@@ -91,6 +91,8 @@ impl<'a> Stand<'a> {
         let mut runs = vec![Vec::new(); namespaces.len()];
         for revision in 1..=session.runs {
             let began = command::now();
+            let rehearse = |it: &Namespace| it.rehearse(&self.paths.sluice, revision);
+            let rehearsed = namespaces.iter().map(rehearse).collect::<anyhow::Result<Vec<_>>>()?;
             command::sleep(REST);
             let (since, before) = (self.clock.now(), usage()?);
             side_by_side(&namespaces, |place, namespace| {
@@ -99,7 +101,7 @@ impl<'a> Stand<'a> {
             })?;
             let used = usage()?.zip(before).map(|(after, before)| after.since(before));
             let requests = self.requests(since)?;
-            for (namespace, runs) in namespaces.iter().zip(&mut runs) {
+            for ((namespace, runs), rehearsed) in namespaces.iter().zip(&mut runs).zip(rehearsed) {
                 // A request outside of the cases' namespaces counts for each of them.
                 let own = |request: &&Request| {
                     request.namespace == namespace.name || !request.namespace.starts_with(PREFIX)
@@ -113,7 +115,7 @@ impl<'a> Stand<'a> {
                         "  the API server closed a watch, so some events were timed late",
                     );
                 }
-                runs.push(run);
+                runs.push(Run { rehearsed, ..run });
             }
         }
         side_by_side(&namespaces, |_, namespace| namespace.clear())?;

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 /// The operator's memory for one rollout of 100 Pods, at most.
 const MEGABYTES: f64 = 35.0;
+/// By how many percent a rehearsal may miss the real time.
+const PERCENT_OFF: f64 = 10.0;
 /// For a figure that a row does not have.
 const NONE: &str = "–";
 
@@ -19,7 +21,14 @@ pub(super) type Results = BTreeMap<Case, Run>;
 pub(super) fn tables(rows: &[Row], results: &Results) -> String {
     let sluice = measured(rows.iter().map(|row| row.case), results);
     let all = measured(rows.iter().flat_map(Row::cases), results);
-    [ratios(rows, results), scale(rows, results), counts(&sluice), phases(&all)].concat()
+    [
+        ratios(rows, results),
+        scale(rows, results),
+        rehearsals(&sluice),
+        counts(&sluice),
+        phases(&all),
+    ]
+    .concat()
 }
 
 /// For each of Sluice's cases, its requests by verb and resource, and its timeline.
@@ -97,6 +106,30 @@ fn scale(rows: &[Row], results: &Results) -> String {
         ["", "time", "for each Pod", "most Pods down", "requests", "for each Pod", "CPU", "memory"];
     let note = "How the figures grow with the Pods. A case that only this table has ran once.";
     table(head, measured(cases, results).into_iter().map(line), note)
+}
+
+fn rehearsals(cases: &[(Case, &Run)]) -> String {
+    let line = |&(case, run): &(Case, &Run)| {
+        let rehearsed = run.rehearsed?;
+        let off = (rehearsed.seconds / run.span.seconds() - 1.0) * 100.0;
+        Some([
+            case.to_string(),
+            seconds(run.span.seconds()),
+            seconds(rehearsed.seconds),
+            judged(format!("{off:+.1}%"), off.abs() <= PERCENT_OFF),
+            run.most_down.to_string(),
+            judged(
+                rehearsed.most_down.to_string(),
+                rehearsed.most_down == i64::from(run.most_down),
+            ),
+        ])
+    };
+    let head = ["", "real", "rehearsed", "difference", "most Pods down", "rehearsed"];
+    let note = format!(
+        "`sluice rehearse` played each release first, from the live objects. The targets are \
+         {PERCENT_OFF}% and as many Pods down."
+    );
+    table(head, cases.iter().filter_map(line), &note)
 }
 
 fn counts(cases: &[(Case, &Run)]) -> String {

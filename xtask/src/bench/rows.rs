@@ -16,6 +16,8 @@ pub(super) enum Question {
     Ratio(Option<f64>),
     /// How do the figures grow with the Pods?
     Scale,
+    /// Does it go as its rehearsal did?
+    Rehearsal,
 }
 
 const DEPLOYMENT: Case = Case::new(Workload::Deployment, Driver::Rollout);
@@ -23,7 +25,7 @@ const MIN_READY: Case = Case::new(Workload::Deployment, Driver::MinReady);
 const STATEFULSET: Case = Case::new(Workload::StatefulSet, Driver::Rollout);
 const SSR: Case = Case::new(Workload::StatefulSet, Driver::StatefulsetRollout);
 
-pub(super) const ROWS: [Row; 13] = [
+pub(super) const ROWS: [Row; 15] = [
     ratio("deployment-1s", DEPLOYMENT, 1.2),
     Row { name: "minready-1s", case: MIN_READY, question: Question::Ratio(None) },
     ratio("statefulset-1s", STATEFULSET, 1.5),
@@ -37,6 +39,8 @@ pub(super) const ROWS: [Row; 13] = [
     scale("scale-pods-1000", Case { replicas: 1000, ..STATEFULSET }),
     scale("scale-rollouts-10", Case { workloads: 10, replicas: 10, ..SSR }),
     scale("scale-rollouts-100", Case { workloads: 100, replicas: 10, ..SSR }),
+    rehearsal("rehearsal-statefulset", STATEFULSET),
+    rehearsal("rehearsal-deployment", DEPLOYMENT),
 ];
 
 const fn ratio(name: &'static str, case: Case, target: f64) -> Row {
@@ -47,12 +51,17 @@ const fn scale(name: &'static str, case: Case) -> Row {
     Row { name, case, question: Question::Scale }
 }
 
+const fn rehearsal(name: &'static str, case: Case) -> Row {
+    let case = Case { replicas: 200, start_seconds: 20, is_rehearsed: true, ..case };
+    Row { name, case, question: Question::Rehearsal }
+}
+
 impl Row {
     /// What has to be measured for it, the native case first.
     pub(super) fn cases(&self) -> Vec<Case> {
         match self.question {
             Question::Ratio(_) => vec![self.case.native(), self.case],
-            Question::Scale => vec![self.case],
+            Question::Scale | Question::Rehearsal => vec![self.case],
         }
     }
 }
@@ -95,7 +104,10 @@ mod tests {
     fn only_the_slow_pods_run_side_by_side_and_nothing_runs_twice() {
         let sessions = schedule(&ROWS, 3);
         let shape: Vec<_> = sessions.iter().map(|it| (it.cases.len(), it.runs)).collect();
-        assert_eq!(shape, [&[(1, 3); 6][..], &[(5, 3)], &[(1, 3); 3], &[(1, 1); 3]].concat());
+        assert_eq!(
+            shape,
+            [&[(1, 3); 6][..], &[(5, 3)], &[(1, 3); 3], &[(1, 1); 3], &[(2, 3)]].concat()
+        );
         assert_eq!(sessions[6].cases[0].workload, Workload::StatefulSet);
     }
 }

@@ -3,6 +3,7 @@
 use super::audit::Request;
 use super::case::Case;
 use super::phases::Phases;
+use super::rehearsed::Rehearsed;
 use super::requests::Counts;
 use super::timeline::{Span, Timeline};
 use super::usage::Usage;
@@ -19,6 +20,7 @@ pub(super) struct Run {
     pub(super) requests: Vec<Request>,
     /// The new Pods, with the time when each was ready.
     pub(super) ready: Vec<(f64, String)>,
+    pub(super) rehearsed: Option<Rehearsed>,
 }
 
 impl Run {
@@ -40,6 +42,7 @@ impl Run {
             usage,
             requests,
             ready: ready.collect(),
+            rehearsed: None,
         })
     }
 
