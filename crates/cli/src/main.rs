@@ -3,6 +3,7 @@
 
 mod advice;
 mod bedrock_file;
+mod bedrock_flags;
 mod command;
 mod connection;
 mod demo;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::batches::ValidationOptions;
 use axum::Router;
-use cluster::{Clock, Durations, Elector};
+use cluster::{Clock, Durations, Elector, Leadership};
 use controller::admission::{Webhook, hooks};
 use controller::{Controller, ControllerSettings, Integrations, LeaseLost, Wiring};
 use futures::FutureExt;
@@ -15,7 +15,7 @@ use kube::Client;
 use serde::Serialize;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
 /// When every simulation begins.
@@ -127,6 +127,29 @@ impl Harness {
         self.start_operator(router, identity, settings, Integrations::default(), prepare)
     }
 
+    /// An operator without an election, whose Lease would be most of the work in a long pause.
+    pub(crate) fn operator_under(
+        &self,
+        leadership: watch::Receiver<Leadership>,
+        settings: ControllerSettings,
+    ) -> Operator {
+        let (identity, seed) = (settings.identity.clone(), settings.seed);
+        let wiring = self.wiring(settings, Integrations::default());
+        let controller = wiring.controller(self.client(), leadership, identity, seed);
+        let stop = Arc::new(Notify::new());
+        let task = tokio::spawn(controller.run(Arc::clone(&stop).notified_owned()));
+        Operator { task, stop, admission: wiring.webhook() }
+    }
+
+    /// Whether the cluster's controllers have crashed.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.driver.is_finished()
+    }
+
+    fn wiring(&self, settings: ControllerSettings, integrations: Integrations) -> Wiring {
+        Wiring::new(self.clock.clone(), settings, ValidationOptions::default(), integrations)
+    }
+
     fn start_operator(
         &self,
         router: Router,
@@ -146,8 +169,7 @@ impl Harness {
             durations,
             seed,
         );
-        let wiring =
-            Wiring::new(self.clock.clone(), settings, ValidationOptions::default(), integrations);
+        let wiring = self.wiring(settings, integrations);
         let admission = wiring.webhook();
         let mut controller = wiring.controller(client, leadership, identity.to_owned(), seed);
         prepare(&mut controller);

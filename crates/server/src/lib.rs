@@ -17,6 +17,7 @@ mod service;
 mod store;
 
 pub use fleet::{ConnectError, Fleet, WatchedCluster};
+pub use page::assets::STYLESHEET;
 pub use problem::{Problem, ProblemDetails};
 pub use rollouts::Rollouts;
 pub use service::{LiveUpdate, ReleaseStats, Releases, ServiceError};

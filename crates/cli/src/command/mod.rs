@@ -20,12 +20,13 @@ mod get;
 mod history;
 mod install;
 mod launch;
-mod lint;
+pub(crate) mod lint;
 mod list;
 mod operator;
 mod pause;
 mod plan;
 mod register;
+mod rehearse;
 mod releases;
 mod restart;
 mod resume;
@@ -76,6 +77,7 @@ enum Command {
     Retry(retry::RetryArgs),
     History(history::HistoryArgs),
     Plan(plan::PlanArgs),
+    Rehearse(Box<rehearse::RehearseArgs>),
     Lint(lint::LintArgs),
     Check(Box<check::CheckArgs>),
     Adopt(adopt::AdoptArgs),
@@ -114,6 +116,7 @@ impl CommandLine {
             Command::Retry(flags) => retry::run(&flags, out).await,
             Command::History(flags) => history::run(&flags, out).await,
             Command::Plan(flags) => plan::run(&flags, out).await,
+            Command::Rehearse(flags) => rehearse::run(&flags, out).await,
             Command::Lint(flags) => lint::run(&flags, out),
             Command::Check(flags) => check::run(&flags, out).await,
             Command::Adopt(flags) => adopt::run(&flags, out).await,
@@ -230,6 +233,16 @@ mod tests {
         check("status tester --keep-waiting --blocked-after=1s", Some(2));
         check("plan", Some(2));
         check("plan tester -f a.yaml", Some(2));
+        check("plan tester --stage prod", Some(2));
+        check("plan -f a.yaml --replicas 3 --stage prod", Some(2));
+        check("rehearse web -f bedrock.yaml --stage prod --fail 2% --lose-node any@1m30s", None);
+        check("rehearse -f a.yaml --scale 40@10m --min-available all -o markdown", None);
+        check("rehearse", Some(2));
+        check("rehearse web --replicas 3", Some(2));
+        check("rehearse web --fail 101%", Some(2));
+        check("rehearse web --lose-pod web-1", Some(2));
+        check("rehearse web --scale many@1m", Some(2));
+        check("rehearse web --runs 0", Some(2));
         check("lint", Some(2));
         check("check web -f a.yaml --prometheus-url http://a --save b -n shop", None);
         check("check -f a.yaml --pods b.json --answer a=a.json b=b.json --answer c=c.json", None);

@@ -16,6 +16,7 @@ pub(crate) mod mark;
 pub(crate) mod objects;
 pub(crate) mod paint;
 pub(crate) mod freezes;
+pub(crate) mod rehearsal;
 pub(crate) mod releases;
 pub(crate) mod rollout;
 pub(crate) mod row;

@@ -14,7 +14,7 @@ pub(crate) fn summary(
     paint: Paint,
     stage: &str,
     cluster: &str,
-    planned: &[(Objects, &[u8])],
+    planned: &[(Objects, Vec<u8>)],
 ) -> String {
     let row = |object: &Value, phases: &[u8]| -> Vec<Cell> {
         let metadata = &object["metadata"];

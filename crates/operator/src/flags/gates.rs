@@ -34,7 +34,7 @@ pub struct Item(Option<(String, bool)>);
 ///
 /// # Errors
 /// Names the problem and the known gates; clap adds the flag and the value.
-pub(super) fn item(text: &str) -> Result<Item, String> {
+pub fn item(text: &str) -> Result<Item, String> {
     let text = text.trim();
     if text.is_empty() {
         return Ok(Item(None));
@@ -61,7 +61,7 @@ pub(crate) fn accepted() -> impl Iterator<Item = &'static str> {
 }
 
 /// Combines the items into gates and warnings. The last item for a name wins.
-pub(super) fn gates(items: &[Item]) -> (Gates, Vec<String>) {
+pub fn gates(items: &[Item]) -> (Gates, Vec<String>) {
     let set: BTreeMap<&str, bool> = items
         .iter()
         .filter_map(|Item(item)| item.as_ref().map(|(name, value)| (name.as_str(), *value)))

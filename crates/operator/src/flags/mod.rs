@@ -3,7 +3,7 @@
 mod callback;
 mod checks;
 mod consul;
-pub(crate) mod gates;
+pub mod gates;
 mod kruise;
 mod slack;
 

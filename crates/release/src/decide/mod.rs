@@ -56,9 +56,14 @@ fn pods_at(percent: u8, replicas: u32) -> u32 {
 /// The seconds that it takes to move some of a target's Pods.
 fn estimate(target: &TargetRecord, pods: u32) -> u32 {
     let startup = target.observed.startup_seconds.unwrap_or(ASSUMED_STARTUP_SECONDS);
+    estimate_seconds(pods, target.setup.at_once, startup, target.setup.eviction_interval)
+}
+
+/// The seconds that it takes to replace Pods `at_once` at a time, or one for each `interval`.
+pub fn estimate_seconds(pods: u32, at_once: u32, startup: u32, interval: u32) -> u32 {
     let group = startup.saturating_add(REPLACEMENT_SECONDS);
-    let by_groups = pods.div_ceil(target.setup.at_once.max(1)).saturating_mul(group);
-    by_groups.max(pods.saturating_mul(target.setup.eviction_interval))
+    let by_groups = pods.div_ceil(at_once.max(1)).saturating_mul(group);
+    by_groups.max(pods.saturating_mul(interval))
 }
 
 fn most_common<'a>(values: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {

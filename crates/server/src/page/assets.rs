@@ -8,8 +8,11 @@ use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use release::ids::sha256_hex;
 
+/// Also for pages that are written to a file.
+pub const STYLESHEET: &str = include_str!("../../assets/sluice.css");
+
 const ASSETS: [(&str, &str, &str); 3] = [
-    ("sluice.css", "text/css; charset=utf-8", include_str!("../../assets/sluice.css")),
+    ("sluice.css", "text/css; charset=utf-8", STYLESHEET),
     ("sluice.js", "text/javascript; charset=utf-8", include_str!("../../assets/sluice.js")),
     ("icon.svg", "image/svg+xml", include_str!("../../assets/icon.svg")),
 ];

@@ -3,7 +3,7 @@
 //! Each screen is a module here and a file in `templates/`. Links and forms do everything;
 //! `assets/sluice.js` adds live updates by fetching the page again when the stream says so.
 
-mod assets;
+pub(crate) mod assets;
 mod audit;
 mod buttons;
 mod changes;

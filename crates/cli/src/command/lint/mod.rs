@@ -1,6 +1,6 @@
 //! `sluice lint`: checks manifests offline and reports findings with line and column.
 
-pub(super) mod bedrock;
+pub(crate) mod bedrock;
 pub(super) mod budgets;
 mod checks;
 pub(super) mod cross;

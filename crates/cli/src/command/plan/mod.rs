@@ -18,9 +18,9 @@ use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::{RefusalReason, Session};
 
-use super::lint::bedrock::is_bedrock;
 use super::lint::kind::front;
 use super::lint::{budgets, cross, require_valid};
+use crate::bedrock_flags::BedrockFlags;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};
@@ -39,7 +39,7 @@ Examples:
 #[command(group(clap::ArgGroup::new("what").required(true).args(["name", "filename"])))]
 pub(crate) struct PlanArgs {
     /// A rollout in the cluster, as NAME or TYPE/NAME
-    #[arg(value_name = "NAME", value_parser = verbs::name::object)]
+    #[arg(value_name = "NAME", value_parser = verbs::name::object, conflicts_with = "BedrockFlags")]
     name: Option<RolloutName>,
 
     /// Manifests as they would be applied, folders of them, or a bedrock.yaml; - is standard input
@@ -51,7 +51,7 @@ pub(crate) struct PlanArgs {
     recursive: bool,
 
     /// Plan a Rollout's steps for this many Pods instead of the workload's replicas
-    #[arg(long, value_name = "NUMBER")]
+    #[arg(long, value_name = "NUMBER", conflicts_with = "BedrockFlags")]
     replicas: Option<u32>,
 
     /// Output format
@@ -59,7 +59,7 @@ pub(crate) struct PlanArgs {
     output: PlainFormat,
 
     #[command(flatten)]
-    bedrock: objects::BedrockFlags,
+    bedrock: BedrockFlags,
 
     #[command(flatten)]
     connection: ConnectionArgs,
@@ -117,7 +117,7 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
     // In a folder that has both, the flags say which is meant.
     if (rollouts.is_empty() || flags.bedrock.is_given())
-        && let Some((name, text)) = bedrock_file(flags, &files)?
+        && let Some((name, text)) = flags.bedrock.file(&files)?
     {
         return objects::run(flags, name, text, out);
     }
@@ -142,29 +142,6 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
         });
     }
     Ok(exits.into_iter().find(|exit| *exit != Exit::Done).unwrap_or(Exit::Done))
-}
-
-/// The one `bedrock.yaml` among the files.
-fn bedrock_file<'a>(
-    flags: &PlanArgs,
-    files: &'a [(String, String)],
-) -> Result<Option<&'a (String, String)>, Failure> {
-    let found: Vec<_> = files.iter().filter(|(name, text)| is_bedrock(name, text)).collect();
-    let why = match (found.as_slice(), files) {
-        ([], _) if !flags.bedrock.is_given() => return Ok(None),
-        // Its syntax error says more than that it was not recognized.
-        ([], [file]) if api::parse(&file.1).is_err() => return Ok(Some(file)),
-        ([], _) => "the files have no bedrock.yaml, which flags such as --stage are for".to_owned(),
-        ([_], _) if flags.replicas.is_some() => {
-            "--replicas is for a Rollout: a bedrock.yaml has its replicas in its stages".to_owned()
-        }
-        ([file], _) => return Ok(Some(*file)),
-        (several, _) => {
-            let names = Vec::from_iter(several.iter().map(|(name, _)| name.as_str()));
-            format!("give one bedrock.yaml at a time: {}", names.join(", "))
-        }
-    };
-    Err(Failure::Usage(why))
 }
 
 fn default_namespace(objects: &mut [Value], namespace: &str) {

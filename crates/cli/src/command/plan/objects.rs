@@ -1,216 +1,31 @@
 //! The objects that a launch of a `bedrock.yaml` would write to one cluster. Needs no server or cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use bedrock::pod_security::Target;
-use bedrock::{Bedrock, Objects, RenderInput};
-use release::decide::version;
-use release::model::{GitSource, Moment, VersionRequest};
 use serde_json::{Value, json};
 
 use super::PlanArgs;
-use crate::bedrock_file::{self, only, usage};
+use crate::bedrock_flags::Cluster;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, PlainFormat, print_error};
 use crate::show;
 
-const PLACEHOLDER: &str = "PLACEHOLDER";
-const DEFAULT_NAMESPACE: &str = "default";
-
-#[derive(clap::Args, Debug, Default, PartialEq)]
-#[command(next_help_heading = "For a bedrock.yaml")]
-#[group(conflicts_with_all = ["name", "replicas"])]
-pub(super) struct BedrockFlags {
-    /// The stage; optional if there is only one
-    #[arg(long, value_name = "NAME")]
-    stage: Option<String>,
-
-    /// The cluster, as the file names it; optional if the stage has only one
-    #[arg(long, value_name = "NAME")]
-    cluster: Option<String>,
-
-    /// Only this service; by default all that run in the stage and cluster
-    #[arg(long, value_name = "NAME")]
-    service: Option<String>,
-
-    /// The name of the version; by default a placeholder
-    #[arg(long, value_name = "NAME")]
-    version: Option<String>,
-
-    /// What was built for an entry under `images`; by default a placeholder
-    #[arg(long, value_name = "[NAME=]IMAGE")]
-    image: Vec<String>,
-
-    /// The version's Git branch
-    #[arg(long, value_name = "NAME")]
-    branch: Option<String>,
-
-    /// The version's Git commit
-    #[arg(long, value_name = "HASH")]
-    commit: Option<String>,
-
-    /// The version's Git repository
-    #[arg(long, value_name = "URL")]
-    origin: Option<String>,
-
-    /// The cluster's Consul datacenter, if the server's settings give it one
-    #[arg(long, value_name = "NAME")]
-    dc: Option<String>,
-}
-
-/// The part of the file that the flags choose.
-struct Choice<'a> {
-    services: Vec<&'a str>,
-    stage: String,
-    cluster: String,
-}
-
 /// Prints the objects of the file `name`.
 pub(super) fn run(flags: &PlanArgs, name: &str, text: &str, out: &mut Out) -> CommandResult {
-    let file = bedrock_file::parse(name, text)?;
-    let choice = flags.bedrock.choose(&file)?;
-    let mut assumed = BTreeSet::new();
-    let images = flags.bedrock.images(&file, &choice, &mut assumed)?;
-    if flags.bedrock.version.is_none() {
-        assumed.insert(format!("the version is {PLACEHOLDER}; give --version"));
+    if flags.replicas.is_some() {
+        let why = "--replicas is for a Rollout: a bedrock.yaml has its replicas in its stages";
+        return Err(Failure::Usage(why.to_owned()));
     }
-    let mut planned = Vec::new();
-    for service in &choice.services {
-        let (spec, stage) = file.stage(service, &choice.stage).map_err(|it| usage(&it))?;
-        let namespace = spec.namespace.as_deref().or(flags.connection.namespace.as_deref());
-        if namespace.is_none() {
-            assumed.insert(format!("the cluster's namespace is {DEFAULT_NAMESPACE}; give -n"));
-        }
-        let request = flags.bedrock.version_request(service, text, &images);
-        let (version, _) = version::from_request(&request, "", Moment::default())
-            .map_err(|refusal| Failure::Usage(refusal.to_string()))?;
-        let input = RenderInput {
-            service,
-            stage: &choice.stage,
-            cluster: &choice.cluster,
-            version: &version.name,
-            images: &version.images,
-            branch: version.git.branch.as_deref(),
-            commit: version.git.commit.as_deref(),
-            origin: version.git.origin.as_deref(),
-            phases: &stage.orchestration.phases,
-            namespace: namespace.unwrap_or(DEFAULT_NAMESPACE),
-            dc: flags.bedrock.dc.as_deref(),
-            live_pod_management_policy: None,
-        };
-        let objects = bedrock::render(&file, &input).map_err(|it| usage(&it))?;
-        planned.push((objects, stage.orchestration.phases.as_slice()));
-        let target = Target::new(&file, service, input.stage, input.cluster);
-        for it in target.map_err(|it| usage(&it))?.warnings(text) {
-            let place = format!("{name}:{}:{}", it.line, it.column);
-            print_error(&format!("warning: {place}: {}. {}", it.message, it.remedy));
-        }
-    }
-    assumed.iter().for_each(|what| print_error(&format!("note: {what}")));
-    print(flags.output, &choice, &planned, out)
-}
-
-fn print(
-    format: PlainFormat,
-    choice: &Choice<'_>,
-    planned: &[(Objects, &[u8])],
-    out: &mut Out,
-) -> CommandResult {
-    let objects: Vec<&Value> = planned.iter().flat_map(|(objects, _)| objects.all()).collect();
-    if format == PlainFormat::Yaml {
+    let cluster = Cluster { namespace: flags.connection.namespace.as_deref(), live_policy: None };
+    let launch = flags.bedrock.render(name, text, cluster)?;
+    launch.assumed.iter().for_each(|what| print_error(&format!("note: {what}")));
+    let objects: Vec<&Value> = launch.services.iter().flat_map(|(it, _)| it.all()).collect();
+    if flags.output == PlainFormat::Yaml {
         let documents: Vec<String> = objects.iter().map(api::to_yaml).collect();
         out.text(&documents.join("---\n"))?;
     } else {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-        let text = |paint| show::objects::summary(paint, &choice.stage, &choice.cluster, planned);
-        out.document(format.into(), &list, text)?;
+        let text =
+            |paint| show::objects::summary(paint, &launch.stage, &launch.cluster, &launch.services);
+        out.document(flags.output.into(), &list, text)?;
     }
     Ok(Exit::Done)
-}
-
-impl BedrockFlags {
-    pub(super) fn is_given(&self) -> bool {
-        *self != Self::default()
-    }
-
-    fn choose<'a>(&self, file: &'a Bedrock) -> Result<Choice<'a>, Failure> {
-        let services: Vec<_> = match &self.service {
-            Some(name) => {
-                file.service(name).map_err(|it| usage(&it))?;
-                file.services.iter().filter(|(it, _)| *it == name).collect()
-            }
-            None => file.services.iter().collect(),
-        };
-        let owner = self.service.as_deref().unwrap_or("the file");
-        let stages = services.iter().flat_map(|(_, spec)| spec.stages.keys());
-        let stage = pick("stage", self.stage.as_deref(), stages, owner)?;
-        let in_stage = services
-            .iter()
-            .filter_map(|&(name, spec)| Some((name, &spec.stages.get(&stage)?.clusters)));
-        let clusters = in_stage.clone().flat_map(|(_, clusters)| clusters);
-        let owner = format!("the stage {stage} of {owner}");
-        let cluster = pick("cluster", self.cluster.as_deref(), clusters, &owner)?;
-        let in_cluster = in_stage.filter(|(_, clusters)| clusters.contains(&cluster));
-        Ok(Choice { services: in_cluster.map(|(name, _)| name.as_str()).collect(), stage, cluster })
-    }
-
-    /// Those of `--image`, and a placeholder for each other one that the services need.
-    fn images(
-        &self,
-        file: &Bedrock,
-        choice: &Choice<'_>,
-        assumed: &mut BTreeSet<String>,
-    ) -> Result<BTreeMap<String, String>, Failure> {
-        let services = choice.services.iter().filter_map(|name| file.services.get(*name));
-        let built: BTreeSet<&str> = services.flat_map(|it| file.built_images(it)).collect();
-        let mut images = bedrock_file::images(&self.image, &built)?;
-        for name in built {
-            images.entry(name.to_owned()).or_insert_with(|| {
-                // No registry can have this host, should somebody apply the output.
-                let image = format!("placeholder.invalid/{name}:{PLACEHOLDER}");
-                assumed.insert(format!("the image {name} is {image}; give --image {name}=IMAGE"));
-                image
-            });
-        }
-        Ok(images)
-    }
-
-    fn version_request(
-        &self,
-        service: &str,
-        text: &str,
-        images: &BTreeMap<String, String>,
-    ) -> VersionRequest {
-        VersionRequest {
-            service: service.to_owned(),
-            version: Some(self.version.as_deref().unwrap_or(PLACEHOLDER).to_owned()),
-            bedrock: text.to_owned(),
-            images: images.clone(),
-            git: Some(GitSource {
-                branch: self.branch.clone(),
-                commit: self.commit.clone(),
-                origin: self.origin.clone(),
-                ..GitSource::default()
-            }),
-            ..VersionRequest::default()
-        }
-    }
-}
-
-/// The value of the flag `--{noun}`, which must be one of `known`, or else the only one.
-fn pick<'a>(
-    noun: &str,
-    given: Option<&str>,
-    known: impl Iterator<Item = &'a String>,
-    owner: &str,
-) -> Result<String, Failure> {
-    let known: BTreeSet<&str> = known.map(String::as_str).collect();
-    match given {
-        None => only(known, &format!("--{noun} NAME")),
-        Some(name) if known.contains(name) => Ok(name.to_owned()),
-        Some(name) => Err(Failure::Usage(format!(
-            "{owner} has no {noun} {name:?}; give --{noun} with one of: {}",
-            Vec::from_iter(known).join(", ")
-        ))),
-    }
 }

@@ -1,0 +1,115 @@
+//! The Nodes of a rehearsal: copies of the live ones, or made up so that the Pods fit.
+
+use std::collections::BTreeSet;
+
+use api::update_rules::UpdateRules;
+use serde_json::{Value, json};
+use simcluster::behaviour::affinity::asks_for;
+use simcluster::behaviour::node::LOST;
+use verbs::facts::kind::is_on_nodes;
+
+use crate::Rehearsal;
+use crate::manifests::text;
+
+const ZONES: [&str; 3] = ["zone-a", "zone-b", "zone-c"];
+const ZONE: &str = "topology.kubernetes.io/zone";
+const HOSTNAME: &str = "kubernetes.io/hostname";
+/// Live Nodes without a Pod that are kept. Each one slows the scheduler down.
+const SPARE: usize = 10;
+
+pub(crate) fn of(rehearsal: &Rehearsal) -> Vec<Value> {
+    let workload = rehearsal.workload();
+    let on_each = is_on_nodes(rehearsal.subject.kind);
+    let Some(live) = &rehearsal.live else {
+        let replicas = rehearsal.replicas as usize;
+        let count =
+            if on_each { replicas } else { replicas.div_ceil(30).clamp(1, 10) * ZONES.len() };
+        let labels = wanted_labels(rehearsal, &workload);
+        return made_up(rehearsal, (0..count).map(|it| format!("node-{it}")), &labels);
+    };
+    let hosts: BTreeSet<&str> =
+        live.pods().filter_map(|it| it["spec"]["nodeName"].as_str()).collect();
+    let Some(nodes) = &live.nodes else {
+        let spare = (0..if on_each { 0 } else { ZONES.len() }).map(|it| format!("spare-node-{it}"));
+        let names = hosts.iter().map(|it| (*it).to_owned()).chain(spare);
+        return made_up(rehearsal, names, &wanted_labels(rehearsal, &workload));
+    };
+    let (mut kept, others): (Vec<&Value>, Vec<&Value>) =
+        nodes.iter().partition(|it| on_each || hosts.contains(text(&it["metadata"]["name"])));
+    let spec = workload["spec"]["template"]["spec"].clone().into();
+    let mut spare: Vec<&Value> =
+        others.into_iter().filter(|it| asks_for(&spec, &(*it).clone().into())).collect();
+    spare.sort_by_key(|it| it["spec"]["unschedulable"] == true || it["spec"]["taints"].is_array());
+    kept.extend(spare.into_iter().take(SPARE));
+    kept.into_iter().cloned().collect()
+}
+
+/// What scheduling and domains need of a live Node.
+pub(crate) fn copy(live: &Value) -> Value {
+    let mut conditions = live["status"]["conditions"].as_array().into_iter().flatten();
+    let ready =
+        conditions.find(|it| it["type"] == "Ready").map_or("True", |it| text(&it["status"]));
+    let mut node = node(text(&live["metadata"]["name"]), &live["metadata"]["labels"], ready);
+    node["spec"] = live.get("spec").cloned().unwrap_or_else(|| json!({}));
+    if ready == "Unknown" {
+        node["metadata"]["annotations"] = json!({LOST: "true"});
+    }
+    node
+}
+
+fn node(name: &str, labels: &Value, ready: &str) -> Value {
+    json!({
+        "apiVersion": "v1",
+        "kind": "Node",
+        "metadata": {"name": name, "uid": format!("node-{name}"), "labels": labels},
+        "spec": {},
+        "status": {"conditions": [{"type": "Ready", "status": ready}]},
+    })
+}
+
+/// Nodes in three zones, which are also the domains of `sluice.dev/update-by`.
+fn made_up(
+    rehearsal: &Rehearsal,
+    names: impl Iterator<Item = String>,
+    wanted: &Value,
+) -> Vec<Value> {
+    let domain = UpdateRules::read(&rehearsal.rollout).ok().and_then(|it| it.update_by);
+    let node = |(name, zone): (String, &&str)| {
+        let mut labels = json!({ZONE: zone, domain.as_deref().unwrap_or(ZONE): zone});
+        labels[HOSTNAME] = name.as_str().into();
+        for (key, value) in wanted.as_object().into_iter().flatten() {
+            labels[key] = value.clone();
+        }
+        node(&name, &labels, "True")
+    };
+    names.zip(ZONES.iter().cycle()).map(node).collect()
+}
+
+/// Labels that satisfy the `nodeSelector` and the first required term of each workload.
+fn wanted_labels(rehearsal: &Rehearsal, workload: &Value) -> Value {
+    let mut labels = json!({"kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"});
+    let neighbours = rehearsal.files.neighbours.iter().map(|it| &it.object);
+    for workload in neighbours.chain(rehearsal.live.iter().map(|it| &it.workload)).chain([workload])
+    {
+        let spec = &workload["spec"]["template"]["spec"];
+        let required =
+            &spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+        let expressions = required["nodeSelectorTerms"][0]["matchExpressions"].as_array();
+        for expression in expressions.into_iter().flatten() {
+            let first = text(&expression["values"][0]);
+            let beside =
+                |step| first.parse().map_or(0, |it: i64| it.saturating_add(step)).to_string();
+            labels[text(&expression["key"])] = match text(&expression["operator"]) {
+                "In" => first.into(),
+                "Exists" => "true".into(),
+                "Gt" => beside(1).into(),
+                "Lt" => beside(-1).into(),
+                _ => continue,
+            };
+        }
+        for (key, value) in spec["nodeSelector"].as_object().into_iter().flatten() {
+            labels[key] = value.clone();
+        }
+    }
+    labels
+}

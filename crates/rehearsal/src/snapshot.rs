@@ -1,0 +1,216 @@
+//! Copies a live rollout with everything that decides its course. It only gets and lists.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cluster::kind::RevisionSource;
+use cluster::{Front, Kind};
+use jiff::Timestamp;
+use serde_json::Value;
+use verbs::commands::Commands;
+use verbs::session::escaped;
+use verbs::{Session, VerbError, resource};
+
+use crate::manifests::{self, ROUTING, Subject, collection, text, workload_kind};
+use crate::{Error, MAX_PODS, nodes, pods};
+
+/// A rollout as it was at one moment.
+pub(crate) struct Snapshot {
+    pub(crate) taken: Timestamp,
+    /// As they are stored, without the Nodes.
+    pub(crate) objects: Vec<Value>,
+    /// `None` if the user may not list them.
+    pub(crate) nodes: Option<Vec<Value>>,
+    pub(crate) workload: Value,
+    /// How suggested commands reach that cluster.
+    pub(crate) commands: Commands,
+}
+
+impl Snapshot {
+    /// `rollout` is `None` if only the files have it. `applied` are the objects of the files.
+    pub(crate) async fn take(
+        session: &Session,
+        subject: &Subject,
+        rollout: Option<&Value>,
+        workload: Value,
+        applied: &[&Value],
+    ) -> Result<Self, Error> {
+        let mut copy = Copy { session, subject, objects: BTreeMap::new(), pods: 0 };
+        copy.keep(rollout.cloned());
+        if subject.front == Front::Rollout && rollout.is_some() {
+            let releases = resource::collection(Front::BatchRelease, Some(&subject.namespace));
+            let path = format!("{releases}/{}", subject.name);
+            copy.keep(session.find(&path, &format!("batchrelease {}", subject.name)).await?);
+        }
+        copy.workload(subject.kind, workload.clone()).await?;
+        copy.budgets(&workload, applied).await?;
+        copy.owners().await?;
+        if rollout.into_iter().chain(applied.iter().copied()).any(manifests::has_routing) {
+            copy.routing().await?;
+        }
+        let nodes = match session.list("/api/v1/nodes", "nodes").await {
+            Err(VerbError::Forbidden(_)) => None,
+            listed => Some(listed?.iter().map(nodes::copy).collect()),
+        };
+        let (taken, commands) = (session.now(), session.commands.clone());
+        Ok(Self { taken, objects: copy.finish(), nodes, workload, commands })
+    }
+
+    pub(crate) fn pods(&self) -> impl Iterator<Item = &Value> {
+        self.objects.iter().filter(|it| it["kind"] == "Pod")
+    }
+}
+
+struct Copy<'a> {
+    session: &'a Session,
+    subject: &'a Subject,
+    /// By UID.
+    objects: BTreeMap<String, Value>,
+    pods: usize,
+}
+
+impl Copy<'_> {
+    fn keep(&mut self, objects: impl IntoIterator<Item = Value>) {
+        for object in objects {
+            let is_pod = object["kind"] == "Pod";
+            let before = self.objects.insert(text(&object["metadata"]["uid"]).to_owned(), object);
+            self.pods += usize::from(is_pod && before.is_none());
+        }
+    }
+
+    /// The items of a list do not say what they are.
+    async fn list(
+        &self,
+        api_version: &str,
+        kind: &str,
+        selector: Option<&Value>,
+    ) -> Result<Vec<Value>, VerbError> {
+        let namespace = &self.subject.namespace;
+        let mut path = collection(api_version, kind, namespace);
+        let words = format!("{} in {namespace}", path.rsplit('/').next().unwrap_or_default());
+        if selector.is_some() {
+            path += "?labelSelector=";
+            path += &escaped(&api::bedrock::convert::selector(selector));
+        }
+        let (mut items, _) = self.session.list_first(&path, &words, MAX_PODS as usize + 1).await?;
+        for item in &mut items {
+            (item["apiVersion"], item["kind"]) = (api_version.into(), kind.into());
+        }
+        Ok(items)
+    }
+
+    async fn pods(&mut self, selector: &Value) -> Result<(), Error> {
+        let pods = self.list("v1", "Pod", Some(selector)).await?;
+        self.keep(pods.into_iter().map(pods::copy));
+        if self.pods <= MAX_PODS as usize {
+            return Ok(());
+        }
+        Err(Error::TooManyPods {
+            object: format!("with its neighbours, {}", self.subject.title()),
+            pods: self.pods as u64,
+            remedy: "rehearse its manifests alone, with -f and --replicas",
+        })
+    }
+
+    /// A workload with its revisions and Pods.
+    async fn workload(&mut self, kind: Kind, workload: Value) -> Result<(), Error> {
+        let revision = match kind.facts().owns {
+            RevisionSource::ReplicaSets => "ReplicaSet",
+            RevisionSource::Pods | RevisionSource::Revisions => "ControllerRevision",
+        };
+        let selector = workload["spec"]["selector"].clone();
+        self.keep([workload]);
+        let revisions = self.list("apps/v1", revision, Some(&selector)).await?;
+        self.keep(revisions);
+        self.pods(&selector).await
+    }
+
+    /// The budgets that select its Pods before or after the change, and all Pods that they count.
+    async fn budgets(&mut self, workload: &Value, applied: &[&Value]) -> Result<(), Error> {
+        let covers = |budget: &Value| {
+            applied.iter().chain([&workload]).any(|it| manifests::selects(budget, it))
+        };
+        let mut live = self.list("policy/v1", "PodDisruptionBudget", None).await?;
+        live.retain(covers);
+        for budget in live.iter().chain(applied.iter().copied().filter(|it| covers(it))) {
+            let selector = &budget["spec"]["selector"];
+            if *selector != workload["spec"]["selector"] {
+                self.pods(selector).await?;
+            }
+        }
+        self.keep(live);
+        Ok(())
+    }
+
+    /// The workloads behind the other Pods: a budget counts their replicas.
+    async fn owners(&mut self) -> Result<(), Error> {
+        let (session, namespace) = (self.session, &self.subject.namespace);
+        let mut tried = BTreeSet::new();
+        loop {
+            let is_missing = |owner: &&Value| {
+                let uid = text(&owner["uid"]);
+                owner["controller"] == true
+                    && !self.objects.contains_key(uid)
+                    && !tried.contains(uid)
+            };
+            let Some(owner) = self.objects.values().flat_map(owners).find(is_missing).cloned()
+            else {
+                return Ok(());
+            };
+            tried.insert(text(&owner["uid"]).to_owned());
+            let name = text(&owner["name"]);
+            if let Some(kind) = workload_kind(&owner) {
+                let found = verbs::facts::stored::find(session, kind, namespace, name).await?;
+                if let Some(workload) = found {
+                    self.workload(kind, workload).await?;
+                }
+            } else if owner["kind"] == "ReplicaSet" {
+                let path = format!("{}/{name}", collection("apps/v1", "ReplicaSet", namespace));
+                self.keep(session.find(&path, &format!("replicaset {namespace}/{name}")).await?);
+            }
+        }
+    }
+
+    async fn routing(&mut self) -> Result<(), Error> {
+        for (api_version, kind) in ROUTING {
+            match self.list(api_version, kind, None).await {
+                Err(VerbError::NotServed(_) | VerbError::NotFound(_)) => {}
+                // No Gateway is there to confirm a route, and nobody waits for one that never has.
+                listed => self.keep(listed?.into_iter().map(|mut it| {
+                    it.as_object_mut().map(|it| it.remove("status"));
+                    it
+                })),
+            }
+        }
+        Ok(())
+    }
+
+    /// Drops the references to owners that were not copied, or the garbage collector would follow them.
+    fn finish(self) -> Vec<Value> {
+        let copied: BTreeSet<String> = self.objects.keys().cloned().collect();
+        let mut objects: Vec<Value> = self.objects.into_values().collect();
+        for object in &mut objects {
+            drop_null_times(object);
+            if let Some(Value::Array(owners)) = object["metadata"].get_mut("ownerReferences") {
+                owners.retain(|owner| copied.contains(text(&owner["uid"])));
+            }
+        }
+        objects
+    }
+}
+
+/// Older API servers write `creationTimestamp: null` into templates. The embedded one drops it at the
+/// next write, which would make a template differ from its revision.
+fn drop_null_times(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|field, value| field != "creationTimestamp" || !value.is_null());
+            fields.values_mut().for_each(drop_null_times);
+        }
+        Value::Array(items) => items.iter_mut().for_each(drop_null_times),
+        _ => {}
+    }
+}
+
+fn owners(object: &Value) -> impl Iterator<Item = &Value> {
+    object["metadata"]["ownerReferences"].as_array().into_iter().flatten()
+}

@@ -1,0 +1,164 @@
+//! What the rollout's status says, in the same terms for both resources. `sluice status` reads it with
+//! the same functions.
+
+use api::batches::Rollout;
+use api::batches::traffic::Share;
+use api::bedrock::StatefulsetRollout;
+use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use engine::front::{rollout, statefulset_rollout};
+use engine::reason::Reason;
+use jiff::{SignedDuration, Timestamp};
+use serde_json::Value;
+use verbs::VerbError;
+use verbs::facts::decoded;
+use verbs::state::RolloutState;
+use verbs::view::percent::PercentSummary;
+use verbs::view::steps::StepsSummary;
+use verbs::view::{Blocked, name_of};
+use verbs::wait::steps::Unready;
+use verbs::wait::{self, Goal, WaitState};
+
+use crate::report::WaitKind;
+
+/// The default of a StatefulsetRollout's `progressDeadlineSeconds`.
+const DEADLINE_SECONDS: i64 = 600;
+
+pub(crate) struct Status {
+    /// Whether it is done.
+    pub(crate) verdict: WaitState,
+    /// Whether the operator has reconciled it at all.
+    pub(crate) is_seen: bool,
+    /// Whether there is nothing to release.
+    pub(crate) is_idle: bool,
+    /// `step 2 of 3 (50%)`, or `25%`.
+    pub(crate) step: Option<String>,
+    /// A StatefulsetRollout's `percent`.
+    pub(crate) percent: Option<u8>,
+    pub(crate) domain: Option<String>,
+    /// The new version's share of the traffic.
+    pub(crate) traffic: Option<Share>,
+    pub(crate) hold: Option<Hold>,
+    /// When a timed pause ends.
+    pub(crate) timer: Option<Timestamp>,
+    /// Why it goes back, if it does.
+    pub(crate) rollback: Option<String>,
+    /// Whether a StatefulsetRollout has ended at its stable revision.
+    pub(crate) is_rolled_back: bool,
+    /// How long it may rest before the operator calls it stuck.
+    pub(crate) patience: SignedDuration,
+}
+
+/// What keeps it from moving.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Hold {
+    pub(crate) kind: WaitKind,
+    pub(crate) reason: String,
+    pub(crate) message: String,
+}
+
+impl Hold {
+    pub(crate) fn approval(of: &str) -> Self {
+        let (reason, message) = ("Approval".to_owned(), format!("waits for an approval of {of}"));
+        Self { kind: WaitKind::Approval, reason, message }
+    }
+
+    fn pause(message: String) -> Self {
+        Self { kind: WaitKind::Pause, reason: "Pause".to_owned(), message }
+    }
+}
+
+impl From<&Blocked> for Hold {
+    fn from(blocked: &Blocked) -> Self {
+        let is_pace = blocked.known_reason().is_some_and(Reason::is_transient);
+        Self {
+            kind: if is_pace { WaitKind::Pace } else { WaitKind::Block },
+            reason: name_of(blocked.reason.as_ref()).to_owned(),
+            message: blocked.message.clone(),
+        }
+    }
+}
+
+impl Status {
+    pub(crate) fn of_percent(raw: &Value) -> Result<Self, VerbError> {
+        use statefulset_rollout::{ConditionKind, Phase};
+        let rollout: StatefulsetRollout = decoded(raw, "statefulsetrollout")?;
+        let (all, status) =
+            (PercentSummary::of(&rollout), StatefulsetRolloutProgress::of(&rollout));
+        let verdict = wait::check_goals(&rollout, &[Goal::Done]);
+        let has_failed = matches!(verdict, WaitState::Failed(_));
+        let rollback = status.conditions.get(ConditionKind::RolledBack).filter(|_| has_failed);
+        let stopped = match status.known_phase() {
+            _ if rollback.is_some() || !all.current => None,
+            Some(Phase::Paused) if rollout.spec.pause_requested() => {
+                Some(Hold::pause("is paused".to_owned()))
+            }
+            Some(Phase::Failed | Phase::Paused) => Some(Hold {
+                kind: WaitKind::Block,
+                reason: status.reason().map_or("", Reason::name).to_owned(),
+                message: status.message.clone(),
+            }),
+            _ => None,
+        };
+        let seconds = |field: &str| raw["spec"][field].as_i64();
+        let patience = seconds("progressDeadlineSeconds").unwrap_or(DEADLINE_SECONDS)
+            + seconds("minPodEvictionIntervalSeconds").unwrap_or(0);
+        Ok(Self {
+            is_seen: status.phase.is_some(),
+            is_idle: all.updated_replicas >= all.replicas,
+            step: Some(format!("{}%", all.percent)),
+            percent: all.percent.try_into().ok(),
+            traffic: None,
+            hold: all.blocked.as_ref().map(Hold::from).filter(|_| !has_failed).or(stopped),
+            timer: None,
+            rollback: rollback.map(|it| it.message.clone()),
+            is_rolled_back: has_failed && status.reason() == Some(Reason::RolledBack),
+            patience: SignedDuration::from_secs(patience),
+            domain: all.domain,
+            verdict,
+        })
+    }
+
+    pub(crate) fn of_steps(raw: &Value, workload: Option<&Value>) -> Result<Self, VerbError> {
+        let rollout: Rollout = decoded(raw, "rollout")?;
+        let (all, status) =
+            (StepsSummary::of(&rollout, workload, None), RolloutProgress::of(&rollout));
+        let check =
+            |goal| wait::steps::check_goals(&rollout, workload, &all, &[goal], Unready::Tolerated);
+        let hold = match (&all.blocked, &all.state) {
+            (Some(blocked), _) => Some(blocked.into()),
+            // As a pipeline does, people approve a step only when it has its Pods.
+            (_, RolloutState::Approval(step)) => {
+                matches!(check(Goal::Paused), WaitState::Reached(_))
+                    .then(|| Hold::approval(&format!("step {step}")))
+            }
+            (_, RolloutState::TimedPause(step, _)) => {
+                Some(Hold::pause(format!("pauses after step {step}")))
+            }
+            (_, RolloutState::Paused(_)) => Some(Hold::pause("is paused".to_owned())),
+            _ => None,
+        };
+        let size = usize::try_from(all.step - 1).ok().and_then(|index| {
+            Some(verbs::facts::steps::plan(&rollout).ok()?.steps.get(index)?.replicas)
+        });
+        let in_step = all.state.is_in_progress()
+            && !matches!(all.state, RolloutState::Held | RolloutState::Beginning);
+        let why = status.conditions.if_true(rollout::ConditionKind::RolledBack);
+        Ok(Self {
+            verdict: check(Goal::Done),
+            is_seen: status.phase.is_some(),
+            is_idle: status.known_phase() != Some(rollout::Phase::Progressing)
+                && all.state != RolloutState::Held,
+            step: size
+                .filter(|_| in_step)
+                .map(|it| format!("step {} of {} ({it})", all.step, all.steps)),
+            percent: None,
+            traffic: all.traffic.clone(),
+            hold,
+            timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
+            rollback: why.map(|it| it.message.clone()),
+            is_rolled_back: false,
+            patience: cluster::observe::batch_release::progress_deadline(Some(&rollout), workload),
+            domain: all.domain.clone(),
+        })
+    }
+}

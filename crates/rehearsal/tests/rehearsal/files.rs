@@ -1,0 +1,202 @@
+use std::time::Duration;
+
+use engine::quantity::IntOrPercent;
+use rehearsal::report::{EventKind, Outcome, WaitKind};
+use rehearsal::{IncidentKind, Options};
+use serde_json::json;
+
+use crate::fixtures::*;
+
+#[test]
+fn a_statefulset_goes_in_waves_of_its_budget_from_the_highest_ordinal() {
+    for objects in [by_steps("StatefulSet"), by_percent()] {
+        let report = play(&objects, exact());
+        assert_eq!((report.outcome, report.end.new_ready), (Outcome::Finishes, 8));
+        assert_about(report.seconds, 4.0 * 21.0);
+        assert_eq!((report.fewest_ready.pods, report.budgets[0].needs), (6, 6));
+        assert_eq!(events(&report, EventKind::Pods)[0], "2 old Pods go: web-7, web-6");
+    }
+}
+
+#[test]
+fn a_deployment_counts_its_surge_pods() {
+    let report = play(&by_steps("Deployment"), exact());
+    assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 6));
+    let most = report.samples.iter().map(|it| it.counts.ready() + it.counts.unready).max();
+    assert_eq!(most, Some(10));
+}
+
+#[test]
+fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alone() {
+    for example in [
+        include_str!("../../../../examples/traffic-gateway.yaml"),
+        include_str!("../../../../examples/traffic-canary.yaml"),
+        include_str!("../../../../examples/traffic-blue-green.yaml"),
+    ] {
+        let mut objects = api::parse(example).unwrap();
+        objects.reverse();
+        let report = play(&objects, exact());
+        assert_eq!((report.outcome, report.end.old_ready), (Outcome::Finishes, 0), "{report:#?}");
+        assert!(report.ignored.is_empty(), "{:?}", report.ignored);
+        assert!(report.timeline.iter().any(|it| it.traffic > Some(0)), "{:#?}", report.timeline);
+        assert_eq!(report.timeline.last().unwrap().traffic, None);
+    }
+}
+
+#[test]
+fn the_same_seed_gives_the_same_bytes_and_another_seed_others() {
+    for objects in [by_steps("Deployment"), by_percent()] {
+        let bytes = |seed| {
+            let report = play(&objects, Options { seed, ..Options::default() });
+            serde_json::to_string(&rehearsal::Report { seed: 0, ..report }).unwrap()
+        };
+        let first = bytes(7);
+        assert_eq!(first, bytes(7));
+        assert_ne!(first, bytes(8));
+    }
+}
+
+#[test]
+fn budgets_that_let_no_pod_go_are_found_with_their_remedies() {
+    for mut objects in [by_steps("StatefulSet"), by_percent()] {
+        objects.pop();
+        for (budgets, reason, remedy) in [
+            (vec![budget("web", 0)], "BudgetNeverAllows", "kubectl patch pdb/web "),
+            (vec![budget("a", 2), budget("b", 2)], "AmbiguousBudget", "kubectl describe pdb a b "),
+        ] {
+            let report = play(&[objects.clone(), budgets].concat(), exact());
+            assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::NeverFinishes, 8));
+            assert!(report.cause.as_ref().unwrap().starts_with(reason), "{:?}", report.cause);
+            assert!(report.next[0].command.starts_with(remedy), "{:?}", report.next);
+        }
+    }
+}
+
+#[test]
+fn a_budget_counts_the_other_workloads_that_it_selects() {
+    let mut other = workload("Deployment", "other:v1");
+    other["metadata"]["name"] = "other".into();
+    other["spec"]["selector"]["matchLabels"]["app"] = "other".into();
+    other["spec"]["template"]["metadata"]["labels"]["app"] = "other".into();
+    let mut objects = by_steps("StatefulSet");
+    objects[2]["spec"] = json!({"minAvailable": 13, "selector": {"matchLabels": {"team": "shop"}}});
+    objects.extend([other, object("v1", "ConfigMap", "web", &json!({}))]);
+    let report = play(&objects, exact());
+    assert_eq!((report.fewest_ready.pods, report.budgets[0].needs), (5, 5));
+    assert_eq!(report.ignored, [("ConfigMap".to_owned(), 1)].into());
+}
+
+#[test]
+fn images_annotations_and_outside_controllers_do_not_change_how_pods_behave() {
+    let mut objects = by_steps("StatefulSet");
+    let template = &mut objects[1]["spec"]["template"];
+    template["metadata"]["annotations"] = json!({"simcluster.sluice.dev/startup": "1h"});
+    template["spec"] = json!({
+        "containers": [{"name": "web", "image": "slow/crash-reporter:broken"}],
+        "schedulerName": "volcano",
+        "serviceAccountName": "web",
+        "priorityClassName": "high",
+        "runtimeClassName": "gvisor",
+        "nodeSelector": {"pool": "gpu"},
+        "readinessGates": [{"conditionType": "example.com/registered"}],
+    });
+    let report = play(&objects, exact());
+    assert_eq!(report.outcome, Outcome::Finishes);
+    assert_about(report.seconds, 4.0 * 21.0);
+}
+
+#[test]
+fn a_bad_version_stops_at_its_first_step_or_is_rolled_back() {
+    for mut objects in [by_steps("Deployment"), by_steps("StatefulSet"), by_percent()] {
+        let bad = || Options { fail: Some(IntOrPercent::Percent(100)), ..exact() };
+        let held = play(&objects, bad());
+        assert_eq!((held.outcome, held.end.unready), (Outcome::NeverFinishes, 2));
+        assert!(
+            held.cause.as_ref().unwrap().contains("ProgressDeadlineExceeded"),
+            "{:?}",
+            held.cause
+        );
+        assert!(held.next[0].command.starts_with("sluice abort"), "{:?}", held.next);
+
+        objects[0]["spec"]["onFailure"] = "RollBack".into();
+        let back = play(&objects, bad());
+        assert_eq!((back.outcome, back.end.old_ready), (Outcome::RolledBack, 8));
+        assert!(back.seconds.seconds() > 600.0);
+    }
+}
+
+#[test]
+fn a_small_share_of_failures_is_at_least_one_pod() {
+    let report = play(&by_percent(), Options { fail: Some(IntOrPercent::Percent(2)), ..exact() });
+    assert_eq!((report.outcome, report.end.unready), (Outcome::NeverFinishes, 1));
+}
+
+#[test]
+fn approvals_and_timed_pauses_take_their_time() {
+    for objects in [by_steps("StatefulSet"), by_percent()] {
+        let report =
+            play(&objects, Options { approve_after: Duration::from_secs(3600), ..exact() });
+        assert_about(report.seconds, 3600.0 + 4.0 * 21.0);
+        assert_eq!(report.waits.iter().filter(|it| it.kind == WaitKind::Approval).count(), 1);
+    }
+    let mut objects = by_steps("StatefulSet");
+    objects[0]["spec"]["strategy"]["canary"]["steps"][0]["pause"] = json!({"duration": 7200});
+    assert_about(play(&objects, exact()).seconds, 7200.0 + 4.0 * 21.0);
+}
+
+#[test]
+fn a_lost_pod_goes_beyond_the_budget() {
+    let lost = with_incident(10, IncidentKind::LosePod(Some("web-0".to_owned())));
+    let options = Options { min_available: Some(IntOrPercent::Percent(75)), ..lost };
+    let report = play(&by_steps("StatefulSet"), options);
+    assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 5));
+    assert!(report.has_too_few());
+}
+
+#[test]
+fn a_lost_node_stops_a_statefulset_but_not_a_deployment() {
+    let lost = || with_incident(10, IncidentKind::LoseNode(Some("node-0".to_owned())));
+    assert_eq!(play(&by_steps("StatefulSet"), lost()).outcome, Outcome::NeverFinishes);
+    assert_eq!(play(&by_steps("Deployment"), lost()).outcome, Outcome::Finishes);
+}
+
+#[test]
+fn pods_that_a_scaling_adds_are_released_too_and_are_not_missing() {
+    for objects in [by_steps("Deployment"), by_percent()] {
+        let scaled = with_incident(10, IncidentKind::Scale(16));
+        let report =
+            play(&objects, Options { min_available: Some(IntOrPercent::Percent(50)), ..scaled });
+        assert_eq!((report.outcome, report.end.new_ready), (Outcome::Finishes, 16));
+        assert!(!report.has_too_few());
+    }
+}
+
+#[test]
+fn several_runs_report_the_worst_which_its_seed_replays() {
+    let objects = by_percent();
+    let mut report = play(&objects, Options { runs: 4, ..Options::default() });
+    let runs = report.runs.take().unwrap();
+    let seconds = runs.seconds.unwrap();
+    assert_eq!((runs.finished, seconds.worst), (4, report.seconds));
+    assert!(seconds.best < seconds.worst);
+    assert_eq!(report, play(&objects, Options { seed: report.seed, ..Options::default() }));
+}
+
+#[test]
+fn bad_input_is_refused_with_its_place() {
+    let refusal = |objects: &[_], options| try_play(objects, options).unwrap_err().to_string();
+    let mut mismatched = by_steps("Deployment");
+    mismatched[1]["spec"]["selector"]["matchLabels"]["app"] = "other".into();
+    let unknown = with_incident(1, IncidentKind::LosePod(Some("web-9".to_owned())));
+    for (error, start) in [
+        (refusal(&mismatched, exact()), "web.yaml:2: Deployment web: "),
+        (refusal(&[rollout("Deployment")], exact()), "web.yaml:1: Rollout web: its workload"),
+        (refusal(&by_percent(), unknown), "--lose-pod: statefulsetrollout default/web has no Pod"),
+        (
+            refusal(&by_percent(), with_incident(1, IncidentKind::Scale(20_001))),
+            "statefulsetrollout default/web would have 20001 Pods",
+        ),
+    ] {
+        assert!(error.starts_with(start), "{error}");
+    }
+}

@@ -1,0 +1,149 @@
+//! The live cluster is an embedded one too, seen by an account that can only read one namespace.
+
+use std::time::Duration;
+
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn};
+use controller::ControllerSettings;
+use http::{HeaderValue, Method, header};
+use jiff::SignedDuration;
+use kube::Client;
+use rehearsal::harness::{Harness, Operator, in_virtual_time, send};
+use rehearsal::report::{EventKind, Outcome, Release};
+use rehearsal::{Options, Rehearsal, Report};
+use serde_json::{Value, json};
+use verbs::Session;
+
+use crate::fixtures::*;
+
+const RBAC: &str = "rbac.authorization.k8s.io/v1";
+
+struct Live {
+    harness: Harness,
+    _operator: Operator,
+}
+
+impl Live {
+    /// Its Pods start in 30 s.
+    async fn with(objects: &[Value]) -> Self {
+        let harness = Harness::with(1, |it| it.start_up = SignedDuration::from_secs(30)).await;
+        let operator = harness.operator(harness.router(), "live", ControllerSettings::default());
+        harness.admit_by(operator.admission.clone()).await;
+        let live = Self { harness, _operator: operator };
+        let role = json!({
+            "apiVersion": RBAC, "kind": "Role", "metadata": {"name": "reader"},
+            "rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}],
+        });
+        let binding = json!({
+            "apiVersion": RBAC, "kind": "RoleBinding", "metadata": {"name": "reader"},
+            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "reader"},
+            "subjects": [{"kind": "ServiceAccount", "name": "default", "namespace": "default"}],
+        });
+        live.wait(5).await;
+        for object in objects.iter().rev().chain([&role, &binding]) {
+            send(&live.harness.client(), "POST", &collection(object), object)
+                .await
+                .expect("it is valid");
+        }
+        live.wait(120).await;
+        live
+    }
+
+    async fn wait(&self, seconds: u64) {
+        tokio::time::sleep(Duration::from_secs(seconds)).await;
+    }
+
+    async fn patch(&self, object: &Value) {
+        let path = format!("{}/web", collection(object));
+        send(&self.harness.client(), "PATCH", &path, object).await.expect("it is valid");
+    }
+
+    async fn rehearse(&self, files: &[Value]) -> Report {
+        let token = format!("Bearer {}", self.harness.cluster.token("default", "default"));
+        let token = HeaderValue::try_from(token).expect("a token is printable");
+        let reader = from_fn(move |mut request: Request, next: Next| {
+            assert_eq!(request.method(), Method::GET, "{}", request.uri());
+            request.headers_mut().insert(header::AUTHORIZATION, token.clone());
+            next.run(request)
+        });
+        let client = Client::new(self.harness.router().layer(reader), "default");
+        let session = Session::new(client, "default", "live", self.harness.clock.clone());
+        let name = verbs::name::object("web").expect("a name");
+        let rehearsal =
+            Rehearsal::of_cluster(&session, &name, &manifests(files), Options::default()).await;
+        rehearsal.expect("it can be read").play().expect("it can be played")
+    }
+}
+
+fn collection(object: &Value) -> String {
+    let [version, kind] = ["apiVersion", "kind"].map(|it| object[it].as_str().expect("a manifest"));
+    format!("/apis/{version}/namespaces/default/{}s", kind.to_lowercase())
+}
+
+#[test]
+fn a_role_that_can_only_read_is_enough_and_start_up_times_are_the_live_ones() {
+    for objects in [by_steps("StatefulSet"), by_percent()] {
+        let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
+        assert_eq!((report.outcome, report.release), (Outcome::Finishes, Release::MadeUp));
+        assert_eq!((report.fewest_ready.pods, report.end.new_ready), (6, 8));
+        assert!((124.0..140.0).contains(&report.seconds.seconds()), "{}", report.seconds);
+        let assumed = report.assumed.join(" ");
+        assert!(assumed.contains("as 8 of the live Pods did"), "{assumed}");
+        assert!(assumed.contains("You may not list Nodes"), "{assumed}");
+    }
+}
+
+#[test]
+fn a_release_goes_on_from_the_middle_with_or_without_new_files() {
+    for kind in ["StatefulSet", "Deployment"] {
+        in_virtual_time(async {
+            let live = Live::with(&by_steps(kind)).await;
+            live.patch(&workload(kind, "web:v3")).await;
+            // Its first two Pods are still starting.
+            live.wait(15).await;
+            let going_on = live.rehearse(&[]).await;
+            assert_eq!((going_on.outcome, going_on.release), (Outcome::Finishes, Release::Running));
+            assert_eq!((going_on.samples[0].counts.unready, going_on.end.new_ready), (2, 8));
+            assert_eq!(going_on.pods.iter().filter(|it| it.created.is_some()).count(), 6);
+
+            let same = live.rehearse(&[workload(kind, "web:v3")]).await;
+            assert_eq!((same.release, same.end), (Release::Running, going_on.end));
+
+            let fix = live.rehearse(&[workload(kind, "web:v4")]).await;
+            assert_eq!((fix.outcome, fix.release), (Outcome::Finishes, Release::Files));
+            assert_eq!((fix.samples[0].counts.unready, fix.end.new_ready), (2, 8));
+            assert!(fix.pods.iter().all(|it| it.created.is_some() || !it.new));
+            assert_eq!(
+                events(&fix, EventKind::Step).last(),
+                Some(&"step 2 of 2 (100%) begins, once approved")
+            );
+        });
+    }
+}
+
+#[test]
+fn the_files_can_add_the_rollout_or_change_the_live_budget() {
+    in_virtual_time(async {
+        let live = Live::with(&by_steps("StatefulSet")[1..]).await;
+        let mut wider = budget("web", 0);
+        wider["spec"] = json!({"minAvailable": 4, "selector": wider["spec"]["selector"]});
+        let report = live.rehearse(&[rollout("StatefulSet"), wider]).await;
+        assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 4));
+
+        let second = live.rehearse(&[rollout("StatefulSet"), budget("other", 2)]).await;
+        assert!(second.cause.unwrap().starts_with("AmbiguousBudget"));
+    });
+}
+
+#[test]
+fn a_broken_pod_of_another_workload_keeps_using_up_a_shared_budget() {
+    let mut other = workload("Deployment", "other:crash");
+    (other["metadata"]["name"], other["spec"]["replicas"]) = ("other".into(), 1.into());
+    other["spec"]["selector"]["matchLabels"]["app"] = "other".into();
+    other["spec"]["template"]["metadata"]["labels"]["app"] = "other".into();
+    let mut objects = by_steps("StatefulSet");
+    objects[2]["spec"]["selector"] = json!({"matchLabels": {"team": "shop"}});
+    objects.push(other);
+    let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
+    assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 7));
+}

@@ -1,0 +1,5 @@
+//! Whole rehearsals, from manifests and from a live cluster.
+
+mod files;
+mod fixtures;
+mod live;
