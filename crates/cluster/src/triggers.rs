@@ -408,7 +408,7 @@ impl Cached for CachedEvent {
 
 impl Stores {
     /// The workload that a Pod belongs to, directly or through a ReplicaSet.
-    fn workload_of(&self, pod: &CachedPod) -> Option<WorkloadKey> {
+    pub(crate) fn workload_of(&self, pod: &CachedPod) -> Option<WorkloadKey> {
         let (owner, namespace) = (pod.owner.as_ref()?, pod.key.namespace.as_str());
         owner.workload(namespace).or_else(|| {
             let set = self.replica_sets.get(&Key::new(namespace, owner.name.as_str()))?;

@@ -68,10 +68,13 @@ impl Router<'_> {
     pub fn found(&self) -> Routing {
         let by_route = self.get(Part::HttpRoute).filter(|route| self.has_routed(route));
         let by_route = by_route.and_then(|route| gateway::split(route, &self.targets.service));
-        let by_ingress = self.ours(Part::CanaryIngress).zip(self.targets.ingress.as_ref());
+        // Another controller's finalizer may keep what has been deleted.
+        let live =
+            |part| self.ours(part).filter(|it| it["metadata"]["deletionTimestamp"].is_null());
+        let by_ingress = live(Part::CanaryIngress).zip(self.targets.ingress.as_ref());
         Routing {
             pin: self.get(Part::Service).and_then(service::pin),
-            canary: self.ours(Part::CanaryService).map(service::canary_pods),
+            canary: live(Part::CanaryService).map(service::canary_pods),
             split: by_route.or(by_ingress.map(|(it, target)| ingress::split(it, target.class))),
         }
     }

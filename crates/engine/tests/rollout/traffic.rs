@@ -4,6 +4,7 @@ use engine::front::Style;
 use engine::front::rollout::{
     Action, ConditionKind, Reason, ReleasePhase, Status, StepState, World, decide,
 };
+use engine::quantity::IntOrPercent::Int;
 use engine::traffic::{
     CanaryPods, Network, Routing, Split, Targets, TrafficProblem, TrafficSpec, TrafficStatus,
 };
@@ -242,6 +243,33 @@ fn a_gateway_that_does_not_confirm_holds_the_pods_until_the_rollout_is_disabled(
     assert!(message(&world.status, ConditionKind::Stuck).starts_with("Gateway edge is behind"));
     world.rollout.disabled = true;
     assert_eq!(writes(&mut world).last().map(String::as_str), Some("8: promote-release"));
+}
+
+#[test]
+fn a_canary_service_that_is_refused_does_not_keep_the_pin_in_place() {
+    let mut world = shared(1, 5);
+    world.rollout.disabled = true;
+    let refused = TrafficProblem { reason: Reason::CannotRoute, message: "quota".to_owned() };
+    (network(&mut world).problem, network(&mut world).in_sync) = (Some(refused), false);
+    assert_eq!(writes(&mut world)[0], "0: - - -");
+}
+
+#[test]
+fn a_missing_stable_service_does_not_take_the_share_from_the_canary() {
+    let mut world = shared(1, 5);
+    let missing =
+        TrafficProblem { reason: Reason::TrafficTargetNotFound, message: "gone".to_owned() };
+    world.network = Some(Network { in_sync: true, problem: Some(missing), ..Network::default() });
+    assert_eq!(writes(&mut world), [""; 0]);
+}
+
+#[test]
+fn a_step_that_is_edited_to_cover_all_pods_waits_for_the_unpin() {
+    let mut world = shared(1, 5);
+    (world.rollout.steps, world.rollout.hash) =
+        (Ok(steps(&[Int(5), Int(5), Int(5)])), "new".to_owned());
+    world.rollout.marked_hash = Some("new".to_owned());
+    assert_eq!(writes(&mut world), ["0: - hash-v2 5%", "4: update-release"]);
 }
 
 #[test]

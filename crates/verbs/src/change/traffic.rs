@@ -30,7 +30,8 @@ pub(super) async fn withdraw(
     });
     let closed = Routing { pin, canary: routing.canary, split: None };
     route(session, found, rollout, &targets, &closed).await?;
-    if routing.split.is_some() {
+    // The operator may have recorded the end of a split without writing it.
+    if routing.split.is_some() || closed.canary.is_some() {
         let asked = api::batches::traffic::read(rollout).ok().flatten();
         tokio::time::sleep(asked.map_or(DEFAULT_GRACE, |it| it.grace).unsigned_abs()).await;
     }

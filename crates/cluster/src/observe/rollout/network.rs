@@ -59,7 +59,7 @@ pub(super) fn observe(
     let problem = not_installed
         .or_else(|| router.problem(asked.map_or(&[], |it| &it.steps)))
         .or_else(|| misfit(stores, seen, &router).map(cannot_route));
-    let count = |selector| ready_pods(stores, &key.namespace, selector, router.label());
+    let count = |selector| ready_pods(stores, seen, selector, router.label());
     let selectors = router.selectors();
     Some(Network {
         in_sync: router.writes(&routing).is_empty(),
@@ -140,15 +140,18 @@ fn selects(selector: &BTreeMap<String, String>, pod: &CachedPod) -> bool {
     selector.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
 }
 
-/// The endpoints of a Service with this selector, by the value of `label`.
+/// The endpoints of a Service with this selector, apart from those of other workloads, by the value of `label`.
 fn ready_pods(
     stores: &Stores,
-    namespace: &str,
+    seen: &Resource<Rollout>,
     selector: &BTreeMap<String, String>,
     label: &str,
 ) -> BTreeMap<String, u32> {
-    let pods = stores.pods.in_namespace(namespace);
-    let serving = pods.filter(|pod| pod.is_serving() && selects(selector, pod));
+    let pods = stores.pods.in_namespace(&seen.meta.namespace);
+    let is_own = |pod: &CachedPod| {
+        stores.workload_of(pod).is_none_or(|it| Some(&it) == seen.workload.as_ref())
+    };
+    let serving = pods.filter(|pod| pod.is_serving() && selects(selector, pod) && is_own(pod));
     let mut counts = BTreeMap::new();
     for revision in serving.filter_map(|pod| pod.labels.get(label)) {
         *counts.entry(revision.to_owned()).or_default() += 1;

@@ -5,10 +5,11 @@ use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
     Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, release,
-    restore, withheld,
+    restore, traffic, withheld,
 };
 use crate::analysis::Verdict;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
+use crate::front::Style;
 use crate::reason::Reason;
 
 /// The message while there is no workload.
@@ -27,6 +28,13 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         cx.status.remove_condition(ConditionKind::WorkloadFound);
     }
     if let Some(copy) = cx.world.release.as_ref().filter(|_| cx.world.evidence.copied_release) {
+        // Its canary Deployment goes with it.
+        if rollout.style == Style::Canary && rollout.traffic.is_some() {
+            let unread = cx.world.network.is_none().then_some(Flow::Rest);
+            if let Some(flow) = unread.or_else(|| traffic::withdraw(cx)) {
+                return flow;
+            }
+        }
         // Before anything else: once the workload is handed back, the copy would pass for a user's own.
         return release::delete(cx, copy);
     }

@@ -2,10 +2,11 @@
 
 use super::super::cause::Awaited;
 use super::super::finalise::{FinaliseCause, at};
-use super::super::status::Finalising;
+use super::super::status::{ConditionKind, Finalising};
 use super::super::{Flow, Reconcile};
-use super::{apply, endpoints, routing, service};
+use super::{apply, endpoints, routing, service, set};
 use crate::front::Style;
+use crate::reason::Reason;
 use crate::traffic::{CanaryPods, Routing, Split};
 
 const ALL_TO_NEW: Split = Split::share(100);
@@ -39,6 +40,7 @@ pub(in super::super) fn after_rollback(cx: &mut Reconcile<'_>) -> Option<Flow> {
 /// Takes requests off a revision that is abandoned, no faster than the stable Pods can take them.
 pub(in super::super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
     cx.status.traffic.as_ref()?;
+    drop_refused(cx);
     let pods = endpoints::stable(cx);
     let Routing { pin, split, .. } = routing(cx);
     let is_large = split.and_then(|it| it.weight).is_some_and(|weight| weight > SMALL_SHARE);
@@ -58,9 +60,26 @@ pub(in super::super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
 /// Puts the Services and routes back as the user has them. The pin goes first, so that the stable Service has
 /// every Pod before it gets every request.
 pub(super) fn restore(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    drop_refused(cx);
     apply(cx, |routing| routing.pin = None)
         .or_else(|| apply(cx, |routing| routing.split = None))
         .or_else(|| apply(cx, |routing| routing.canary = None))
+}
+
+/// Gives up what the API server or a Gateway does not accept, or an ending would wait for it for ever.
+fn drop_refused(cx: &mut Reconcile<'_>) {
+    let Some(network) = &cx.world.network else { return };
+    let is_refused = network.problem.as_ref().is_some_and(|it| it.reason == Reason::CannotRoute);
+    let is_stuck = cx.status.condition(ConditionKind::Stuck).is_some_and(|it| it.holds);
+    if is_refused && !network.in_sync {
+        set(cx, |routing| {
+            routing.split = None;
+            routing.pin = routing.pin.take().and(network.found.pin.clone());
+            routing.canary = routing.canary.take().and(network.found.canary.clone());
+        });
+    } else if is_stuck && network.unconfirmed.is_some() {
+        set(cx, |routing| routing.split = None);
+    }
 }
 
 /// Runs `part`, and names the change that it makes in `finalisingStep`.

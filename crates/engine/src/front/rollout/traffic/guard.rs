@@ -21,7 +21,11 @@ pub(in super::super) fn read(cx: &mut Reconcile<'_>) {
         Some(_) => {}
     }
     let Routing { pin, canary, split } = routing(cx);
-    if split.is_some() && canary.is_none_or(|pods| endpoints::canary(cx, &pods) == 0) {
+    // Without the stable Service, or the permission to read it, no Pod is counted.
+    let is_blind = network.problem.is_some()
+        && network.stable_pods.is_empty()
+        && network.canary_pods.is_empty();
+    if !is_blind && split.is_some() && canary.is_none_or(|pods| endpoints::canary(cx, &pods) == 0) {
         if split != Some(Split::CLOSED) {
             let text = "the canary Service has no ready Pod, so it gets no more requests";
             cx.notify("CanaryDown", true, text);

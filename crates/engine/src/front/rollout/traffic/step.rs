@@ -18,7 +18,8 @@ pub(in super::super) fn prepare(
 ) -> Option<Flow> {
     // Once the batch is allowed, waiting here would only hide how its Pods are doing.
     let allowed = cx.release().is_some_and(|it| {
-        it.plan.partition >= index.checked_sub(1) && !change::is_plan_pending(cx)
+        cx.steps().iter().map(|step| &step.replicas).eq(&it.plan.batches)
+            && it.plan.partition >= index.checked_sub(1)
     });
     let usable = cx.world.network.as_ref().is_some_and(|it| it.problem.is_none());
     if cx.world.rollout.traffic.is_some() && !usable && !allowed {
