@@ -126,7 +126,7 @@ async fn play(
         match flags.story {
             Demo::Percent => document(flags, out, &percent::view(session).await?)?,
             Demo::Batches | Demo::Checks | Demo::Traffic => {
-                document(flags, out, &batches::view(session).await?)?
+                document(flags, out, &batches::view(session).await?)?;
             }
         }
     }
