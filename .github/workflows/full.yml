@@ -21,7 +21,8 @@ jobs:
     # .ci/tools takes Chromium, PostgreSQL and Prometheus from Debian.
     container:
       image: rust:1-bookworm
-      options: --init --shm-size=1g
+      # The stage `traffic` makes a network namespace.
+      options: --init --shm-size=1g --cap-add=SYS_ADMIN --cap-add=NET_ADMIN
     steps:
       - uses: actions/checkout@v5
         with:

@@ -34,6 +34,7 @@ const SECOND_TIER: &[Stage] = &[
     Stage::new("programs", suite::programs),
     Stage::new("faults", suite::faults),
     Stage::new("packaging", suite::packaging),
+    Stage::new("traffic", suite::traffic),
     Stage::new("node", node::stage),
     Stage::new("real", real::stage),
     Stage::new("oldest", real::oldest),

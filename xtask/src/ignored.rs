@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 /// It would start the scenarios on a real cluster, which have their own stage.
 pub(crate) const REAL_CLUSTER: &str = "SLUICE_SCENARIOS_KUBECONFIG";
 
-const REASONS: &str = r#""slow", "very slow", "writes …", or "needs …" with programs, $VARIABLES, "a node" or "a control plane""#;
+const REASONS: &str = r#""slow", "very slow", "writes …", or "needs …" with programs, $VARIABLES, "a node", "a network namespace" or "a control plane""#;
 
 /// What runs an ignored test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,6 +18,7 @@ pub(crate) enum Group {
     Programs,
     Faults,
     Packaging,
+    Traffic,
     Node,
     Real,
     Differential,
@@ -89,6 +90,7 @@ fn group(source: &Path, reason: &str) -> anyhow::Result<Group> {
             Group::Differential
         }
         ("needs", None) => Group::Programs,
+        ("needs", Some("a network namespace")) => Group::Traffic,
         ("needs", Some("a node")) => Group::Node,
         ("needs", Some("a control plane")) => match () {
             () if is_in("crates/cli/tests/packaging") => Group::Packaging,
@@ -128,6 +130,7 @@ mod tests {
             (live, "writes fixtures", Group::Manual, ""),
             (live, "needs kubectl", Group::Differential, "kubectl"),
             (packaging, "needs curl, jq and $AXE", Group::Programs, "curl jq $AXE"),
+            (packaging, "needs traefik and a network namespace", Group::Traffic, "traefik"),
             (packaging, "needs helm and a node", Group::Node, "helm"),
             (packaging, "needs helm and a control plane", Group::Packaging, "helm"),
             ("tests/scenarios/tests/faults/main.rs", "needs a control plane", Group::Faults, ""),

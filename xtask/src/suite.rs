@@ -124,6 +124,22 @@ pub(crate) fn packaging(run: &Run) -> anyhow::Result<()> {
     })
 }
 
+/// The stage 'traffic': releases behind a real proxy, in a network namespace.
+pub(crate) fn traffic(run: &Run) -> anyhow::Result<()> {
+    let allowed = |flags: &&[&str]| {
+        let unshare = Command::new("unshare").args(*flags).arg("true").output();
+        unshare.is_ok_and(|output| output.status.success())
+    };
+    let flags = [&["--net"][..], &["--net", "--map-root-user"]].into_iter().find(allowed);
+    let flags = flags.ok_or_else(|| run::missing("`unshare --net` fails here".to_owned()))?;
+    run.select(Group::Traffic)?.iter().try_for_each(|tests| {
+        let test = command::wrap("unshare", flags, &tests.binary.command());
+        on_control_plane(run, "traffic", test, |command, _| {
+            run.test_ignored(tests, command.arg("--nocapture"), Output::Shown).map(drop)
+        })
+    })
+}
+
 /// Prepares a command that starts its own control planes. `work` gets it with the log directory, and runs it.
 pub(crate) fn on_control_plane(
     run: &Run,

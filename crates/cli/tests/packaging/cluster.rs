@@ -19,6 +19,11 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn start() -> Self {
+        Self::with("")
+    }
+
+    /// With more flags for `controlplane up`.
+    pub(crate) fn with(flags: &str) -> Self {
         let program = std::env::var_os("SLUICE_CONTROLPLANE").expect("SLUICE_CONTROLPLANE is set");
         let mut shell = Shell::new();
         shell.link("controlplane", program.as_ref());
@@ -29,13 +34,15 @@ impl Cluster {
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
         shell.env.insert("SILENT", format!("http://{}", silent.local_addr().unwrap()));
         route_services(&shell);
-        let up = "exec controlplane up --dir $WORK/run --until-eof --start-up 300ms \
+        let up = format!(
+            "exec controlplane up --dir $WORK/run --until-eof --start-up 300ms \
             --arg kube-apiserver:--egress-selector-config-file=$WORK/egress.json \
             --arg kube-apiserver:--service-cluster-ip-range=127.96.0.0/24 \
             --arg kube-apiserver:--enable-admission-plugins=OwnerReferencesPermissionEnforcement \
             --arg kube-apiserver:--allow-privileged=true \
-            >$WORK/up.log 2>&1";
-        let control_plane = shell.command(up).stdin(Stdio::piped()).spawn().unwrap();
+            {flags} >$WORK/up.log 2>&1"
+        );
+        let control_plane = shell.command(&up).stdin(Stdio::piped()).spawn().unwrap();
         let mut cluster = Self { shell, control_plane, kubelet: None, _silent: silent };
         cluster.shell.eventually(r#"grep -E '"ready": ?true' $WORK/run/state.json"#);
         cluster.kubelet = Some(Kubelet::start(cluster.shell.clone()));

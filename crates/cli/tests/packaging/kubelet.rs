@@ -1,7 +1,8 @@
 //! Runs each of Sluice's Deployments as a local process, since simulated Pods run nothing.
 //!
 //! The process gets the Pod's arguments, environment, volumes and ServiceAccount. Only paths and
-//! addresses are replaced. `$WORK/CONTAINER.generation` says which generation runs.
+//! addresses are replaced. `$WORK/CONTAINER.generation` says which generation runs, and
+//! `$WORK/CONTAINER.pid` in which process.
 
 use crate::shell::{Shell, items, text};
 use serde_json::Value;
@@ -83,6 +84,7 @@ fn run(shell: &Shell, deployment: &Value) -> Process {
     };
     let mut script = format!(
         "exec >>$WORK/{name}.log 2>&1
+        echo $$ >$WORK/{name}.pid
         k() {{ kubectl -n {namespace} \"$@\"; }}
         token() {{ k create token {account} \"$@\"; }}
         config() {{ kubectl config --kubeconfig {root}.kubeconfig \"$@\" >/dev/null; }}

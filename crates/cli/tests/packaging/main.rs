@@ -3,6 +3,7 @@
 //! The tests in `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need a real
 //! control plane: `cargo xtask test --only packaging`.
 //! The tests in `node` need real containers: `cargo xtask test --only node`.
+//! The test in `traffic` needs Traefik and a network of its own: `cargo xtask test --only traffic`.
 
 #![cfg(target_os = "linux")]
 // Real processes run in real time.
@@ -17,5 +18,6 @@ mod node;
 mod pod_security;
 mod production;
 mod shell;
+mod traffic;
 mod upgrades;
 mod waiting;
