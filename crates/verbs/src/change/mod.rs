@@ -106,10 +106,9 @@ pub async fn apply(
     let silence = operator_silence(session, &session.namespace).await;
     let verb = &verb;
     let run = |operator_down| retry_conflicts(move || attempt(session, name, verb, operator_down));
-    let result = match run(silence.is_some()).await {
-        // The Lease has not expired yet, or this user may not read it.
-        Err(VerbError::WebhookDown { .. }) if *verb == RolloutVerb::Abort => run(true).await,
-        result => result,
+    let result = match verb {
+        RolloutVerb::Abort => even_without_operator(silence.is_some(), run).await,
+        _ => run(silence.is_some()).await,
     };
     Ok(VerbResult { warnings: Vec::from_iter(silence), ..result? })
 }
@@ -156,6 +155,26 @@ async fn attempt(
         message: change.message,
         warnings: Vec::new(),
     })
+}
+
+/// Runs an abort, which is told whether the operator is down.
+///
+/// A webhook that does not answer shows that before the Lease does. It is also what a conflict then looks like: only
+/// an abort of the workload's latest resourceVersion passes it by.
+async fn even_without_operator<T, F>(
+    mut operator_down: bool,
+    abort: impl Fn(bool) -> F,
+) -> Result<T, VerbError>
+where
+    F: Future<Output = Result<T, VerbError>>,
+{
+    for _ in 0..2 {
+        match abort(operator_down).await {
+            Err(VerbError::WebhookDown { .. }) => operator_down = true,
+            other => return other,
+        }
+    }
+    abort(true).await
 }
 
 async fn retry_conflicts<T, F>(attempt: impl Fn() -> F) -> Result<T, VerbError>

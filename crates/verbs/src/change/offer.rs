@@ -93,9 +93,9 @@ pub async fn take(
     press: Press<'_>,
 ) -> Result<(Effect, Option<Warning>), VerbError> {
     let run = |is_down| retry_conflicts(move || attempt(session, name, press, is_down));
-    match run(false).await {
-        Err(VerbError::WebhookDown { .. }) if press.action == Action::RollBack => run(true).await,
-        result => result,
+    match press.action {
+        Action::RollBack => super::even_without_operator(false, run).await,
+        _ => run(false).await,
     }
 }
 
