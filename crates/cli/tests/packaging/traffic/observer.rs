@@ -34,7 +34,7 @@ impl Observer {
     /// It watches until the processes are dropped.
     pub(super) fn start(shell: &Shell) -> (Self, [Process; 3]) {
         let observer = Self { started: Instant::now(), namespaces: Arc::default() };
-        let mut servers = Servers::new();
+        let mut servers = Servers::new(shell);
         let pods = observer.watch(shell, "pods -l app=web", move |seen, pod, deleted| {
             servers.follow(pod, deleted);
             seen.pod(pod, deleted)
