@@ -152,7 +152,7 @@ impl Status {
                 .filter(|_| in_step)
                 .map(|it| format!("step {} of {} ({it})", all.step, all.steps)),
             percent: None,
-            traffic: all.traffic.clone(),
+            traffic: all.traffic.as_deref().cloned(),
             hold,
             timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
             rollback: why.map(|it| it.message.clone()),
