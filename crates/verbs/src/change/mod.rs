@@ -195,3 +195,34 @@ where
 fn spec(found: &FoundRollout, spec: &Value, message: impl Into<String>) -> Edit {
     Edit::by(crate::patch::merge(found, json!({"spec": spec})), message)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use super::*;
+    use crate::commands::Commands;
+    use crate::error::Rejection;
+
+    #[tokio::test]
+    async fn an_abort_that_is_stale_at_a_silent_webhook_is_made_anew() {
+        let tries = RefCell::new(Vec::new());
+        let abort = |operator_down| {
+            tries.borrow_mut().push(operator_down);
+            let source = Box::new(Rejection {
+                verb: "patch",
+                object: "deployment default/web".to_owned(),
+                address: String::new(),
+                code: 500,
+                message: "failed calling webhook".to_owned(),
+                commands: Commands::default(),
+            });
+            std::future::ready(match tries.borrow().len() {
+                3 => Ok(()),
+                _ => Err(VerbError::WebhookDown { source, abortable: None }),
+            })
+        };
+        even_without_operator(false, abort).await.unwrap();
+        assert_eq!(*tries.borrow(), [false, true, true]);
+    }
+}
