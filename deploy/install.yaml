@@ -88,6 +88,12 @@ rules:
 - apiGroups:
   - rollouts.kruise.io
   resources:
+  - batchreleases/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - rollouts.kruise.io
+  resources:
   - rollouthistories
   verbs:
   - get
@@ -113,7 +119,9 @@ rules:
   - get
   - list
   - watch
+  - create
   - patch
+  - delete
 - apiGroups:
   - apps
   resources:

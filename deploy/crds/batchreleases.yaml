@@ -73,7 +73,7 @@ spec:
                     type: array
                   enableExtraWorkloadForCanary:
                     description: >-
-                      Requests a canary Deployment, which is not supported. Ignored for other
+                      Requests a canary Deployment, unless rollingStyle is set. Ignored for other
                       workload kinds.
                     type: boolean
                   failureThreshold:
@@ -85,9 +85,7 @@ spec:
                     description: WaitResume after a success, else Immediate.
                     type: string
                   patchPodTemplateMetadata:
-                    description: >-
-                      Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                      batches.
+                    description: Metadata for the Pods of a canary Deployment.
                     properties:
                       annotations:
                         additionalProperties:
@@ -101,7 +99,7 @@ spec:
                         type: object
                     type: object
                   rollingStyle:
-                    description: Must be Partition; Canary and BlueGreen are not supported.
+                    description: Partition, Canary or BlueGreen.
                     type: string
                   rolloutID:
                     description: The release id that its Pods are labelled with.
@@ -399,7 +397,7 @@ spec:
                     type: array
                   enableExtraWorkloadForCanary:
                     description: >-
-                      Requests a canary Deployment, which is not supported. Ignored for other
+                      Requests a canary Deployment, unless rollingStyle is set. Ignored for other
                       workload kinds.
                     type: boolean
                   failureThreshold:
@@ -411,9 +409,7 @@ spec:
                     description: WaitResume after a success, else Immediate.
                     type: string
                   patchPodTemplateMetadata:
-                    description: >-
-                      Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                      batches.
+                    description: Metadata for the Pods of a canary Deployment.
                     properties:
                       annotations:
                         additionalProperties:
@@ -427,7 +423,7 @@ spec:
                         type: object
                     type: object
                   rollingStyle:
-                    description: Must be Partition; Canary and BlueGreen are not supported.
+                    description: Partition, Canary or BlueGreen.
                     type: string
                   rolloutID:
                     description: The release id that its Pods are labelled with.

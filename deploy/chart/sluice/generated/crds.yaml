@@ -2953,7 +2953,7 @@ items:
                       type: array
                     enableExtraWorkloadForCanary:
                       description: >-
-                        Requests a canary Deployment, which is not supported. Ignored for other
+                        Requests a canary Deployment, unless rollingStyle is set. Ignored for other
                         workload kinds.
                       type: boolean
                     failureThreshold:
@@ -2965,9 +2965,7 @@ items:
                       description: WaitResume after a success, else Immediate.
                       type: string
                     patchPodTemplateMetadata:
-                      description: >-
-                        Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                        batches.
+                      description: Metadata for the Pods of a canary Deployment.
                       properties:
                         annotations:
                           additionalProperties:
@@ -2981,7 +2979,7 @@ items:
                           type: object
                       type: object
                     rollingStyle:
-                      description: Must be Partition; Canary and BlueGreen are not supported.
+                      description: Partition, Canary or BlueGreen.
                       type: string
                     rolloutID:
                       description: The release id that its Pods are labelled with.
@@ -3279,7 +3277,7 @@ items:
                       type: array
                     enableExtraWorkloadForCanary:
                       description: >-
-                        Requests a canary Deployment, which is not supported. Ignored for other
+                        Requests a canary Deployment, unless rollingStyle is set. Ignored for other
                         workload kinds.
                       type: boolean
                     failureThreshold:
@@ -3291,9 +3289,7 @@ items:
                       description: WaitResume after a success, else Immediate.
                       type: string
                     patchPodTemplateMetadata:
-                      description: >-
-                        Metadata for the Pods of a canary Deployment. Stored, but has no effect on
-                        batches.
+                      description: Metadata for the Pods of a canary Deployment.
                       properties:
                         annotations:
                           additionalProperties:
@@ -3307,7 +3303,7 @@ items:
                           type: object
                       type: object
                     rollingStyle:
-                      description: Must be Partition; Canary and BlueGreen are not supported.
+                      description: Partition, Canary or BlueGreen.
                       type: string
                     rolloutID:
                       description: The release id that its Pods are labelled with.

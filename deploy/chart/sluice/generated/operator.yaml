@@ -56,6 +56,12 @@ clusterRules:
 - apiGroups:
   - rollouts.kruise.io
   resources:
+  - batchreleases/finalizers
+  verbs:
+  - update
+- apiGroups:
+  - rollouts.kruise.io
+  resources:
   - rollouthistories
   verbs:
   - get
@@ -81,7 +87,9 @@ clusterRules:
   - get
   - list
   - watch
+  - create
   - patch
+  - delete
 - apiGroups:
   - apps
   resources:
