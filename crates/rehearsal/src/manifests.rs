@@ -48,6 +48,12 @@ impl Manifest {
             });
             metadata.entry("namespace").or_insert_with(|| namespace.into());
         }
+        // Both versions have the same fields.
+        if object["kind"] == "HTTPRoute"
+            && object["apiVersion"] == "gateway.networking.k8s.io/v1beta1"
+        {
+            object["apiVersion"] = "gateway.networking.k8s.io/v1".into();
+        }
         if front(&object) == Some(Front::Rollout)
             && let Ok(stored) = api::batches::to_stored(&object)
         {

@@ -117,6 +117,10 @@ impl Run<'_> {
             let changed = self.stage.recording.as_ref().map(|(_, it)| it.changed());
             let changed = changed.unwrap_or_default().max(self.timeline.changed());
             let incident = self.incidents.front().map(|it| self.began + signed(it.at));
+            if status.timer.is_some_and(|it| it > self.began + LONGEST) {
+                let why = "a pause ends after the 45 days that a rehearsal plays; pause.duration is in seconds";
+                return Err(Error::Option(why.to_owned()));
+            }
             let due = [approval, incident, status.timer].into_iter().flatten();
             let quiet = due.clone().fold(changed.after(self.began), Timestamp::max);
             let give_up = (quiet + rest + patience.min(LONGEST)).min(self.began + LONGEST);

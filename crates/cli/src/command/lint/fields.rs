@@ -86,6 +86,16 @@ pub(super) fn budget(object: &Value) -> Vec<Finding> {
     if limits.iter().all(|path| !at(object, path).is_null()) {
         findings.push(Finding::error(limits[0], "excludes maxUnavailable; keep one of the two"));
     }
+    let terms = at(object, "spec.selector.matchExpressions").as_array().into_iter().flatten();
+    for (index, term) in terms.enumerate() {
+        let known = ["In", "NotIn", "Exists", "DoesNotExist"];
+        if term["operator"].as_str().is_some_and(|it| !known.contains(&it)) {
+            findings.push(Finding::error(
+                format!("spec.selector.matchExpressions[{index}].operator"),
+                format!("{} is not one of {}", term["operator"], known.join(", ")),
+            ));
+        }
+    }
     findings
 }
 

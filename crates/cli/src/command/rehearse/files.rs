@@ -46,6 +46,14 @@ impl Input {
         if (!has_rollout || flags.bedrock.is_given())
             && let Some((name, text)) = flags.bedrock.file(&files)?
         {
+            if !flags.bedrock.is_given() {
+                // A file that cannot be read may be the one with the rollout.
+                let mut broken = files.clone();
+                broken.retain(|(name, text)| !is_bedrock(name, text) && api::parse(text).is_err());
+                if !broken.is_empty() {
+                    require_valid(&broken)?;
+                }
+            }
             input.manifests.clear();
             for (objects, phases) in flags.bedrock.render(name, text, cluster)?.services {
                 let manifest =

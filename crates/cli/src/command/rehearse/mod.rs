@@ -86,8 +86,20 @@ enum ReportFormat {
 
 /// Runs the command.
 pub(crate) async fn run(flags: &RehearseArgs, out: &mut Out) -> CommandResult {
+    if let Some(page) = flags.html.as_ref().and_then(|it| it.canonicalize().ok())
+        && flags.filename.iter().any(|it| std::fs::canonicalize(it).is_ok_and(|it| it == page))
+    {
+        let page = page.display();
+        return Err(Failure::Usage(format!("--html would overwrite {page}; name another file")));
+    }
     let rehearsals = match &flags.name {
-        Some(name) => vec![of_cluster(flags, name, &flags.connection.open().await?).await?],
+        Some(name) => {
+            // Exit code 1 speaks of the rollout.
+            let session = flags.connection.open().await.map_err(|error| {
+                Failure::Usage(format!("{error}; to rehearse a file, give -f FILE without NAME"))
+            })?;
+            vec![of_cluster(flags, name, &session).await?]
+        }
         None => of_files(flags)?,
     };
     play(flags, &rehearsals, out)
@@ -109,6 +121,9 @@ fn of_files(flags: &RehearseArgs) -> Result<Vec<Rehearsal>, Failure> {
         Input::read(flags, flags.connection.namespace.as_deref().unwrap_or("default"), None)?;
     let mut rollouts: Vec<&Manifest> =
         input.manifests.iter().filter(|it| it.front().is_some()).collect();
+    let mut seen = std::collections::BTreeSet::new();
+    rollouts
+        .retain(|it| seen.insert((it.front(), it.namespace().to_owned(), it.name().to_owned())));
     let names = Vec::from_iter(rollouts.iter().map(|it| it.name())).join(", ");
     rollouts.retain(|it| flags.rollout.as_ref().is_none_or(|name| name == it.name()));
     let why = match (rollouts.len(), &flags.rollout) {

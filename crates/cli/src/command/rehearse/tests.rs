@@ -147,3 +147,21 @@ services:
         );
     }
 }
+
+#[tokio::test]
+async fn an_object_is_refused_or_played_and_never_dropped() {
+    let budget = "---\n{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: \
+                  {maxUnavailable: 1, selector: {matchExpressions: [{key: app, operator: in, values: [web]}]}}}\n";
+    let routed = include_str!("../../../../../examples/traffic-gateway.yaml");
+    for (file, code, says) in [
+        (format!("{DEPLOYMENT}{budget}"), 2, "\"in\" is not one of In,"),
+        (
+            routed.replace("gateway.networking.k8s.io/v1", "gateway.networking.k8s.io/v1beta1"),
+            0,
+            "finishes",
+        ),
+    ] {
+        let (exit, text) = sluice("rehearse", &file).await;
+        assert!(exit == code && text.contains(says), "{exit}: {text}");
+    }
+}
