@@ -100,17 +100,21 @@ pub(super) fn revisions(
     for hash in
         pods.keys().filter(|hash| all.iter().all(|one| one.hash != **hash)).collect::<Vec<_>>()
     {
-        // Its ControllerRevision is gone, or not made yet.
+        // Its ControllerRevision is gone or not made yet, or it runs in a canary Deployment.
+        let place = if *hash == workload.update { 0 } else { all.len() };
         let version = workload.pods.iter().find(|pod| pod.revision == *hash);
-        all.push(Revision {
-            name: (*hash).to_owned(),
-            hash: (*hash).to_owned(),
-            number: 0,
-            image: String::new(),
-            version: version.map(|pod| pod.version.clone()).unwrap_or_default(),
-            created: None,
-            template: serde_json::Value::Null,
-        });
+        all.insert(
+            place,
+            Revision {
+                name: (*hash).to_owned(),
+                hash: (*hash).to_owned(),
+                number: 0,
+                image: String::new(),
+                version: version.map(|pod| pod.version.clone()).unwrap_or_default(),
+                created: None,
+                template: serde_json::Value::Null,
+            },
+        );
     }
     all.into_iter()
         .filter_map(|revision| {
