@@ -101,7 +101,7 @@ pub fn blue_green() -> Value {
     let mut object = rollout();
     let testers = json!([{"headers": [{"name": "user", "value": "tester"}]}]);
     object["spec"]["strategy"] = json!({"blueGreen": {
-        "trafficRoutings": [{"service": "web", "gateway": {"httpRouteName": "shop"}}],
+        "trafficRoutings": [{"service": "web", "ingress": {"name": "shop"}}],
         "steps": [
             {"replicas": "50%", "matches": testers},
             {"replicas": "50%", "matches": testers, "traffic": "20%"},
@@ -112,7 +112,7 @@ pub fn blue_green() -> Value {
     let release = status.remove("canaryStatus").expect("the fixture works").to_string();
     let release = serde_json::from_str(&release.replace("\"canary", "\"updated"));
     status.insert("blueGreenStatus".into(), release.expect("the fixture works"));
-    let traffic = json!({"service": "web", "httpRoute": "shop", "weight": 20, "rulesOfStep": 2});
+    let traffic = json!({"service": "web", "ingress": "shop", "weight": 20, "rulesOfStep": 2});
     status.insert("traffic".into(), traffic);
     object
 }

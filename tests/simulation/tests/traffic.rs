@@ -32,6 +32,16 @@ fn seeds_6_to_47() {
     check(6..48);
 }
 
+/// In each of these, the user applies the Service and the route in mid-release.
+#[test]
+#[ignore = "slow"]
+fn without_faults_an_apply_succeeds_at_once() {
+    for seed in [2, 4, 6, 8, 17, 28, 32] {
+        let broken = in_virtual_time(run_script(seed, &Script::of(seed), &FaultMode::None)).broken;
+        assert!(broken.is_empty(), "seed {seed}: {broken:#?}");
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn requests_fail_without_a_grace_period() {

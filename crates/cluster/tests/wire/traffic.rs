@@ -252,18 +252,16 @@ async fn an_apply_in_mid_release_needs_no_force_and_nothing_is_left_afterwards()
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_pods_of_a_second_deployment_count_and_wake_the_rollout() {
+async fn the_pods_of_another_workload_behind_the_service_do_not_count() {
     let stage = Stage::routed("apps/v1", "Deployment").await;
     stage.route(&stage.step()).await;
     let deployments = "/apis/apps/v1/namespaces/default/deployments";
     let mut second = stage.get(&format!("{deployments}/web")).await.unwrap();
     second["metadata"] = json!({"name": "second"});
     second["spec"]["template"]["spec"]["containers"][0]["image"] = json!("web:v2");
-    stage.was_woken();
     stage.send("POST", deployments, &second).await;
     pass(60).await;
-    assert!(stage.was_woken());
-    assert_eq!(Vec::from_iter(stage.network().canary_pods.into_values()), [3, 3]);
+    assert_eq!(Vec::from_iter(stage.network().stable_pods.into_values()), [3]);
 }
 
 #[tokio::test(start_paused = true)]

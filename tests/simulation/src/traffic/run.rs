@@ -25,6 +25,8 @@ const TICK: Duration = Duration::from_millis(500);
 const PROXY_LAG: usize = 4;
 /// How long the user looks at a step before approving it.
 const LOOK: Duration = Duration::from_secs(8);
+/// The last retry after a fault can be a minute away.
+const REPAIR: Duration = Duration::from_secs(90);
 /// Longer than any release with all of its mishaps.
 const PATIENCE: Duration = Duration::from_secs(1200);
 
@@ -33,6 +35,7 @@ struct Run<'a> {
     testbed: Testbed,
     server: Arc<Server>,
     webhook: WebhookSlot,
+    has_faults: bool,
     replicas: u32,
     /// The image of the template, and that of the last release that ended.
     image: String,
@@ -54,6 +57,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
         server: Arc::clone(&testbed.recorder.server),
         webhook: WebhookSlot::default(),
         testbed,
+        has_faults: !matches!(faults, FaultMode::None),
         replicas: script.replicas,
         image: "app:v1".to_owned(),
         stable: "app:v1".to_owned(),
@@ -81,8 +85,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
         }
     }
     run.testbed.stop_faults();
-    // The last retry after a fault can be a minute away.
-    run.testbed.advance(Duration::from_secs(90)).await;
+    run.testbed.advance(REPAIR).await;
     run.testbed.expect_idle().await;
     run.testbed.report(began, run.stable)
 }
@@ -155,8 +158,13 @@ impl Run<'_> {
     /// Applies the user's Service and route without force.
     async fn apply(&mut self) {
         for (path, object) in self.script.network() {
-            if let Some(refusal) = self.testbed.apply(&path, &object).await {
-                self.fail(&format!("apply: {path}: {refusal}"));
+            // A fault between a write and the one that gives its field back leaves a conflict until the repair.
+            let end = Instant::now() + if self.has_faults { REPAIR } else { Duration::ZERO };
+            while let Some(refusal) = self.testbed.apply(&path, &object).await {
+                if Instant::now() >= end {
+                    return self.fail(&format!("apply: {path}: {refusal}"));
+                }
+                self.tick().await;
             }
         }
     }

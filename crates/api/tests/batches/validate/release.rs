@@ -54,7 +54,7 @@ fn a_batch_release_of_ones_own_is_checked() {
     accept(&plan("enableExtraWorkloadForCanary", json!(true)));
     let blue_green = plan("rollingStyle", json!("BlueGreen"));
     let set = with(blue_green, "/spec/workloadRef/kind", json!("StatefulSet"));
-    refuse(&set, &at("rollingStyle"), "needs a Deployment or a CloneSet");
+    refuse(&set, &at("rollingStyle"), "BlueGreen needs a Deployment or a CloneSet");
     let kind = with(release(), "/spec/workloadRef/kind", json!("Job"));
     refuse(&kind, "spec.workloadRef", "WorkloadRef kind is not supported");
     let none = with(release(), "/spec/workloadRef", json!(null));

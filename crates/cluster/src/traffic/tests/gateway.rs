@@ -48,10 +48,13 @@ fn matches_narrow_a_copy_of_each_rule() {
     let step = json!({
         "traffic": "10%", "matches": [by_header("user", "tester"), path], "requestHeaderModifier": {"set": [track]},
     });
-    let mut site = Site::with_route(&json!([own, taken]), &json!([step]));
-    site.step(1);
-    assert_eq!(site.weights(), ["web=90 web-canary=10", "api=1", "web-canary=1"]);
+    let share = json!({"traffic": "10%", "requestHeaderModifier": {"set": [track]}});
+    let mut site = Site::with_route(&json!([own, taken]), &json!([step, share]));
+    site.step(2);
+    assert_eq!(site.weights(), ["web=90 web-canary=10", "api=1"]);
     assert_eq!(site.rules()[0]["backendRefs"][1]["filters"], changes(json!([track])));
+    site.step(1);
+    assert_eq!(site.weights(), ["web=1", "api=1", "web-canary=1"]);
     let mut narrowed = by_header("user", "tester");
     narrowed["path"] = own["matches"][0]["path"].clone();
     let copy = json!({
@@ -164,13 +167,13 @@ fn what_a_route_cannot_express_is_found_in_advance() {
 }
 
 #[test]
-fn the_weight_stays_if_an_edit_leaves_no_room_for_the_matches() {
-    let steps = json!([{"traffic": "20%", "matches": [by_header("a", "1")]}]);
+fn the_route_is_the_users_if_an_edit_leaves_no_room_for_the_matches() {
+    let steps = json!([{"matches": [by_header("a", "1")]}]);
     let mut site = Site::with_route(&json!([web()]), &steps);
     site.step(1);
     route_rules(&mut site).extend((0..8).map(|it| rule(&format!("/{it}"), &[backend("web", 1)])));
     site.step(1);
-    assert_eq!(site.weights(), ["web=80 web-canary=20"; 9]);
+    assert_eq!(site.weights(), ["web=1"; 9]);
 }
 
 #[test]
