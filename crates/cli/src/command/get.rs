@@ -195,8 +195,8 @@ mod tests {
     async fn a_block_by_services_or_routes_has_its_way_out() {
         for (reason, phase, command, edits) in [
             ("TrafficForbidden", "Healthy", "--set trafficRouting.enabled=true", false),
-            ("TrafficTargetNotFound", "Healthy", "get service/web httproute/shop -n", true),
-            ("CannotRoute", "Progressing", "get service/web httproute/shop -o yaml", false),
+            ("TrafficTargetNotFound", "Healthy", "get service/web ingress/shop -n", true),
+            ("CannotRoute", "Progressing", "get service/web ingress/shop -o yaml", false),
         ] {
             let mut rollout = fakeapi::web::blue_green();
             rollout["status"]["phase"] = phase.into();

@@ -70,7 +70,13 @@ fn section(command: &Command, shared: &[Argument]) -> Vec<String> {
 /// A shared flag's name, or a link to its group.
 fn reference(flag: &Argument) -> String {
     match flag.group.as_deref().map(str::to_lowercase) {
-        Some(group) => format!("[{group} flags](#{})", group.replace(' ', "-")),
+        Some(group) => {
+            let anchor = group.replace(' ', "-").replace('.', "");
+            match group.starts_with("for ") {
+                true => format!("[flags {group}](#{anchor})"),
+                false => format!("[{group} flags](#{anchor})"),
+            }
+        }
         None => format!("`{}`", flag.name),
     }
 }
