@@ -154,7 +154,7 @@ impl Router<'_> {
         let (route, service) = (self.get(Part::HttpRoute)?, &self.targets.service);
         let own =
             if self.has_routed(route) { gateway::restored(route, service) } else { route.clone() };
-        // If an edit has left no room for the matches, the weight stays: the stable Pods may be too few for all.
+        // If an edit has left no room for the header changes, the weight stays: the stable Pods may be too few for all.
         let plain = share.and_then(|it| it.weight).map(|it| self.share(Split::share(it)));
         let routed =
             share.into_iter().chain(&plain).find_map(|it| gateway::routed(&own, service, it).ok());

@@ -76,7 +76,7 @@ fn writes(world: &mut World) -> Vec<String> {
         world.status = decision.status;
         match &decision.action {
             Some(Action::Route(_, routing)) => {
-                writes.push(format!("{second}: {}", say_routing(routing)))
+                writes.push(format!("{second}: {}", say_routing(routing)));
             }
             Some(other) => return [writes, vec![format!("{second}: {}", other.name())]].concat(),
             None => {}
@@ -193,7 +193,7 @@ fn a_large_share_returns_no_faster_than_the_stable_pods() {
 fn a_third_version_keeps_the_pin_and_takes_the_share_away_before_the_pods() {
     let mut world = shared(1, 5);
     set(&mut world, |it| {
-        (it.update_revision, it.pod_template_hash) = ("v3".to_owned(), String::new())
+        (it.update_revision, it.pod_template_hash) = ("v3".to_owned(), String::new());
     });
     assert_eq!(writes(&mut world), ["0: v1 hash-v2 -", "4: delete-release"]);
 }
@@ -219,7 +219,7 @@ fn blue_green_sends_everything_to_the_new_pods_before_the_old_ones_go() {
         ["0: v1 hash-v2 100%", "4: - hash-v2 100%", "8: promote-release"]
     );
     on_release(&mut world, |it| {
-        (it.plan.partition, it.phase) = (None, Some(ReleasePhase::Completed))
+        (it.plan.partition, it.phase) = (None, Some(ReleasePhase::Completed));
     });
     assert_eq!(writes(&mut world), ["0: - hash-v2 -", "4: - - -", "8: delete-release"]);
 }
