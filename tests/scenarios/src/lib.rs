@@ -13,9 +13,10 @@ mod order;
 pub mod outages;
 #[macro_use]
 mod registry;
+mod scenario;
 mod batches;
 mod bedrock;
 
 pub use env::{Env, Failure, Outcome};
 pub use order::longest_first;
-pub use registry::{Scenario, all};
+pub use scenario::{Scenario, all};
