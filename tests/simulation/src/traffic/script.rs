@@ -160,7 +160,10 @@ impl Script {
                 "gateway.networking.k8s.io/v1/namespaces/default/httproutes",
                 json!({
                     "apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": metadata,
-                    "spec": {"rules": [{"backendRefs": [{"name": "web", "port": 80, "weight": 7}]}]},
+                    "spec": {
+                        "parentRefs": [{"name": "edge"}],
+                        "rules": [{"backendRefs": [{"name": "web", "port": 80, "weight": 7}]}],
+                    },
                 }),
             ),
             Provider::Ingress => (
