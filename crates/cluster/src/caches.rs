@@ -211,7 +211,8 @@ impl Caches {
 
     /// Whether every kind has been listed, so that a cache miss means the object does not exist.
     pub fn ready(&self) -> bool {
-        self.lock().waiting_for().is_empty()
+        let stores = self.lock();
+        stores.awake || stores.waiting_for().is_empty()
     }
 
     /// The kinds that have not been listed yet, each with its last error.
@@ -361,7 +362,10 @@ impl Stores {
     /// A Pod for the engine, with the warning Events that explain it.
     pub(crate) fn with_warning(&self, pod: &Pod) -> Pod {
         let mut explained = pod.clone();
-        add_warnings(&mut explained, self.events.owned_by(&pod.uid.0));
+        let mut events = self.events.owned_by(&pod.uid.0).peekable();
+        if events.peek().is_some() {
+            add_warnings(&mut explained, events);
+        }
         explained
     }
 

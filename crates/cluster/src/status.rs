@@ -14,8 +14,9 @@ use engine::front::statefulset_rollout;
 use engine::front::{batch_release, rollout};
 use engine::world::Uid;
 use http::Method;
-use serde::Serialize;
-use serde_json::json;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::act::ApiClient;
 use crate::cached::{Resource, Served};
@@ -44,6 +45,7 @@ pub async fn statefulset_rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
+        has_check: status.check.is_some(),
     };
     let mut status = bedrock::status(status, &observed.rollout);
     status.notices = notices.to_vec();
@@ -72,6 +74,7 @@ pub async fn rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
+        has_check: status.check.is_some(),
     };
     let mut status =
         rollout_status(status, observed.rollout.status.as_ref(), observed.rollout.spec.style());
@@ -98,6 +101,7 @@ pub async fn batch_release(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.release.spec,
+        has_check: false,
     };
     let mut status = release_status(status, &observed.release);
     status.notices = notices.to_vec();
@@ -112,6 +116,37 @@ struct Target<'a, S> {
     resource_version: &'a str,
     /// The observed spec. The server requires it, but does not change it.
     spec: &'a S,
+    /// Whether the status has `check`, which an older CRD drops.
+    has_check: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Body<'a, Spec, Status> {
+    api_version: &'a str,
+    kind: &'a str,
+    metadata: Value,
+    spec: &'a Spec,
+    status: &'a Status,
+}
+
+/// What matters of the server's answer.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Written {
+    metadata: WrittenMeta,
+    status: WrittenStatus,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct WrittenMeta {
+    resource_version: String,
+}
+
+#[derive(Default, Deserialize)]
+struct WrittenStatus {
+    check: Option<IgnoredAny>,
 }
 
 /// Writes `status`, remembers it until the watch shows it, and returns the new resourceVersion.
@@ -125,21 +160,21 @@ where
     Resource<T>: Cached<StoreKey = ()>,
     T::Status: Serialize,
 {
-    let Target { key, uid, resource_version, spec } = target;
+    let Target { key, uid, resource_version, spec, has_check } = target;
     let subject = Subject::new(T::FRONT, key.clone());
     let object = format!("{} {key}", T::FRONT.kind().to_lowercase());
-    let body = json!({
-        "apiVersion": T::FRONT.api_version(),
-        "kind": T::FRONT.kind(),
-        "metadata": {
+    let body = Body {
+        api_version: T::FRONT.api_version(),
+        kind: T::FRONT.kind(),
+        metadata: json!({
             "name": key.name,
             "namespace": key.namespace,
             "uid": uid.0,
             "resourceVersion": resource_version,
-        },
-        "spec": spec,
-        "status": status,
-    });
+        }),
+        spec,
+        status: &status,
+    };
     let ask = ApiRequest {
         verb: "update the status of",
         object: &object,
@@ -148,13 +183,13 @@ where
         content: Content::Json,
         body: Some(&body),
     };
-    let written = wire::request_json(&api_client.client, &ask).await?;
-    let version = written["metadata"]["resourceVersion"].as_str().unwrap_or_default().to_owned();
+    let written: Written = wire::request(&api_client.client, &ask).await?;
+    let version = written.metadata.resource_version;
     if version.is_empty() {
         let message = "it has no metadata.resourceVersion".to_owned();
         return Err(Error::Unreadable { object, message });
     }
-    if body["status"]["check"].is_object() && written["status"]["check"].is_null() {
+    if has_check && written.status.check.is_none() {
         return Err(Error::OutdatedDefinition { object });
     }
     caches.wrote::<T>(key, uid, &version, status);

@@ -1,7 +1,7 @@
 //! An ordered store for one kind, which turns watch updates into changes.
 
+use std::collections::BTreeMap;
 use std::collections::btree_map::Keys;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::key::Key;
@@ -39,7 +39,7 @@ pub(crate) struct RowChange<K> {
 pub(crate) struct Table<K> {
     rows: BTreeMap<Key, Arc<K>>,
     /// Keys by the UID of their controller.
-    owned: BTreeMap<Box<str>, BTreeSet<Key>>,
+    owned: BTreeMap<Box<str>, BTreeMap<Key, Arc<K>>>,
     /// The latest resourceVersion seen. The table reflects all writes up to it.
     version: u128,
     listed: bool,
@@ -117,26 +117,22 @@ impl<K: Row> Table<K> {
         if !row.kept() {
             return self.remove(key);
         }
-        self.index(&key, &row);
         // Share the row instead of cloning it: the first list reports every row as a change.
         let row = Arc::new(row);
         let old = self.rows.insert(key.clone(), row.clone());
+        self.index(&key, old.as_deref(), &row);
         if old.as_ref().is_some_and(|old| row.is_equivalent(old)) {
             return None;
         }
         Some(RowChange { key, old, new: Some(row) })
     }
 
-    fn index(&mut self, key: &Key, row: &K) {
-        let before = self.rows.get(key).and_then(|old| old.owner());
-        if before == row.owner() {
-            return;
-        }
-        if let Some(before) = before.map(Box::from) {
-            self.unindex(&before, key);
+    fn index(&mut self, key: &Key, old: Option<&K>, row: &Arc<K>) {
+        if let Some(before) = old.and_then(K::owner).filter(|it| Some(*it) != row.owner()) {
+            self.unindex(before, key);
         }
         if let Some(owner) = row.owner() {
-            self.owned.entry(owner.into()).or_default().insert(key.clone());
+            self.owned.entry(owner.into()).or_default().insert(key.clone(), row.clone());
         }
     }
 
@@ -172,8 +168,7 @@ impl<K: Row> Table<K> {
 
     /// The rows that this UID controls, ordered by name.
     pub(crate) fn owned_by<'a>(&'a self, uid: &str) -> impl Iterator<Item = &'a K> {
-        let keys = self.owned.get(uid).into_iter().flatten();
-        keys.filter_map(|key| self.rows.get(key)).map(|row| &**row)
+        self.owned.get(uid).into_iter().flat_map(BTreeMap::values).map(|row| &**row)
     }
 
     /// The rows in one namespace, ordered by name.

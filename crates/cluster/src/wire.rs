@@ -10,6 +10,8 @@ use http::{Method, Request, Response, header};
 use http_body_util::BodyExt;
 use kube::Client;
 use kube::client::Body;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::error::Error;
@@ -47,7 +49,7 @@ impl Content {
 
 /// A request to be made.
 #[derive(Debug)]
-pub(crate) struct ApiRequest<'a> {
+pub(crate) struct ApiRequest<'a, B = Value> {
     pub(crate) verb: &'static str,
     /// Kind and key, for errors.
     pub(crate) object: &'a str,
@@ -55,7 +57,7 @@ pub(crate) struct ApiRequest<'a> {
     /// Path and query.
     pub(crate) path: String,
     pub(crate) content: Content,
-    pub(crate) body: Option<&'a Value>,
+    pub(crate) body: Option<&'a B>,
 }
 
 /// The server's response, successful or not.
@@ -152,16 +154,43 @@ pub(crate) async fn send_within(
     ask: &ApiRequest<'_>,
     limit: Duration,
 ) -> Result<ApiResponse, Error> {
-    let body = ask.body.map(|body| (ask.content, body));
-    match exchange(client, ask.method.clone(), &ask.path, body, limit).await {
-        Ok(response) => Ok(ApiResponse::from(&response)),
-        Err(error) => Err(Error::Unknown {
-            verb: ask.verb,
-            object: ask.object.to_owned(),
-            message: chain(&error),
-            retry_after: None,
-        }),
+    Ok(ApiResponse::from(&response(client, ask, limit).await?))
+}
+
+/// Sends a request and decodes only what `T` has of a successful response: a status may have
+/// thousands of rows.
+pub(crate) async fn request<T: DeserializeOwned>(
+    client: &Client,
+    ask: &ApiRequest<'_, impl Serialize>,
+) -> Result<T, Error> {
+    let response = response(client, ask, TIME_OUT).await?;
+    match serde_json::from_slice(response.body()) {
+        Ok(decoded) if response.status().is_success() => Ok(decoded),
+        decoded => {
+            ApiResponse::from(&response).or_error(ask.verb, ask.object)?;
+            let object = ask.object.to_owned();
+            decoded.map_err(|error| Error::Unreadable { object, message: error.to_string() })
+        }
     }
+}
+
+async fn response(
+    client: &Client,
+    ask: &ApiRequest<'_, impl Serialize>,
+    limit: Duration,
+) -> Result<Response<Vec<u8>>, Error> {
+    let body = ask.body.map(|body| (ask.content, encode(body)));
+    let response = exchange_bytes(client, ask.method.clone(), &ask.path, body, limit).await;
+    response.map_err(|error| Error::Unknown {
+        verb: ask.verb,
+        object: ask.object.to_owned(),
+        message: chain(&error),
+        retry_after: None,
+    })
+}
+
+fn encode(body: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(body).expect("a request's body is JSON")
 }
 
 /// Why a request got no response.
@@ -186,11 +215,21 @@ pub async fn exchange(
     body: Option<(Content, &Value)>,
     limit: Duration,
 ) -> Result<Response<Vec<u8>>, SendError> {
+    let body = body.map(|(content, body)| (content, encode(body)));
+    exchange_bytes(client, method, path, body, limit).await
+}
+
+async fn exchange_bytes(
+    client: &Client,
+    method: Method,
+    path: &str,
+    body: Option<(Content, Vec<u8>)>,
+    limit: Duration,
+) -> Result<Response<Vec<u8>>, SendError> {
     let request =
         Request::builder().method(method).uri(path).header(header::ACCEPT, "application/json");
     let request = match body {
-        Some((content, body)) => {
-            let bytes = serde_json::to_vec(body).expect("a JSON value serializes");
+        Some((content, bytes)) => {
             request.header(header::CONTENT_TYPE, content.name()).body(Body::from(bytes))?
         }
         None => request.body(Body::from(Vec::new()))?,

@@ -247,7 +247,7 @@ mod tests {
                 ..Restart::default()
             });
             add_warnings(&mut pod, [&event]);
-            let warning = pod.restart.unwrap().warning;
+            let warning = pod.restart.take().unwrap().warning;
             assert_eq!(warning.as_deref(), kept.then_some(message), "{time} {exit_code} {path}");
         }
     }

@@ -119,9 +119,7 @@ pub fn observe(
     let labels = live.as_ref().map(|live| &live.object["spec"]["template"]["metadata"]["labels"]);
     let budgets = stores.budgets.in_namespace(&key.namespace);
     let budgets = budgets.filter(|budget| labels.is_some_and(|labels| budget.selects(labels)));
-    outcome
-        .accepted
-        .retain(|uid| pods.iter().any(|seen| seen.pod.uid == *uid && seen.pod.deletion.is_none()));
+    outcome.forget_gone(pods.iter().map(|seen| &seen.pod));
     let marked = pods.iter().filter(|seen| seen.marks != PodMarks::default());
     let deadline = progress_deadline(stores.owner_of(seen), live.as_ref().map(|live| &live.object));
     let mut asked = batches::engine_release(&release, deadline);

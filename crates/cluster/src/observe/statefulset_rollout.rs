@@ -200,9 +200,7 @@ impl Related<'_> {
         let Self { stores, seen, rollout, asked, desired, set, drift } = self;
         let pods = set.iter().flat_map(|set| &set.pods).map(|seen| stores.with_warning(&seen.pod));
         let pods: Vec<Pod> = pods.collect();
-        outcome
-            .accepted
-            .retain(|uid| pods.iter().any(|pod| pod.uid == *uid && pod.deletion.is_none()));
+        outcome.forget_gone(pods.iter());
         if let Err(message) = &desired {
             // The webhook denies such a rollout. If it got in anyway, report the error in its
             // status.

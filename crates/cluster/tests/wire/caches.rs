@@ -241,7 +241,7 @@ async fn the_cause_of_an_unready_pod_is_read() {
         let pod = fake.look("web").unwrap().world.pods.remove(0);
         let trouble = expect
             .map(|(reason, message)| Trouble { reason: reason.into(), message: message.into() });
-        assert_eq!((pod.phase, pod.trouble), (phase, trouble));
+        assert_eq!((pod.phase, &pod.trouble), (phase, &trouble));
     }
     let waiting = |reason: &str, message: &str| json!([{"name": "c", "state": {"waiting": {"reason": reason, "message": message}}}]);
     let (pending, running) = (PodPhase::Pending, PodPhase::Running);

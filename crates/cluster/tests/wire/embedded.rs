@@ -84,9 +84,9 @@ impl Embedded {
     fn victims(&self) -> Vec<Victim> {
         let pods = self.look().world.pods.into_iter();
         let victim = |pod: engine::world::Pod| Victim {
-            name: pod.name,
-            uid: pod.uid,
-            resource_version: pod.resource_version,
+            name: pod.name.clone(),
+            uid: pod.uid.clone(),
+            resource_version: pod.resource_version.clone(),
         };
         pods.map(victim).collect()
     }

@@ -14,10 +14,11 @@ pub use around::{Budget, BudgetLimit};
 pub use discovery::{Discovery, Listing, ServiceCheck};
 pub use outcome::{Applied, ApplyRefused, Labelling, Outcome, Refusal};
 pub use workload::{
-    Claim, CreateFailure, Pod, PodManagement, PodPhase, Restart, Strategy, Trouble, Workload,
+    Claim, CreateFailure, Pod, PodFields, PodManagement, PodPhase, Restart, Strategy, Trouble,
+    Workload,
 };
 
-/// A UID as the API server gives it; the only safe identity of a Pod, since StatefulSets reuse names.
+/// A UID as the API server gives it; the only safe identity of a Pod, PodFields, since StatefulSets reuse names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Uid(pub String);
 
@@ -72,6 +73,6 @@ pub enum UnhealthyPods {
     /// Name the budget and its remedy.
     #[default]
     Report,
-    /// Delete the Pod, with its UID and resourceVersion as preconditions.
+    /// Delete the Pod, PodFields, with its UID and resourceVersion as preconditions.
     Replace,
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::Uid;
+use super::{Pod, Uid};
 
 /// Results of this process's actions that the caches do not show yet. Losing them in a crash is harmless: the
 /// next decision repeats a write that is safe to repeat.
@@ -26,6 +26,14 @@ pub struct Outcome {
     pub hold_until: Option<Timestamp>,
     /// The batch labels, which are written beside the other actions.
     pub labelling: Labelling,
+}
+
+impl Outcome {
+    /// Forgets the accepted evictions that `pods`, which are all of the workload, show by now.
+    pub fn forget_gone<'a>(&mut self, pods: impl Iterator<Item = &'a Pod>) {
+        let standing = pods.filter(|pod| pod.deletion.is_none()).map(|pod| &pod.uid);
+        self.accepted = standing.filter(|uid| self.accepted.contains(*uid)).cloned().collect();
+    }
 }
 
 /// How the writing of batch labels stands.

@@ -1,6 +1,8 @@
 //! A workload and its Pods.
 
 use std::collections::BTreeSet;
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -88,9 +90,33 @@ pub enum Strategy {
     },
 }
 
-/// A Pod of the workload.
+/// A Pod of the workload. Every world has all Pods, so a clone shares the fields until one is changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pod {
+pub struct Pod(Arc<PodFields>);
+
+impl From<PodFields> for Pod {
+    fn from(fields: PodFields) -> Self {
+        Self(Arc::new(fields))
+    }
+}
+
+impl Deref for Pod {
+    type Target = PodFields;
+
+    fn deref(&self) -> &PodFields {
+        &self.0
+    }
+}
+
+impl DerefMut for Pod {
+    fn deref_mut(&mut self) -> &mut PodFields {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+/// What is known of a [`Pod`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PodFields {
     /// Name; used again by its successor.
     pub name: String,
     /// UID.

@@ -1,6 +1,6 @@
 //! Advanced StatefulSets: by ordinals, without an order, and `OnDelete`.
 
-use engine::world::{Pod, PodManagement, Strategy};
+use engine::world::{Pod, PodFields, PodManagement, Strategy};
 
 use crate::fixture::{Fixture, advanced_set, partition, percent, pod, pods, trouble, unordered};
 use crate::said::{check, names};
@@ -75,7 +75,11 @@ fn a_broken_pod_that_its_controller_waits_for_is_evicted() {
 fn broken_pods_of_a_template_that_was_superseded_come_back_as_they_were() {
     for set in [advanced_set(5), unordered(5)] {
         let stray = set.change(4, |it| {
-            *it = Pod { ready_since: None, trouble: Some(trouble()), ..pod(4, "v3") };
+            *it = Pod::from(PodFields {
+                ready_since: None,
+                trouble: Some(trouble()),
+                ..PodFields::clone(&pod(4, "v3"))
+            });
         });
         check(&stray, "1 Upgrading: evict 4");
     }

@@ -1,7 +1,7 @@
 //! CloneSets: a partition that counts, and a controller that goes by itself.
 
 use engine::traits::ReplacementOrder;
-use engine::world::{Pod, PodPhase, Strategy};
+use engine::world::{Pod, PodFields, PodPhase, Strategy};
 
 use crate::fixture::{Fixture, ago, clones, noon, partition, percent, pod, pods, trouble, uid};
 use crate::said::{check, names};
@@ -13,7 +13,11 @@ fn with_priorities(fixture: Fixture) -> Fixture {
 
 /// A Pod more: the successor of one that is still there.
 fn surge(fixture: Fixture, number: u32) -> Fixture {
-    let new = Pod { ready_since: None, created: ago(1), ..pod(number, "v2") };
+    let new = Pod::from(PodFields {
+        ready_since: None,
+        created: ago(1),
+        ..PodFields::clone(&pod(number, "v2"))
+    });
     fixture.with(|world| world.pods.push(new))
 }
 
@@ -94,7 +98,11 @@ fn a_pod_in_trouble_whose_turn_never_comes_is_evicted_into_an_open_place() {
 #[test]
 fn broken_pods_of_a_template_that_was_superseded_come_back_as_they_were() {
     let stray = clones(5).change(4, |it| {
-        *it = Pod { ready_since: None, trouble: Some(trouble()), ..pod(4, "v3") };
+        *it = Pod::from(PodFields {
+            ready_since: None,
+            trouble: Some(trouble()),
+            ..PodFields::clone(&pod(4, "v3"))
+        });
     });
     check(&stray, "1 Upgrading: evict 4");
     // At the revision that is held it would come back as broken as it is.
@@ -208,7 +216,10 @@ fn turning_back_what_is_broken_goes_first_though_its_turn_is_unknown() {
 fn updated_in_place_a_pod_gets_the_labels_of_this_release() {
     let same = |number: u32| {
         move |it: &mut Pod| {
-            *it = Pod { uid: uid(number, "v1"), ..pod(number, "v2") };
+            *it = Pod::from(PodFields {
+                uid: uid(number, "v1"),
+                ..PodFields::clone(&pod(number, "v2"))
+            });
         }
     };
     let set = clones(5)
@@ -247,7 +258,11 @@ fn given_back_what_was_broken_is_cleared_first() {
     let ends = |fixture: Fixture| fixture.release(|release| release.batch_partition = None);
     // The template went back: the CloneSet's own controller keeps what is broken under a partition.
     let broken = |it: &mut Pod| {
-        *it = Pod { ready_since: None, trouble: Some(trouble()), ..pod(4, "v3") };
+        *it = Pod::from(PodFields {
+            ready_since: None,
+            trouble: Some(trouble()),
+            ..PodFields::clone(&pod(4, "v3"))
+        });
     };
     let back = clones(5)
         .updated(&[0, 1, 2, 3])

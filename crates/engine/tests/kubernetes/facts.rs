@@ -3,7 +3,8 @@
 use engine::mover::replica_sets::ReplicaSet;
 use engine::quantity::IntOrPercent;
 use engine::world::{
-    Budget, BudgetLimit, Claim, Pod, PodManagement, PodPhase, Strategy, Trouble, Uid, Workload,
+    Budget, BudgetLimit, Claim, Pod, PodFields, PodManagement, PodPhase, Strategy, Trouble, Uid,
+    Workload,
 };
 use jiff::{SignedDuration, Timestamp};
 
@@ -48,7 +49,7 @@ pub(crate) fn workload(replicas: u32, strategy: Strategy) -> Workload {
 
 /// Named by its number, ready for an hour.
 pub(crate) fn pod(number: u32, revision: &str) -> Pod {
-    Pod {
+    Pod::from(PodFields {
         name: format!("web-{number}"),
         uid: uid(number, revision),
         resource_version: "7".into(),
@@ -67,7 +68,7 @@ pub(crate) fn pod(number: u32, revision: &str) -> Pod {
         restart: None,
         init_container: None,
         ip: None,
-    }
+    })
 }
 
 pub(crate) fn uid(number: u32, revision: &str) -> Uid {

@@ -16,7 +16,7 @@ mod zones;
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::mover::replica_sets::ReplicaSet;
-use engine::world::{Budget, Pod, PodPhase, Strategy, Trouble, Uid, Workload};
+use engine::world::{Budget, Pod, PodFields, PodPhase, Strategy, Trouble, Uid, Workload};
 use jiff::Timestamp;
 
 pub(crate) use clones::Clones;
@@ -155,15 +155,15 @@ impl Kubernetes {
     fn make_pod(&mut self, ordinal: u32, name: String, revision: &str) {
         self.born += 1;
         let drift = if self.controller == Controller::StatefulSet { self.zones.drift } else { 0 };
-        self.pods.push(Pod {
+        self.pods.push(Pod::from(PodFields {
             name,
             uid: Uid(format!("uid-{:04}", self.born)),
             phase: PodPhase::Pending,
             node: Some(format!("n{}", ordinal + drift)),
             ready_since: None,
             created: self.now,
-            ..pod(ordinal, revision)
-        });
+            ..PodFields::clone(&pod(ordinal, revision))
+        }));
     }
 
     fn good(&self, pod: &Pod, workload: &Workload) -> bool {

@@ -1,9 +1,7 @@
 //! What is the same of the operator's process, whichever front it serves: that it dies at any point, and what
 //! it knows of its own last action.
 
-use std::collections::BTreeSet;
-
-use engine::world::{Outcome, Pod, Uid};
+use engine::world::{Outcome, Pod};
 use jiff::Timestamp;
 
 /// Where the operator dies in its next look that comes this far.
@@ -35,9 +33,7 @@ impl Operator {
 
     /// An eviction that was accepted is remembered until the Pod is seen going.
     pub(crate) fn forget(&mut self, seen: &[Pod]) {
-        let standing = seen.iter().filter(|pod| pod.deletion.is_none());
-        let standing: BTreeSet<&Uid> = standing.map(|pod| &pod.uid).collect();
-        self.outcome.accepted.retain(|uid| standing.contains(uid));
+        self.outcome.forget_gone(seen.iter());
     }
 
     /// Whether only a part of the action is carried out.

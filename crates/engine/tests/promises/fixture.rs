@@ -12,7 +12,7 @@ use engine::order::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::world::{
-    Applied, ApplyRefused, Claim, Discovery, Listing, Outcome, Pod, PodPhase, Refusal,
+    Applied, ApplyRefused, Claim, Discovery, Listing, Outcome, Pod, PodFields, PodPhase, Refusal,
     ServiceCheck, Settings, Strategy, UnhealthyPods, Workload,
 };
 use jiff::SignedDuration;
@@ -187,12 +187,12 @@ impl Fixture {
     /// Moved by us, and coming up for a minute.
     pub(crate) fn starting(self, ordinal: u32) -> Self {
         self.known(ordinal, |pod| {
-            *pod = Pod {
+            *pod = Pod::from(PodFields {
                 ready_since: None,
                 phase: PodPhase::Pending,
                 created: ago(60),
-                ..ready_pod(ordinal, "v2")
-            };
+                ..PodFields::clone(&ready_pod(ordinal, "v2"))
+            });
         })
     }
 

@@ -3,13 +3,13 @@
 use engine::front::rollout::{
     ConditionKind, Decision, Pause, Reason, StepState, World, decide, probation,
 };
-use engine::world::{Pod, PodPhase, Restart};
+use engine::world::{Pod, PodFields, PodPhase, Restart};
 
 use crate::fixture::{ago, canary, check, condition, now, rolling, set, waiting};
 
 /// Adds an updated Pod that has restarted this often and has been ready for this many seconds.
 pub(crate) fn with_pod(mut world: World, restarts: u32, ready_for: Option<i64>) -> World {
-    let pod = Pod {
+    let pod = Pod::from(PodFields {
         name: "web-4".into(),
         uid: "pod-4".into(),
         resource_version: "1".into(),
@@ -32,7 +32,7 @@ pub(crate) fn with_pod(mut world: World, restarts: u32, ready_for: Option<i64>) 
             ..Restart::default()
         }),
         init_container: None,
-    };
+    });
     set(&mut world, |it| it.updated_pods.pods.push(pod));
     world
 }

@@ -142,14 +142,14 @@ fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str
 
 #[cfg(test)]
 mod tests {
-    use engine::world::{Pod, PodPhase, Trouble};
+    use engine::world::{Pod, PodFields, PodPhase, Trouble};
 
     use super::*;
 
     #[test]
     fn a_cause_is_not_told_again_in_other_words() {
         let reason = "CrashLoopBackOff".to_owned();
-        let pod = Pod {
+        let pod = Pod::from(PodFields {
             name: "web-1".into(),
             uid: "uid".into(),
             resource_version: "1".into(),
@@ -168,7 +168,7 @@ mod tests {
             warning: None,
             restart: None,
             init_container: None,
-        };
+        });
         let evidence = Evidence {
             problem: PodProblem::worst([&pod]),
             reason: Some(reason),

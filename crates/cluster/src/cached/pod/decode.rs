@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::bedrock::version::image_version;
 use engine::front::batch_release::PodMarks;
-use engine::world::{Pod, PodPhase, Restart, Trouble, Uid};
+use engine::world::{Pod, PodFields, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
 
@@ -181,7 +181,7 @@ impl From<Raw> for CachedPod {
             batch: label("rollouts.kruise.io/rollout-batch-id").parse().ok(),
             no_need_update: label("rollouts.kruise.io/no-need-update"),
         };
-        let pod = Pod {
+        let pod = Pod::from(PodFields {
             ordinal: ordinal(&metadata.name),
             name: metadata.name.clone(),
             uid: Uid(metadata.uid),
@@ -205,7 +205,7 @@ impl From<Raw> for CachedPod {
             warning: None,
             restart,
             init_container,
-        };
+        });
         Self {
             key: Key::new(metadata.namespace, metadata.name),
             owner,

@@ -5,7 +5,7 @@ mod decode;
 mod tests;
 
 use engine::front::batch_release::PodMarks;
-use engine::world::Pod;
+use engine::world::{Pod, PodFields};
 use jiff::Timestamp;
 use serde::Deserialize;
 
@@ -65,12 +65,14 @@ impl Watched for CachedPod {
 impl CachedPod {
     /// Whether `other` is equal in every field that affects a decision.
     pub fn is_equivalent(&self, other: &Self) -> bool {
-        let same_version =
-            Pod { resource_version: other.pod.resource_version.clone(), ..self.pod.clone() };
+        let same_version = PodFields {
+            resource_version: other.pod.resource_version.clone(),
+            ..(*self.pod).clone()
+        };
         (&self.owner, &self.marks, self.cost, &self.aliases)
             == (&other.owner, &other.marks, other.cost, &other.aliases)
             && (&self.second_ip, &self.host_ip) == (&other.second_ip, &other.host_ip)
             && self.labels == other.labels
-            && same_version == other.pod
+            && same_version == *other.pod
     }
 }

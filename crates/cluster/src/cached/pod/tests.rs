@@ -44,7 +44,7 @@ fn the_ip_address_is_kept() {
 #[test]
 fn restarts_of_containers_and_sidecars_count_but_not_those_of_a_completed_init_container() {
     let restart = |list: &str, container: &Value| {
-        decode(&json!({}), &json!({list: [container]})).restart.map(|it| it.at)
+        decode(&json!({}), &json!({list: [container]})).restart.as_ref().map(|it| it.at)
     };
     let mut container = restarted(Some(1), 5);
     assert_eq!(restart("containerStatuses", &container), Some(at(5)));
@@ -133,8 +133,8 @@ fn a_first_crash_has_no_restarts_to_count() {
     let container = json!({"name": "web", "restartCount": 0, "state": {"terminated": exit}});
     let pod = decode(&json!({}), &json!({"containerStatuses": [container]}));
     let message = format!("container web ended with exit code 1 at {}", at(5));
-    assert_eq!(pod.trouble.unwrap().message, message);
-    assert_eq!(pod.restart.unwrap().container, "web");
+    assert_eq!(pod.trouble.as_ref().unwrap().message, message);
+    assert_eq!(pod.restart.as_ref().unwrap().container, "web");
 }
 
 #[test]
@@ -145,8 +145,11 @@ fn a_back_off_keeps_the_runtimes_error_but_never_quotes_the_containers_log() {
         let container = json!({
             "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": exit},
         });
-        let message =
-            decode(&json!({}), &json!({"containerStatuses": [container]})).trouble.unwrap().message;
+        let message = decode(&json!({}), &json!({"containerStatuses": [container]}))
+            .trouble
+            .take()
+            .unwrap()
+            .message;
         assert_eq!(message.ends_with(": exec: \"serve\": not found"), quoted, "{message}");
     }
 }
@@ -159,7 +162,7 @@ fn the_exit_in_a_shutdown_is_no_crash() {
         "status": {"phase": "Failed", "containerStatuses": [{"state": {"terminated": exit}}]},
     });
     let pod = serde_json::from_value::<CachedPod>(pod).unwrap().pod;
-    assert_eq!((pod.trouble, pod.restart), (None, None));
+    assert_eq!((&pod.trouble, &pod.restart), (&None, &None));
 }
 
 #[test]
@@ -177,6 +180,6 @@ fn a_pod_waits_for_a_running_init_container_but_not_for_a_started_sidecar() {
             "status": {"phase": "Pending", "initContainerStatuses": statuses},
         });
         let pod = serde_json::from_value::<CachedPod>(pod).unwrap().pod;
-        assert_eq!((pod.init_container.as_deref(), pod.trouble), (expect, None));
+        assert_eq!((pod.init_container.as_deref(), &pod.trouble), (expect, &None));
     }
 }

@@ -1,7 +1,5 @@
 //! Pod counts for a release.
 
-use std::collections::BTreeSet;
-
 use jiff::Timestamp;
 
 use super::blue_green::forgone;
@@ -30,7 +28,7 @@ pub(super) struct Count {
 impl Count {
     pub(super) fn new(world: &World, body: &TargetWorkload, now: Timestamp) -> Self {
         let mut count = Self::default();
-        for pod in updated(world, body) {
+        for pod in updated_in_any_order(world, body) {
             count.updated += 1;
             count.ready += u32::from(pod.ready_since.is_some());
             count.available += u32::from(counts(world, body, pod, now));
@@ -41,22 +39,29 @@ impl Count {
 
 /// The non-terminating Pods at the update revision, ordered by ordinal or creation time.
 pub(super) fn updated<'a>(world: &'a World, body: &TargetWorkload) -> Vec<&'a Pod> {
-    let workload = &body.workload;
-    let by_ordinal = matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == PodNaming::Ordinals);
-    let ordinals: BTreeSet<u32> = workload.ordinals().filter(|_| by_ordinal).collect();
-    let mut pods: Vec<&Pod> = world
-        .pods
-        .iter()
-        .filter(|pod| pod.deletion.is_none() && pod.revision == workload.update_revision)
-        .filter(|pod| !by_ordinal || ordinals.contains(&pod.ordinal))
-        .collect();
-    if by_ordinal {
+    let mut pods = updated_in_any_order(world, body);
+    if has_ordinals(body) {
         // Moved from the highest down.
         pods.sort_by_key(|pod| std::cmp::Reverse(pod.ordinal));
     } else {
         pods.sort_by(|a, b| (a.created, &a.name).cmp(&(b.created, &b.name)));
     }
     pods
+}
+
+fn updated_in_any_order<'a>(world: &'a World, body: &TargetWorkload) -> Vec<&'a Pod> {
+    let workload = &body.workload;
+    let ordinals: Option<Vec<u32>> = has_ordinals(body).then(|| workload.ordinals().collect());
+    world
+        .pods
+        .iter()
+        .filter(|pod| pod.deletion.is_none() && pod.revision == workload.update_revision)
+        .filter(|pod| ordinals.as_ref().is_none_or(|all| all.binary_search(&pod.ordinal).is_ok()))
+        .collect()
+}
+
+fn has_ordinals(body: &TargetWorkload) -> bool {
+    matches!(body.mechanism, Mechanism::Pods { traits, .. } if traits.places == PodNaming::Ordinals)
 }
 
 pub(super) fn counts(world: &World, body: &TargetWorkload, pod: &Pod, now: Timestamp) -> bool {

@@ -126,6 +126,10 @@ impl Status {
 
     /// Whether `self` differs from `old` enough to be worth a write.
     pub fn says_more_than(&self, old: &Self) -> bool {
+        // A large set's rows are too many to copy for nothing.
+        if self.pods != old.pods {
+            return true;
+        }
         let stamped = Self {
             reconcile_after: old.reconcile_after,
             last_updated: old.last_updated,
@@ -138,6 +142,9 @@ impl Status {
     pub fn change(&self, old: &Self) -> Change {
         if !self.says_more_than(old) {
             return Change::None;
+        }
+        if announces_more(&self.evicting, &old.evicting) {
+            return Change::State;
         }
         let moving = |status: &Self| {
             use Reason::{Evicting, WaitingForController, WaitingForInterval, WaitingForPods};
@@ -165,14 +172,9 @@ impl Status {
             let holds = status.conditions.iter().filter(|it| it.holds).map(|it| it.kind);
             holds.filter(|kind| *kind != ConditionKind::Available).collect()
         };
-        let announces = announces_more(&self.evicting, &old.evicting);
         let same_reason = self.reason_code == old.reason_code || (moving(self) && moving(old));
         let same = same_reason && holding(self) == holding(old);
-        if same && !announces && !rest.says_more_than(old) {
-            Change::Numbers
-        } else {
-            Change::State
-        }
+        if same && !rest.says_more_than(old) { Change::Numbers } else { Change::State }
     }
 }
 

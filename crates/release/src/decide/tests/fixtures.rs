@@ -1,6 +1,6 @@
 //! Records, and the objects of a cluster.
 
-use engine::world::{Pod, PodPhase, Restart};
+use engine::world::{Pod, PodFields, PodPhase, Restart};
 use serde_json::{Value, json};
 
 use crate::decide::advance::advance;
@@ -165,7 +165,7 @@ pub(super) fn condition(kind: &str, status: bool, reason: &str) -> Value {
 
 /// A Pod of `v2` at the revision `new`, which has just been created.
 pub(super) fn pod(ordinal: u32) -> Pod {
-    Pod {
+    Pod::from(PodFields {
         name: format!("{NAME}-{ordinal}"),
         uid: "uid".into(),
         resource_version: "1".into(),
@@ -184,7 +184,7 @@ pub(super) fn pod(ordinal: u32) -> Pod {
         warning: None,
         restart: None,
         init_container: None,
-    }
+    })
 }
 
 /// A Pod that crashed at this time, and was ready again at once.
@@ -196,7 +196,11 @@ pub(super) fn restarted(ordinal: u32, time: Moment) -> Pod {
         exit_code: Some(1),
         warning: None,
     };
-    Pod { ready_since: Some(time.into()), restart: Some(restart), ..pod(ordinal) }
+    Pod::from(PodFields {
+        ready_since: Some(time.into()),
+        restart: Some(restart),
+        ..PodFields::clone(&pod(ordinal))
+    })
 }
 
 pub(super) fn pod_index(pods: impl IntoIterator<Item = Pod>) -> PodIndex {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::canonical::fingerprint;
 use bedrock::{ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ServiceKind};
-use engine::world::{Pod, Trouble};
+use engine::world::{Pod, PodFields, Trouble};
 use serde_json::{Value, json};
 
 use super::fixtures::{
@@ -196,7 +196,11 @@ fn only_fatal_pod_trouble_takes_a_reached_phase_back() {
         ("RolloutDone", "new", "Unschedulable", (Waiting, Code::PhaseReached)),
     ] {
         let trouble = Some(Trouble { reason: reason.into(), message: String::new() });
-        let pod = Pod { revision: revision.into(), trouble, ..pod(3) };
+        let pod = Pod::from(PodFields {
+            revision: revision.into(),
+            trouble,
+            ..PodFields::clone(&pod(3))
+        });
         let release = written(ServiceKind::StatefulSet);
         let mut cache =
             cluster(&[statefulset_rollout(&release, &json!({"status": {"phase": phase}}))]);
@@ -238,7 +242,8 @@ fn progress_counts_only_the_new_pods_that_are_ready() {
         cluster(&[statefulset_rollout(&release, &status), patched(workload("StatefulSet"), &many)]);
     let now = Moment::default();
     for (ready_since, ready) in [(None, 0), (Some(now.into()), 1)] {
-        cache.own.pods = Some(pod_index([Pod { ready_since, ..pod(15) }]));
+        cache.own.pods =
+            Some(pod_index([Pod::from(PodFields { ready_since, ..PodFields::clone(&pod(15)) })]));
         let (before, fleet) = (release.clone(), [("a".to_owned(), cache.clone())].into());
         observe::caches(&mut release, &fleet, &[], &ReleaseTimings::default(), now);
         advance(&before, &mut release, now);
@@ -255,7 +260,9 @@ fn no_pod_is_new_before_an_operator_has_seen_the_write() {
         let patch = json!({"metadata": {"generation": generation}});
         let mut cache = cluster(&[statefulset_rollout(&release, &patch)]);
         let ready_since = Some(Moment::default().into());
-        cache.own.pods = Some(pod_index((0..4).map(|it| Pod { ready_since, ..pod(it) })));
+        cache.own.pods = Some(pod_index(
+            (0..4).map(|it| Pod::from(PodFields { ready_since, ..PodFields::clone(&pod(it)) })),
+        ));
         let live = cache.own.workload(NAME, ServiceKind::StatefulSet);
         let grid = pods::grid(NAME.into(), &release.targets[0], live, false, Moment::default());
         assert_eq!(grid.pods, expected);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::slack::RELEASE_URL;
-use engine::world::{Pod, Trouble};
+use engine::world::{Pod, PodFields, Trouble};
 use serde_json::{Value, json};
 
 use super::fixtures::{
@@ -34,7 +34,7 @@ fn deployment(patch: &Value) -> Value {
 
 fn crashing(ordinal: u32) -> Pod {
     let trouble = Trouble { reason: "CrashLoopBackOff".into(), message: String::new() };
-    Pod { trouble: Some(trouble), ..pod(ordinal) }
+    Pod::from(PodFields { trouble: Some(trouble), ..PodFields::clone(&pod(ordinal)) })
 }
 
 impl Story {
