@@ -106,8 +106,7 @@ pub(crate) fn copy(mut pod: serde_json::Value) -> serde_json::Value {
     pod
 }
 
-/// The Pod without what other controllers would have to do for it, and without `managedFields`, which
-/// are most of the work in each write. `None` if it has none of these.
+/// The Pod without what other controllers would have to do for it. `None` if it needs none of them.
 pub(crate) fn simplified(pod: &Value) -> Option<Value> {
     let mut plain = pod.clone();
     if pod["spec"]["schedulerName"].as_str().is_some_and(|it| it != SCHEDULER) {
@@ -122,9 +121,7 @@ pub(crate) fn simplified(pod: &Value) -> Option<Value> {
             false => plain["spec"].as_object_mut()?.insert("readinessGates", own.into()),
         };
     }
-    for (part, field) in
-        [("spec", "schedulingGates"), ("metadata", "finalizers"), ("metadata", "managedFields")]
-    {
+    for (part, field) in [("spec", "schedulingGates"), ("metadata", "finalizers")] {
         if pod[part].get(field).is_some() {
             plain[part].as_object_mut().map(|it| it.remove(field));
         }

@@ -197,8 +197,7 @@ impl<'a> Stage<'a> {
     pub(crate) async fn next_change(&mut self, limit: Timestamp) -> Result<bool, Error> {
         let (revision, rollout) = self.looked.clone();
         self.pass_until(limit, |it| it.server().view().revision() != revision).await?;
-        let is_new =
-            |it: &Self| it.rollout().as_ref().map(Arc::as_ptr) != rollout.as_ref().map(Arc::as_ptr);
+        let is_new = |it: &Self| it.rollout() != rollout;
         self.pass_until(limit.min(self.now() + GATHER), is_new).await?;
         let now = self.server().view().revision();
         self.looked = (now, self.rollout());
@@ -262,13 +261,13 @@ impl<'a> Stage<'a> {
 /// Pods, as it does on a real clock, a rehearsal's work would grow with their square.
 fn thrift(rehearsal: &Rehearsal) -> Thrift {
     let pods = i32::try_from(rehearsal.most_pods()).unwrap_or(i32::MAX);
-    let rest = (REST_FOR_EACH_POD * pods).min(rehearsal.start_up.longest() / 20).min(LONGEST_REST);
+    let rest = (REST_FOR_EACH_POD * pods).min(rehearsal.start_up.longest() / 10).min(LONGEST_REST);
     let grace =
         rehearsal.workload()["spec"]["template"]["spec"]["terminationGracePeriodSeconds"].as_i64();
     let stop = pods::signed(rehearsal.options.shut_down)
         .min(SignedDuration::from_secs(grace.unwrap_or(30).max(0)));
     // A budget that misses an evicted Pod counts its successor as disrupted for two minutes.
-    Thrift { workload_rest: rest, budget_rest: rest.min(stop / 2), only_warnings: true }
+    Thrift { workload_rest: rest, budget_rest: rest.min(stop / 2), brief: true }
 }
 
 /// The PriorityClasses and RuntimeClasses that any Pod template names. No Pod is admitted without them.

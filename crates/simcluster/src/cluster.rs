@@ -76,6 +76,7 @@ impl SimCluster {
     /// A cluster with the namespaces that every cluster has, and its Nodes.
     pub fn new(options: Options) -> Self {
         let server = Arc::new(Server::new(options.seed, options.window));
+        server.lock().brief = options.thrift.brief;
         let now = (options.clock)();
         for name in ["default", "kube-system", "kube-public", "kube-node-lease"] {
             let object = json!({"metadata": {"name": name}});

@@ -4,7 +4,6 @@
 //! there in the version of the request while the lock is held: so it is prepared once to find out
 //! what is wanted, and once more when that has been converted.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::WebhookCall;
@@ -49,7 +48,7 @@ impl Inner {
             return convert::served(kind, stored);
         }
         match &self.converted.ready {
-            Some((of, shown)) if Arc::ptr_eq(of, stored) && says(shown) == version => shown.clone(),
+            Some((of, shown)) if of.is(stored) && says(shown) == version => shown.clone(),
             _ => {
                 self.converted.wanted = Some(stored.clone());
                 convert::served(kind, stored)
@@ -87,7 +86,7 @@ impl Server {
             if says(&object) == version {
                 return object;
             }
-            Arc::new(new.next().expect("the answer has as many as were asked about"))
+            Object::new(new.next().expect("the answer has as many as were asked about"))
         });
         Ok(converted.collect())
     }

@@ -35,7 +35,7 @@ use crate::behaviour::statefulset::StatefulSets;
 use crate::behaviour::{Behaviour, Change, Refusal, Verb, WriteRequest};
 use crate::error::ApiError;
 use crate::http::Clock;
-use crate::object::{self, Key};
+use crate::object::{self, Key, PODS};
 use crate::server::Server;
 use queue::{Queue, Slotted};
 
@@ -62,8 +62,9 @@ pub struct Thrift {
     pub workload_rest: SignedDuration,
     /// The same for a budget.
     pub budget_rest: SignedDuration,
-    /// Whether only warnings become Events.
-    pub only_warnings: bool,
+    /// Leaves out what no decision rests on: Events that are no warnings, the `managedFields` of
+    /// Pods, claims and budgets, bindings, and the statuses of a Pod that is about to run or to go.
+    pub brief: bool,
 }
 
 impl Thrift {
@@ -130,7 +131,7 @@ impl Driver {
         Self { thrift: conduct.thrift, ..Self::new(server, conduct.seed) }
             .with(Definitions, 5..=20)
             .with(Scheduler::default(), 2..=10)
-            .with(kubelets, 2..=10)
+            .with(kubelets.brief(conduct.thrift.brief), 2..=10)
             .with(Claims, 10..=50)
             .with(StatefulSets, 10..=40)
             // These two follow each other's steps, the second always first: so a Deployment sees each
@@ -245,20 +246,22 @@ impl Driver {
 
     /// Takes in what has changed since, and says whether anything had.
     fn hear(&mut self, now: Timestamp) -> bool {
-        let (mut changes, cursor) = self.server.changes_since(self.cursor);
+        let (logged, cursor) = self.server.changes_since(self.cursor);
         if cursor == self.cursor {
             return false;
         }
         // Each revision is one change: fewer means that the log has been cut behind our back.
         let expected = cursor - self.cursor.max(1);
-        if changes.len() as u64 != expected {
-            changes = self.everything();
-        }
+        let everything = (logged.len() as u64 != expected).then(|| self.everything());
+        let changes: Vec<&Change> = match &everything {
+            Some(all) => all.iter().collect(),
+            None => logged.iter().map(|it| &it.change).collect(),
+        };
         self.cursor = cursor;
         let mut dirty = Vec::new();
         {
             let view = self.server.view();
-            for change in &changes {
+            for &change in &changes {
                 for (i, slot) in self.slots.iter().enumerate() {
                     let keys = slot.behaviour.concerns(&*view, change);
                     dirty.extend(keys.into_iter().map(|key| (i, key, change)));
@@ -300,8 +303,8 @@ impl Driver {
         if rest.is_positive() {
             self.resting.insert((slot, key.clone()), now + rest);
         }
-        if self.thrift.only_warnings {
-            step.writes.retain(|it| !matches!(it, WriteRequest::Event { type_: "Normal", .. }));
+        if self.thrift.brief {
+            self.shorten(&mut step.writes);
         }
         if let Some(wake) = step.wake {
             // Never at this instant: a behaviour that keeps asking for it would stop the clock.
@@ -324,6 +327,20 @@ impl Driver {
         }
     }
 
+    fn shorten(&mut self, writes: &mut Vec<WriteRequest>) {
+        writes.retain(|it| !matches!(it, WriteRequest::Event { type_: "Normal", .. }));
+        let view = self.server.view();
+        for write in writes {
+            if let WriteRequest::Create { collection, object } = write
+                && *collection == PODS
+            {
+                for slot in &self.slots {
+                    slot.behaviour.prepare_pod(&*view, object, &mut self.rng);
+                }
+            }
+        }
+    }
+
     /// Says what was refused and tries again; and looks again at what has changed meanwhile.
     fn through(&mut self, of: Slotted, carried: Carried, now: Timestamp) {
         self.telling.extend(carried.telling);
@@ -341,7 +358,7 @@ impl Driver {
             self.telling.extend(tell(self.server.clone(), said, actor, now));
         }
         let error = &refusal.message;
-        tracing::debug!(actor, name = key.name, error, "a write failed, will be tried again");
+        tracing::debug!(actor, name = %key.name, error, "a write failed, will be tried again");
         self.queue.failed(of, now);
     }
 }

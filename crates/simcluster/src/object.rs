@@ -1,42 +1,90 @@
 //! Objects as JSON, the keys they are stored under, and the few fields that everything reads.
 
-use std::borrow::Cow;
-use std::cmp::Ordering;
-use std::sync::Arc;
+use std::fmt;
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
 
-use crate::json::Value;
+use crate::behaviour::pod_facts::PodFacts;
+use crate::json::{Json, Text, Value};
 
 /// A stored object: shared between the store, the watch log and every reader, never copied.
-pub type Object = Arc<Value>;
+#[derive(Clone, Default)]
+pub struct Object(Arc<Stored>);
+
+#[derive(Default)]
+struct Stored {
+    value: Value,
+    labels: Value,
+    facts: OnceLock<PodFacts>,
+}
+
+impl Object {
+    /// From now on it does not change.
+    pub fn new(value: Value) -> Self {
+        Self(Arc::new(Stored { labels: labels(&value).clone(), value, facts: OnceLock::new() }))
+    }
+
+    /// Whether both are one in memory.
+    pub fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+
+    /// `metadata.labels`, without a search.
+    pub fn labels(&self) -> &Value {
+        &self.0.labels
+    }
+
+    /// What controllers ask of a Pod at every look. It is read only once.
+    pub fn facts(&self) -> &PodFacts {
+        self.0.facts.get_or_init(|| PodFacts::of(self))
+    }
+}
+
+impl Deref for Object {
+    type Target = Value;
+
+    fn deref(&self) -> &Value {
+        &self.0.value
+    }
+}
+
+impl AsRef<Value> for Object {
+    fn as_ref(&self) -> &Value {
+        self
+    }
+}
+
+impl PartialEq for Object {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
+    }
+}
+
+impl Json for Object {
+    fn json(&self) -> Value {
+        Value::clone(self)
+    }
+}
+
+impl fmt::Debug for Object {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&**self, f)
+    }
+}
 
 /// The collection that an object lives in, whichever version it is read through.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Collection {
     /// API group, empty for the core group.
-    pub group: Cow<'static, str>,
+    pub group: Text,
     /// Plural resource name, as in a URL.
-    pub plural: Cow<'static, str>,
-}
-
-impl Ord for Collection {
-    /// By group and plural. Most comparisons are of one constant with itself, under keys of the
-    /// same collection: those need no look at the letters.
-    fn cmp(&self, other: &Self) -> Ordering {
-        let by = |a: &str, b: &str| if std::ptr::eq(a, b) { Ordering::Equal } else { a.cmp(b) };
-        by(&self.group, &other.group).then_with(|| by(&self.plural, &other.plural))
-    }
-}
-
-impl PartialOrd for Collection {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
+    pub plural: Text,
 }
 
 impl Collection {
     /// A collection whose names are known at compile time.
     pub const fn known(group: &'static str, plural: &'static str) -> Self {
-        Self { group: Cow::Borrowed(group), plural: Cow::Borrowed(plural) }
+        Self { group: Text::known(group), plural: Text::known(plural) }
     }
 }
 
@@ -69,15 +117,15 @@ pub struct Key {
     /// The collection.
     pub collection: Collection,
     /// Empty for cluster-scoped kinds.
-    pub namespace: String,
+    pub namespace: Text,
     /// Object name.
-    pub name: String,
+    pub name: Text,
 }
 
 impl Key {
     /// The key of `name` in `namespace` (empty for cluster-scoped kinds).
     pub fn new(collection: Collection, namespace: &str, name: &str) -> Self {
-        Self { collection, namespace: namespace.to_owned(), name: name.to_owned() }
+        Self { collection, namespace: namespace.into(), name: name.into() }
     }
 
     /// The key of a stored object of `collection`.

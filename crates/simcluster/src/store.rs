@@ -3,22 +3,25 @@
 mod labels;
 mod log;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::behaviour::{Change, View, select};
-use crate::json::{Value, json};
+use crate::behaviour::select::Selector;
+use crate::behaviour::{Change, View};
+use crate::json::{Text, Value, json};
 use crate::object::{self, Collection, Key, Object, PODS};
 use labels::Labels;
 pub use log::Logged;
 pub(crate) use log::{encode, line};
 
+type Named = BTreeMap<Text, Object>;
+
 #[derive(Debug, Default)]
 struct Table {
     /// Namespace → name → object: lookups by borrowed strings, lists in the server's order.
-    objects: BTreeMap<String, BTreeMap<String, Object>>,
-    /// UID of the controlling owner → (namespace, name).
-    controlled: BTreeMap<String, BTreeSet<(String, String)>>,
+    objects: BTreeMap<Text, Named>,
+    /// The same by the UID of the controlling owner.
+    controlled: BTreeMap<Text, BTreeMap<Text, Named>>,
     /// Kept for Pods alone: other kinds are few, or nobody selects among them.
     labels: Labels,
     log: VecDeque<Arc<Logged>>,
@@ -87,9 +90,9 @@ impl Store {
         let Some(table) = self.tables.get(collection) else {
             return Box::new(std::iter::empty());
         };
-        let from_name = |names: &'a BTreeMap<String, Object>, name: Option<&str>| {
-            let low = name.map_or(Unbounded, |name| Excluded(name.to_owned()));
-            names.range::<String, _>((low, Unbounded)).map(|(_, object)| object)
+        let from_name = |names: &'a Named, name: Option<&str>| {
+            let low = name.map_or(Unbounded, Excluded);
+            names.range::<str, _>((low, Unbounded)).map(|(_, object)| object)
         };
         if let Some(namespace) = namespace {
             let Some(names) = table.objects.get(namespace) else {
@@ -97,9 +100,9 @@ impl Store {
             };
             return Box::new(from_name(names, after.map(|(_, name)| name)));
         }
-        let low = after.map_or(Unbounded, |(namespace, _)| Included(namespace.to_owned()));
+        let low = after.map_or(Unbounded, |(namespace, _)| Included(namespace));
         let start = after.map(|(namespace, name)| (namespace.to_owned(), name.to_owned()));
-        Box::new(table.objects.range::<String, _>((low, Unbounded)).flat_map(
+        Box::new(table.objects.range::<str, _>((low, Unbounded)).flat_map(
             move |(namespace, names)| {
                 let name = start.as_ref().filter(|(ns, _)| ns == namespace).map(|(_, n)| &**n);
                 from_name(names, name)
@@ -161,7 +164,7 @@ impl Store {
         self.revision += 1;
         object["metadata"]["resourceVersion"] = json!(self.revision.to_string());
         self.share(&key, &mut object);
-        let object: Object = Arc::new(object);
+        let object = Object::new(object);
         let before = self.show(&key, &object);
         let change = Change { key, before, after: Some(object.clone()) };
         self.append(change, object.clone());
@@ -172,13 +175,12 @@ impl Store {
     /// Pods of a set are alike but for names and times.
     fn share(&self, key: &Key, object: &mut Value) {
         let Some(table) = self.tables.get(&key.collection) else { return };
-        let at = |namespace: &str, name: &str| table.objects.get(namespace)?.get(name);
-        if let Some(before) = at(&key.namespace, &key.name) {
+        if let Some(before) = table.objects.get(&key.namespace).and_then(|it| it.get(&key.name)) {
             object.share(before);
         }
-        let siblings = table.controlled.get(controller_uid(object)).into_iter().flatten();
-        let mut others = siblings.filter(|(ns, name)| *ns != key.namespace || *name != key.name);
-        if let Some(sibling) = others.next().and_then(|(namespace, name)| at(namespace, name)) {
+        let owned = table.controlled.get(controller_uid(object));
+        let mut siblings = owned.and_then(|it| it.get(&key.namespace)).into_iter().flatten();
+        if let Some((_, sibling)) = siblings.find(|(name, _)| **name != key.name) {
             object.share(sibling);
         }
     }
@@ -192,18 +194,18 @@ impl Store {
             .entry(key.namespace.clone())
             .or_default()
             .insert(key.name.clone(), object.clone());
-        let owner_before = before.as_deref().map(controller_uid);
-        let owner_after = controller_uid(object);
-        if owner_before != Some(owner_after) {
-            let place = (key.namespace.clone(), key.name.clone());
-            if let Some(uid) = owner_before {
-                table.unindex(uid, &place);
-            }
-            table.controlled.entry(owner_after.to_owned()).or_default().insert(place);
+        let owner = controller_uid(object);
+        if let Some(earlier) = before.as_deref().map(controller_uid).filter(|it| *it != owner) {
+            table.unindex(earlier, key);
         }
+        let owned = match table.controlled.get_mut(owner) {
+            Some(owned) => owned,
+            None => table.controlled.entry(owner.into()).or_default(),
+        };
+        owned.entry(key.namespace.clone()).or_default().insert(key.name.clone(), object.clone());
         if key.collection == PODS {
-            let labels = before.as_deref().map_or(&Value::Null, object::labels);
-            table.labels.learn(&key.namespace, &key.name, labels, object::labels(object));
+            let labels = before.as_ref().map_or(&Value::Null, Object::labels);
+            table.labels.learn(&key.namespace, &key.name, labels, object.labels());
         }
         before
     }
@@ -215,7 +217,7 @@ impl Store {
         let mut shown = (*before).clone();
         shown["metadata"]["resourceVersion"] = json!(self.revision.to_string());
         let change = Change { key: key.clone(), before: Some(before.clone()), after: None };
-        self.append(change, Arc::new(shown));
+        self.append(change, Object::new(shown));
         Some(before)
     }
 
@@ -227,7 +229,7 @@ impl Store {
         if names.is_empty() {
             table.objects.remove(&key.namespace);
         }
-        table.unindex(controller_uid(&before), &(key.namespace.clone(), key.name.clone()));
+        table.unindex(controller_uid(&before), key);
         if key.collection == PODS {
             let labels = object::labels(&before);
             table.labels.learn(&key.namespace, &key.name, labels, &Value::Null);
@@ -259,24 +261,31 @@ impl Store {
         if after < table.dropped {
             return None;
         }
-        let start = table.log.partition_point(|logged| logged.revision <= after);
-        Some(table.log.range(start..).cloned().collect())
+        Some(newer(&table.log, after).cloned().collect())
     }
 
     /// All logged changes after a revision, as far as the window goes: for who reads each at once.
     pub fn log_after(&self, after: u64) -> impl Iterator<Item = &Arc<Logged>> {
-        let start = self.log.partition_point(|logged| logged.revision <= after);
-        self.log.range(start..)
+        newer(&self.log, after)
     }
 }
 
+/// Most readers are only a few changes behind, so the search is from the end.
+fn newer(log: &VecDeque<Arc<Logged>>, after: u64) -> impl Iterator<Item = &Arc<Logged>> {
+    let start = log.iter().rposition(|logged| logged.revision <= after).map_or(0, |at| at + 1);
+    log.range(start..)
+}
+
 impl Table {
-    fn unindex(&mut self, owner: &str, place: &(String, String)) {
-        if let Some(places) = self.controlled.get_mut(owner) {
-            places.remove(place);
-            if places.is_empty() {
-                self.controlled.remove(owner);
-            }
+    fn unindex(&mut self, owner: &str, key: &Key) {
+        let Some(owned) = self.controlled.get_mut(owner) else { return };
+        let Some(names) = owned.get_mut(&key.namespace) else { return };
+        names.remove(&key.name);
+        if names.is_empty() {
+            owned.remove(&key.namespace);
+        }
+        if owned.is_empty() {
+            self.controlled.remove(owner);
         }
     }
 }
@@ -304,15 +313,8 @@ impl View for Store {
         collection: &Collection,
         owner_uid: &str,
     ) -> Box<dyn Iterator<Item = &'a Object> + 'a> {
-        let Some(table) = self.tables.get(collection) else {
-            return Box::new(std::iter::empty());
-        };
-        let Some(places) = table.controlled.get(owner_uid) else {
-            return Box::new(std::iter::empty());
-        };
-        Box::new(places.iter().filter_map(|(namespace, name)| {
-            table.objects.get(namespace).and_then(|names| names.get(name))
-        }))
+        let owned = self.tables.get(collection).and_then(|table| table.controlled.get(owner_uid));
+        Box::new(owned.into_iter().flat_map(BTreeMap::values).flat_map(BTreeMap::values))
     }
 
     fn orphans<'a>(
@@ -320,17 +322,9 @@ impl View for Store {
         collection: &Collection,
         namespace: &'a str,
     ) -> Box<dyn Iterator<Item = &'a Object> + 'a> {
-        let Some(table) = self.tables.get(collection) else {
-            return Box::new(std::iter::empty());
-        };
-        let (Some(places), Some(objects)) =
-            (table.controlled.get(""), table.objects.get(namespace))
-        else {
-            return Box::new(std::iter::empty());
-        };
-        let from = (namespace.to_owned(), String::new());
-        let places = places.range(from..).take_while(move |(ns, _)| ns == namespace);
-        Box::new(places.filter_map(move |(_, name)| objects.get(name)))
+        let names =
+            self.tables.get(collection).and_then(|it| it.controlled.get("")?.get(namespace));
+        Box::new(names.into_iter().flat_map(BTreeMap::values))
     }
 
     fn selected<'a>(
@@ -340,11 +334,20 @@ impl View for Store {
         selector: &'a Value,
     ) -> Box<dyn Iterator<Item = &'a Object> + 'a> {
         let equal = selector["matchLabels"].as_object().into_iter().flatten();
-        let mut equal = equal.filter_map(|(label, value)| Some((label.as_str(), value.as_str()?)));
+        let equal = equal.filter_map(|(label, value)| Some((label.as_str(), value.as_str()?)));
+        // Looking a Pod up by its name takes longer than passing over several.
+        let is_rare = |label: &(&str, &str)| {
+            let Some(table) = self.tables.get(collection) else { return true };
+            let carrying = table.labels.carrying(Some(namespace), *label).next();
+            let all = table.objects.get(namespace).map_or(0, BTreeMap::len);
+            carrying.map_or(0, |(_, names)| names.len()) < all / 8
+        };
         let candidates = equal
+            .filter(is_rare)
             .find_map(|label| self.labelled_after(collection, Some(namespace), None, label))
             .unwrap_or_else(|| self.list_after(collection, Some(namespace), None));
-        Box::new(candidates.filter(|one| select::selects(selector, object::labels(one))))
+        let selector = Selector::of(selector);
+        Box::new(candidates.filter(move |one| selector.selects(one.labels())))
     }
 }
 

@@ -229,7 +229,7 @@ impl Driver {
             None => self.queue.worked(of),
             Some(refusal) => {
                 let error = &refusal.message;
-                tracing::debug!(name = of.1.name, error, "a write failed, will be tried again");
+                tracing::debug!(name = %of.1.name, error, "a write failed, will be tried again");
                 self.say_refused(of, &refusal, now);
                 self.queue.failed(of.clone(), now);
             }

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use simcluster::behaviour::{Change, View};
 use simcluster::json::Value;
@@ -134,7 +133,7 @@ impl Picture {
         if known >= revision(&object) {
             return None;
         }
-        let object: Object = Arc::new(object);
+        let object = Object::new(object);
         let before = self.store.show(&key, &object);
         Some(Change { key, before, after: Some(object) })
     }

@@ -51,6 +51,17 @@ pub(super) fn hooks(inner: &Inner, subject: &Subject) -> Vec<Hook> {
     out
 }
 
+/// Whether any webhook of a configuration has a rule for this API group.
+pub(crate) fn names_group(configuration: &Value, group: &str) -> bool {
+    configuration["webhooks"].as_array().into_iter().flatten().any(|hook| is_about(hook, group))
+}
+
+fn is_about(hook: &Value, group: &str) -> bool {
+    let rules = hook["rules"].as_array().into_iter().flatten();
+    let mut groups = rules.filter_map(|rule| rule["apiGroups"].as_array()).flatten();
+    groups.any(|named| named == "*" || named == group)
+}
+
 fn read(hook: &Value, kind: Arc<Kind>, mutating: bool) -> Hook {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     Hook {
@@ -67,8 +78,9 @@ fn read(hook: &Value, kind: Arc<Kind>, mutating: bool) -> Hook {
 fn wants(inner: &Inner, hook: &Value, subject: &Subject) -> Option<Arc<Kind>> {
     let all = || hook["rules"].as_array().into_iter().flatten();
     // Most writes are of a group that no rule names, and need no search for other versions.
-    let mut groups = all().filter_map(|rule| rule["apiGroups"].as_array()).flatten();
-    groups.find(|group| **group == "*" || **group == *subject.kind.group)?;
+    if !is_about(hook, &subject.kind.group) {
+        return None;
+    }
     let ruled = |kind: &Kind| all().any(|rule| rules(rule, kind, subject));
     let kind = if ruled(&subject.kind) {
         subject.kind.clone()

@@ -23,6 +23,7 @@ use crate::server::options::{DeleteOptions, WriteOptions};
 use crate::server::write::{Attempt, Outcome};
 use crate::server::{Inner, Server, convert};
 
+pub(crate) use matching::names_group;
 pub use matching::{Hook, MUTATING, VALIDATING};
 pub use review::Subject;
 pub(crate) use review::user_info;
@@ -222,8 +223,8 @@ impl Server {
                 let old = inner.get(kind, key).ok()?;
                 Some(Subject {
                     kind: kind.clone(),
-                    namespace: key.namespace.clone(),
-                    name: key.name.clone(),
+                    namespace: key.namespace.to_string(),
+                    name: key.name.to_string(),
                     subresource: String::new(),
                     operation: "DELETE",
                     object: Value::Null,
@@ -266,7 +267,7 @@ impl Server {
         if object.is_null() {
             return Ok(Value::Null);
         }
-        let converted = self.in_version(kind, vec![Arc::new(object.clone())]).await?;
+        let converted = self.in_version(kind, vec![Object::new(object.clone())]).await?;
         let converted = converted.into_iter().next().expect("one for one");
         Ok((*convert::served(kind, &converted)).clone())
     }

@@ -41,8 +41,8 @@ impl Subject {
     pub fn of(attempt: &Attempt, before: Option<&Object>, options: &WriteOptions) -> Self {
         Self {
             kind: attempt.kind.clone(),
-            namespace: attempt.key.namespace.clone(),
-            name: attempt.key.name.clone(),
+            namespace: attempt.key.namespace.to_string(),
+            name: attempt.key.name.to_string(),
             subresource: attempt.part.as_str().to_owned(),
             operation: if attempt.before.is_some() { "UPDATE" } else { "CREATE" },
             object: attempt.after.clone(),

@@ -30,6 +30,9 @@ use crate::types::Shape;
 /// `new` is the object as it will be stored, defaults included. A list of entries that the client
 /// sent along is taken as it is; an empty entry (`[{}]`) forgets all owners.
 pub fn track(kind: &Kind, live: Option<&Value>, new: &mut Value, writer: &Writer<'_>) {
+    if live.is_some_and(|live| managed(live).is_null()) && managed(new).is_null() {
+        return;
+    }
     let shape = Shape::of(kind);
     let mut owners = entries_before(live, new, writer);
     if live.is_some() && owners.is_empty() {

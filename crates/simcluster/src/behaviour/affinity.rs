@@ -10,10 +10,20 @@ pub fn asks_for(pod_spec: &Value, node: &Value) -> bool {
     if wanted.is_some_and(|all| all.iter().any(|(key, value)| labels.get(key) != Some(value))) {
         return false;
     }
-    let required =
-        &pod_spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
-    let terms = required["nodeSelectorTerms"].as_array();
-    terms.is_none_or(|terms| terms.iter().any(|term| term_holds(term, node)))
+    required_terms(pod_spec).is_none_or(|terms| terms.iter().any(|term| term_holds(term, node)))
+}
+
+/// The name of the only node that can fit, if the Pod asks for one by name.
+pub fn only_node(pod_spec: &Value) -> Option<&str> {
+    let [term] = required_terms(pod_spec)?.as_slice() else { return None };
+    let field = &term["matchFields"][0];
+    let [name] = field["values"].as_array()?.as_slice() else { return None };
+    name.as_str().filter(|_| field["key"] == "metadata.name" && field["operator"] == "In")
+}
+
+fn required_terms(pod_spec: &Value) -> Option<&Vec<Value>> {
+    let affinity = &pod_spec["affinity"]["nodeAffinity"];
+    affinity["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"].as_array()
 }
 
 /// A term without any requirement holds for no node.

@@ -101,8 +101,9 @@ fn look(view: &dyn View, key: &Key, budget: &Object, now: Timestamp) -> Step {
 }
 
 /// Ready, not on its way out, and not evicted a moment ago. minReadySeconds plays no part.
-fn is_healthy(pod: &Value, disrupted: &BTreeMap<&str, &Value>) -> bool {
-    !object::is_terminating(pod) && !disrupted.contains_key(object::name(pod)) && pod::is_ready(pod)
+fn is_healthy(pod: &Object, disrupted: &BTreeMap<&str, &Value>) -> bool {
+    let pod = pod.facts();
+    pod.ready && !pod.terminating && !disrupted.contains_key(pod.name.as_str())
 }
 
 /// The evicted Pods, by name, that are still there and not terminating, and when the first of them
@@ -118,8 +119,8 @@ fn disrupted<'a>(
     if !named.is_object() {
         return (kept, recheck);
     }
-    for pod in pods.iter().filter(|pod| !object::is_terminating(pod)) {
-        let Some(since) = named.get(object::name(pod)) else { continue };
+    for pod in pods.iter().map(|pod| pod.facts()).filter(|pod| !pod.terminating) {
+        let Some(since) = named.get(&pod.name) else { continue };
         let Some(until) = pod::time(since).and_then(|at| at.checked_add(DELETION_TIMEOUT).ok())
         else {
             continue;
@@ -127,7 +128,7 @@ fn disrupted<'a>(
         if until <= now {
             continue;
         }
-        kept.insert(object::name(pod), since);
+        kept.insert(pod.name.as_str(), since);
         recheck = Some(recheck.map_or(until, |at| at.min(until)));
     }
     (kept, recheck)
@@ -172,11 +173,11 @@ fn scale(view: &dyn View, budget: &Value, pods: &[&Object]) -> Result<i64, Strin
     // Most Pods have the owner of the Pod before them.
     let mut last = "";
     for pod in pods {
-        let Some(owner) = object::controller(pod) else { continue };
-        let uid = owner["uid"].as_str().unwrap_or_default();
+        let uid = pod.facts().controller.as_str();
         if uid == last || !seen.insert(uid) {
             continue;
         }
+        let Some(owner) = object::controller(pod) else { continue };
         last = uid;
         match controller_scale(view, namespace, owner)? {
             Some((uid, replicas)) => {
@@ -246,8 +247,7 @@ fn custom_scale<'a>(
     let Some(path) = path else {
         return Err(format!("{plural}.{group} does not implement the scale subresource"));
     };
-    let collection =
-        Collection { group: group.to_owned().into(), plural: plural.to_owned().into() };
+    let collection = Collection { group: group.into(), plural: plural.into() };
     let Some(found) = view.get(&Key::new(collection, namespace, name)) else { return Ok(None) };
     let replicas = found.pointer(&path.replace('.', "/")).and_then(Value::as_i64).unwrap_or(0);
     Ok(Some((&found["metadata"]["uid"], replicas)))

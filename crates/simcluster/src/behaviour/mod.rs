@@ -19,6 +19,7 @@ pub mod node;
 pub mod own;
 pub mod pod;
 pub mod pod_control;
+pub mod pod_facts;
 pub mod publisher;
 pub mod replicaset;
 pub mod scheduler;
@@ -113,6 +114,11 @@ pub trait Behaviour: Send + Sync {
     fn refused(&self, key: &Key, refusal: &Refusal) -> Option<WriteRequest> {
         let _ = (key, refusal);
         None
+    }
+
+    /// In a brief cluster: does to a Pod that is about to be created what would take another write.
+    fn prepare_pod(&self, view: &dyn View, pod: &mut Value, rng: &mut fastrand::Rng) {
+        let _ = (view, pod, rng);
     }
 
     /// One look at one key. Randomness is seeded, so the same history gives the same steps.

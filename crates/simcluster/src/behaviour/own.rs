@@ -1,6 +1,7 @@
 //! Controller references: orphans that a controller takes over, strays that it lets go.
 
-use super::{View, WriteRequest, select};
+use super::select::{self, Selector};
+use super::{View, WriteRequest};
 use crate::json::{Value, json};
 use crate::object::{self, Collection, Key, Object};
 
@@ -32,15 +33,16 @@ pub fn claim(
     collection: &Collection,
     owner: &Value,
     kind: &str,
-    may: impl Fn(&Value) -> bool,
+    may: impl Fn(&Object) -> bool,
 ) -> Claimed {
     let mut out = owned(view, collection, owner, &may);
     if object::is_terminating(owner) {
         return out;
     }
+    let selector = Selector::of(&owner["spec"]["selector"]);
     let orphans = view
         .orphans(collection, object::namespace(owner))
-        .filter(|one| !object::is_terminating(one) && may(one) && is_selected(owner, one));
+        .filter(|one| !object::is_terminating(one) && may(one) && selector.selects(one.labels()));
     for one in orphans {
         out.objects.push(one.clone());
         out.writes.push(adopt(collection, owner, kind, one));
@@ -53,22 +55,19 @@ pub fn owned(
     view: &dyn View,
     collection: &Collection,
     owner: &Value,
-    may: impl Fn(&Value) -> bool,
+    may: impl Fn(&Object) -> bool,
 ) -> Claimed {
     let mut out = Claimed::default();
     let going = object::is_terminating(owner);
+    let selector = Selector::of(&owner["spec"]["selector"]);
     for one in view.controlled_by(collection, object::uid(owner)).filter(|one| may(one)) {
-        if is_selected(owner, one) {
+        if selector.selects(one.labels()) {
             out.objects.push(one.clone());
         } else if !going {
             out.writes.push(release(collection, owner, one));
         }
     }
     out
-}
-
-fn is_selected(owner: &Value, one: &Value) -> bool {
-    select::selects(&owner["spec"]["selector"], &one["metadata"]["labels"])
 }
 
 /// Takes over an orphan.

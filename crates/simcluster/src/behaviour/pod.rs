@@ -1,6 +1,6 @@
 //! What controllers read off a Pod (phase, readiness, availability) and how they stamp conditions.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use crate::json::{Value, json};
 use crate::object;
@@ -50,22 +50,6 @@ pub fn is_ready(pod: &Value) -> bool {
     is_true(pod, "Ready")
 }
 
-/// Running and Ready, as the StatefulSet controller counts it (terminating Pods included).
-pub fn is_running_and_ready(pod: &Value) -> bool {
-    phase(pod) == "Running" && is_ready(pod)
-}
-
-/// When a ready Pod has been ready for `min_ready_seconds`; `None` when it is not ready.
-pub fn available_at(pod: &Value, min_ready_seconds: i64) -> Option<Timestamp> {
-    let ready = condition(pod, "Ready").filter(|ready| ready["status"] == "True")?;
-    if min_ready_seconds == 0 {
-        return Some(Timestamp::MIN);
-    }
-    time(&ready["lastTransitionTime"])?
-        .checked_add(SignedDuration::from_secs(min_ready_seconds))
-        .ok()
-}
-
 /// A time field, `None` when absent or unreadable.
 pub fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
@@ -73,7 +57,7 @@ pub fn time(value: &Value) -> Option<Timestamp> {
 
 /// A time as the API writes `metav1.Time`: UTC, whole seconds.
 pub fn stamp(now: Timestamp) -> String {
-    now.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+    crate::server::meta::stamp(now)
 }
 
 /// Sets a condition; `lastTransitionTime` moves only when the status does. Says whether anything
@@ -155,9 +139,10 @@ pub fn matters(before: Option<&Value>, after: Option<&Value>) -> bool {
     };
     let ready =
         |pod| condition(pod, "Ready").map(|ready| (&ready["status"], &ready["lastTransitionTime"]));
-    before["metadata"]["uid"] != after["metadata"]["uid"]
-        || before["metadata"]["labels"] != after["metadata"]["labels"]
-        || before["metadata"]["ownerReferences"] != after["metadata"]["ownerReferences"]
+    let (was, is) = (&before["metadata"], &after["metadata"]);
+    was["uid"] != is["uid"]
+        || was["labels"] != is["labels"]
+        || was["ownerReferences"] != is["ownerReferences"]
         || object::is_terminating(before) != object::is_terminating(after)
         || phase(before) != phase(after)
         || ready(before) != ready(after)
@@ -178,15 +163,5 @@ mod tests {
         assert!(set_condition(&mut pod, "Ready", "True", "", "", late));
         assert_eq!(condition(&pod, "Ready").unwrap()["lastTransitionTime"], "2026-01-01T00:01:00Z");
         assert!(!set_condition(&mut pod, "Ready", "True", "", "", late));
-    }
-
-    #[test]
-    fn a_ready_pod_is_available_only_after_min_ready_seconds() {
-        let at: Timestamp = "2026-01-01T00:00:00Z".parse().unwrap();
-        let mut pod = json!({});
-        assert_eq!(available_at(&pod, 10), None);
-        set_condition(&mut pod, "Ready", "True", "", "", at);
-        assert_eq!(available_at(&pod, 0), Some(Timestamp::MIN));
-        assert_eq!(available_at(&pod, 10), Some("2026-01-01T00:00:10Z".parse().unwrap()));
     }
 }

@@ -1,12 +1,12 @@
 //! The scheduler: binds each Pod to a node that is ready, takes it and is not cordoned.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
 
 use super::{Behaviour, Change, Step, View, WriteRequest, affinity, pod};
-use crate::json::{Value, json};
+use crate::json::{Text, Value, json};
 use crate::object::{self, Key, NODES, Object, PODS};
 
 const COMPONENT: &str = "default-scheduler";
@@ -16,35 +16,57 @@ const COMPONENT: &str = "default-scheduler";
 #[derive(Debug, Default)]
 pub struct Scheduler {
     /// Where each Pod is, as heard from every change, and how many are on each node.
-    placed: Mutex<(BTreeMap<Key, String>, BTreeMap<String, usize>)>,
+    placed: Mutex<(HashMap<Key, Text>, BTreeMap<Text, usize>)>,
 }
 
 impl Scheduler {
-    fn placed(&self) -> MutexGuard<'_, (BTreeMap<Key, String>, BTreeMap<String, usize>)> {
+    fn placed(&self) -> MutexGuard<'_, (HashMap<Key, Text>, BTreeMap<Text, usize>)> {
         self.placed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn learn(&self, change: &Change) {
+    fn learn(&self, key: &Key, node: Option<&str>) {
         let mut placed = self.placed();
         let (pods, counts) = &mut *placed;
-        if let Some(node) = pods.remove(&change.key)
+        if pods.get(key).map(Text::as_str) == node {
+            return;
+        }
+        if let Some(node) = pods.remove(key)
             && let Some(count) = counts.get_mut(&node)
         {
             *count -= 1;
         }
-        let node = change.after.as_ref().and_then(|pod| pod["spec"]["nodeName"].as_str());
         if let Some(node) = node {
-            pods.insert(change.key.clone(), node.to_owned());
-            *counts.entry(node.to_owned()).or_default() += 1;
+            pods.insert(key.clone(), node.into());
+            *counts.entry(node.into()).or_default() += 1;
         }
     }
 
-    fn choose<'a>(&self, fit: &[&'a Object], rng: &mut fastrand::Rng) -> Option<&'a str> {
+    fn choose<'a>(
+        &self,
+        view: &'a dyn View,
+        pod: &Value,
+        rng: &mut fastrand::Rng,
+    ) -> Option<&'a str> {
         let placed = self.placed();
-        let load = |node: &Object| placed.1.get(object::name(node)).copied().unwrap_or(0);
-        let least = fit.iter().map(|node| load(node)).min()?;
-        let emptiest: Vec<_> = fit.iter().filter(|node| load(node) == least).collect();
-        Some(object::name(emptiest[rng.usize(0..emptiest.len())]))
+        let (mut least, mut emptiest) = (usize::MAX, Vec::new());
+        // A DaemonSet's Pod would search all nodes for its own.
+        let nodes = match affinity::only_node(&pod["spec"]) {
+            Some(name) => Box::new(view.get(&Key::new(NODES, "", name)).into_iter()),
+            None => view.list(&NODES, None),
+        };
+        for node in nodes {
+            let name = object::name(node);
+            let load = placed.1.get(name).copied().unwrap_or(0);
+            if load > least || refuses(node, pod).is_some() {
+                continue;
+            }
+            if load < least {
+                least = load;
+                emptiest.clear();
+            }
+            emptiest.push(name);
+        }
+        (!emptiest.is_empty()).then(|| emptiest[rng.usize(0..emptiest.len())])
     }
 }
 
@@ -55,27 +77,37 @@ impl Behaviour for Scheduler {
 
     fn concerns(&self, view: &dyn View, change: &Change) -> Vec<Key> {
         if change.key.collection == PODS {
-            self.learn(change);
+            let node = change.after.as_ref().and_then(|pod| pod["spec"]["nodeName"].as_str());
+            self.learn(&change.key, node);
             let waits = change.after.as_deref().is_some_and(waits);
             return if waits { vec![change.key.clone()] } else { Vec::new() };
         }
         let node = |node: &Object| (node["spec"].clone(), pod::is_ready(node));
-        let same = change.before.as_ref().map(node) == change.after.as_ref().map(node);
-        if change.key.collection != NODES || change.after.is_none() || same {
+        let same = || change.before.as_ref().map(node) == change.after.as_ref().map(node);
+        if change.key.collection != NODES || change.after.is_none() || same() {
             return Vec::new();
         }
         view.list(&PODS, None).filter(|pod| waits(pod)).map(|pod| Key::of(PODS, pod)).collect()
     }
 
+    fn prepare_pod(&self, view: &dyn View, pod: &mut Value, rng: &mut fastrand::Rng) {
+        // Without a name it could not be counted before it is stored.
+        if waits(pod)
+            && !object::name(pod).is_empty()
+            && let Some(node) = self.choose(view, pod, rng)
+        {
+            self.learn(&Key::of(PODS, pod), Some(node));
+            pod["spec"]["nodeName"] = node.into();
+        }
+    }
+
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, rng: &mut fastrand::Rng) -> Step {
         let Some(pod) = view.get(key).filter(|pod| waits(pod)) else { return Step::default() };
-        let nodes: Vec<&Object> = view.list(&NODES, None).collect();
-        let fit: Vec<&Object> =
-            nodes.iter().copied().filter(|node| refuses(node, pod).is_none()).collect();
         let mut object = Value::clone(pod);
         let event =
             |type_, reason, message| WriteRequest::event(COMPONENT, key, type_, reason, message);
-        let Some(node) = self.choose(&fit, rng) else {
+        let Some(node) = self.choose(view, pod, rng) else {
+            let nodes: Vec<&Object> = view.list(&NODES, None).collect();
             let message = unschedulable(&nodes, pod);
             let reason = "Unschedulable";
             let (type_, no) = ("PodScheduled", "False");
@@ -113,8 +145,8 @@ fn refuses(node: &Value, pod: &Value) -> Option<String> {
     if !affinity::asks_for(&pod["spec"], node) {
         return Some("node(s) didn't match Pod's node affinity/selector".to_owned());
     }
-    let cordon = json!({"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"});
-    if node["spec"]["unschedulable"] == true && !tolerates(pod, &cordon) {
+    let cordon = || json!({"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"});
+    if node["spec"]["unschedulable"] == true && !tolerates(pod, &cordon()) {
         return Some("node(s) were unschedulable".to_owned());
     }
     let taints = node["spec"]["taints"].as_array().into_iter().flatten();
@@ -153,7 +185,7 @@ fn unschedulable(nodes: &[&Object], pod: &Value) -> String {
     if nodes.is_empty() {
         return "no nodes available to schedule pods".to_owned();
     }
-    let mut reasons: std::collections::BTreeMap<String, usize> = std::collections::BTreeMap::new();
+    let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for node in nodes {
         *reasons.entry(refuses(node, pod).unwrap_or_default()).or_default() += 1;
     }

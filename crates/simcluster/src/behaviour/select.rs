@@ -1,19 +1,38 @@
 //! Whether a `LabelSelector` of a spec selects an object, and the labels it asks for.
 
-use crate::json::Value;
+use crate::json::{Map, Value};
 
-/// Whether a `metav1.LabelSelector` selects labels. An absent selector selects nothing, an empty
-/// one everything.
-pub fn selects(selector: &Value, labels: &Value) -> bool {
-    let Some(selector) = selector.as_object() else {
-        return false;
-    };
-    let equal = selector.get("matchLabels").and_then(Value::as_object);
-    if equal.is_some_and(|equal| equal.iter().any(|(key, value)| labels.get(key) != Some(value))) {
-        return false;
+/// A `metav1.LabelSelector`. An absent one selects nothing, an empty one everything.
+#[derive(Clone, Copy, Debug)]
+pub struct Selector<'a> {
+    is_given: bool,
+    equal: Option<&'a Map>,
+    expressions: &'a [Value],
+}
+
+impl<'a> Selector<'a> {
+    /// Reads it once for many objects.
+    pub fn of(selector: &'a Value) -> Self {
+        Self {
+            is_given: selector.is_object(),
+            equal: selector["matchLabels"].as_object(),
+            expressions: selector["matchExpressions"].as_array().map_or(&[], Vec::as_slice),
+        }
     }
-    let expressions = selector.get("matchExpressions").and_then(Value::as_array);
-    expressions.is_none_or(|all| all.iter().all(|one| holds(one, labels)))
+
+    /// Whether it selects an object with these labels.
+    #[inline]
+    pub fn selects(&self, labels: &Value) -> bool {
+        let mut equal = self.equal.into_iter().flatten();
+        self.is_given
+            && equal.all(|(key, value)| labels.get(key) == Some(value))
+            && self.expressions.iter().all(|one| holds(one, labels))
+    }
+}
+
+/// [`Selector::selects`], for one object.
+pub fn selects(selector: &Value, labels: &Value) -> bool {
+    Selector::of(selector).selects(labels)
 }
 
 fn holds(expression: &Value, labels: &Value) -> bool {

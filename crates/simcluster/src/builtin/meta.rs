@@ -83,6 +83,10 @@ pub(super) fn validate_update(
     subresource: Option<&str>,
     out: &mut Causes,
 ) {
+    // What was stored has passed these checks.
+    if new["metadata"] == old["metadata"] {
+        return;
+    }
     // Every kind goes through these two.
     for run in [Run::Create, Run::Update].iter().chain(strategy(kind, subresource)) {
         if matches!(run, Run::Update | Run::CoreUpdate) {

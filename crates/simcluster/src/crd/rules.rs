@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use kube_cel::{CompiledSchema, compile_schema, validate_compiled};
@@ -212,7 +211,6 @@ pub(super) fn broken(schema: &Value) -> Option<String> {
 }
 
 struct Cached {
-    hash: u64,
     schema: Value,
     node: Arc<Option<Node>>,
 }
@@ -223,12 +221,8 @@ struct Cached {
 pub(super) fn of(schema: &Value) -> Arc<Option<Node>> {
     static CACHE: Mutex<Vec<Cached>> = Mutex::new(Vec::new());
     const KEPT: usize = 16;
-    // `DefaultHasher::new` has fixed keys; what it finds is compared in full all the same.
-    let mut hasher = DefaultHasher::new();
-    schema.hash(&mut hasher);
-    let hash = hasher.finish();
     let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-    let known = cache.iter().find(|known| known.hash == hash && known.schema == *schema);
+    let known = cache.iter().find(|known| known.schema == *schema);
     if let Some(known) = known {
         return known.node.clone();
     }
@@ -236,6 +230,6 @@ pub(super) fn of(schema: &Value) -> Arc<Option<Node>> {
     if cache.len() == KEPT {
         cache.remove(0);
     }
-    cache.push(Cached { hash, schema: schema.clone(), node: node.clone() });
+    cache.push(Cached { schema: schema.clone(), node: node.clone() });
     node
 }

@@ -1,6 +1,6 @@
 //! Who has to look at what, and when: ordered, so that the same reasons give the same order of looks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use jiff::{SignedDuration, Timestamp};
 
@@ -17,7 +17,7 @@ pub type Slotted = (usize, Key);
 #[derive(Debug, Default)]
 pub struct Queue {
     order: BTreeSet<(Timestamp, usize, Key)>,
-    due: BTreeMap<Slotted, Timestamp>,
+    due: HashMap<Slotted, Timestamp>,
     failures: BTreeMap<Slotted, u32>,
 }
 

@@ -32,9 +32,14 @@ fn pod_key(ordinal: i64) -> Key {
 
 impl Lab {
     fn new(seed: u64) -> Self {
+        Self::with_thrift(seed, Thrift::default())
+    }
+
+    fn with_thrift(seed: u64, thrift: Thrift) -> Self {
         let server = Arc::new(Server::new(seed, 100_000));
+        server.lock().brief = thrift.brief;
         let start_up = SignedDuration::from_secs(2);
-        let conduct = Conduct { seed, start_up, scripts: None, thrift: Thrift::default() };
+        let conduct = Conduct { seed, start_up, scripts: None, thrift };
         let driver = Driver::standard(server.clone(), &conduct);
         let lab = Self { server, driver, now: start() };
         lab.create(NAMESPACES, json!({"metadata": {"name": "default"}}));
@@ -52,7 +57,11 @@ impl Lab {
 
     /// With a set of Pods that are all ready, under OnDelete and Parallel.
     fn with_set(seed: u64, replicas: i64, edit: impl FnOnce(&mut Value)) -> Self {
-        let mut lab = Self::new(seed);
+        Self::new(seed).and_set(replicas, edit)
+    }
+
+    fn and_set(self, replicas: i64, edit: impl FnOnce(&mut Value)) -> Self {
+        let mut lab = self;
         let mut set = json!({
             "metadata": {"name": "web", "namespace": "default"},
             "spec": {

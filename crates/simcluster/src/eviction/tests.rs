@@ -1,5 +1,3 @@
-use std::sync::Arc;
-
 use super::*;
 
 fn now() -> Timestamp {
@@ -7,7 +5,7 @@ fn now() -> Timestamp {
 }
 
 fn pod_in(phase: &str, ready: bool) -> Object {
-    Arc::new(json!({
+    Object::new(json!({
         "metadata": {
             "name": "web-2", "namespace": "exch", "uid": "83e6d4ee-7cab-438a-9444-5f124f7321ef",
             "resourceVersion": "7", "labels": {"app": "web"},
@@ -36,7 +34,7 @@ fn budget(allowed: i64, healthy: i64, desired: i64) -> Value {
 }
 
 fn ask(victim: &Object, budgets: &[Value], options: &DeleteOptions) -> Eviction {
-    let budgets: Vec<Object> = budgets.iter().cloned().map(Arc::new).collect();
+    let budgets: Vec<Object> = budgets.iter().cloned().map(Object::new).collect();
     decide(victim, &budgets.iter().collect::<Vec<_>>(), options, now())
 }
 
@@ -90,7 +88,7 @@ fn pods_that_are_pending_ended_or_terminating_skip_the_budget() {
     }
     let mut terminating = Value::clone(&running());
     terminating["metadata"]["deletionTimestamp"] = "2026-11-29T21:52:19Z".into();
-    check_goes_free(&plain(&Arc::new(terminating), &[budget(0, 4, 4)]));
+    check_goes_free(&plain(&Object::new(terminating), &[budget(0, 4, 4)]));
 }
 
 #[test]
@@ -200,7 +198,7 @@ fn an_eviction_keeps_the_generation_that_a_taint_noted() {
         "observedGeneration": 3,
     });
     pod::put_condition(&mut victim, taint);
-    let going = plain(&Arc::new(victim), &[]).verdict.unwrap().unwrap();
+    let going = plain(&Object::new(victim), &[]).verdict.unwrap().unwrap();
     let said = pod::condition(&going, "DisruptionTarget").unwrap();
     assert_eq!(said["reason"], "EvictionByEvictionAPI");
     assert_eq!(said["observedGeneration"], 3);

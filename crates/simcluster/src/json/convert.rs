@@ -64,11 +64,22 @@ scalars!(
     bool => Value::Bool,
     f64 => |value| Number::from_f64(value).map_or(Value::Null, Value::Number),
     Number => Value::Number,
-    String => |value: String| Value::String(value.into()),
     Text => Value::String,
     Map => Value::Object,
     List => Value::Array,
 );
+
+impl Json for String {
+    fn json(&self) -> Value {
+        self.as_str().into()
+    }
+}
+
+impl From<String> for Value {
+    fn from(text: String) -> Self {
+        Self::String(text.into())
+    }
+}
 
 impl Json for str {
     fn json(&self) -> Value {

@@ -17,6 +17,7 @@ pub trait At {
 }
 
 impl At for str {
+    #[inline]
     fn get<'v>(&self, value: &'v Value) -> Option<&'v Value> {
         value.as_object()?.get(self)
     }
@@ -30,7 +31,10 @@ impl At for str {
             *value = Value::Object(super::Map::new());
         }
         match value {
-            Value::Object(map) => map.entry(self).or_insert(Value::Null),
+            Value::Object(map) => match map.contains_key(self) {
+                true => map.get_mut(self).expect("just looked"),
+                false => map.entry(self).or_insert(Value::Null),
+            },
             other => panic!("there is no field {self:?} in {other}"),
         }
     }

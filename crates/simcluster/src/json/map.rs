@@ -28,11 +28,12 @@ impl Map {
     }
 
     /// Scanning a small map is faster than searching it, because most keys differ in length.
+    #[inline]
     fn position(&self, key: &str) -> Option<usize> {
-        if self.len() > 16 {
+        if self.len() > 24 {
             return self.place(key).ok();
         }
-        self.keys().position(|known| known.as_str() == key)
+        self.0.iter().position(|(known, _)| same(known, key))
     }
 
     /// Whether both are one in memory.
@@ -61,6 +62,7 @@ impl Map {
     }
 
     /// A field.
+    #[inline]
     pub fn get(&self, key: &str) -> Option<&Value> {
         self.position(key).map(|at| &self.0[at].1)
     }
@@ -143,6 +145,23 @@ impl Map {
         }
         Self(Arc::new(fields))
     }
+}
+
+/// Most keys are short, and two loads compare them faster than a call of `memcmp`.
+#[inline]
+fn same(a: &str, b: &str) -> bool {
+    fn ends<const N: usize>(a: &[u8], b: &[u8]) -> bool {
+        a.first_chunk::<N>() == b.first_chunk() && a.last_chunk::<N>() == b.last_chunk()
+    }
+    let (a, b) = (a.as_bytes(), b.as_bytes());
+    a.len() == b.len()
+        && match a.len() {
+            2..4 => ends::<2>(a, b),
+            4..8 => ends::<4>(a, b),
+            8..16 => ends::<8>(a, b),
+            16..32 => ends::<16>(a, b),
+            _ => a == b,
+        }
 }
 
 /// `null` where there is no such field.

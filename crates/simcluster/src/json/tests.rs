@@ -85,10 +85,11 @@ fn who_changes_a_copy_changes_the_way_to_it_alone() {
 
 #[test]
 fn what_equals_a_part_of_another_tree_is_held_once() {
-    let other =
-        json!({"a": {"x": [1, {"y": "text"}]}, "b": {"c": "same", "d": 1}, "e": ["f", "g"]});
+    let long = "too long to be held in place";
+    let other = json!({"a": {"x": [1, {"y": "text"}]}, "b": {"c": long, "d": 1}, "e": [long, "g"]});
     let mut tree =
-        json!({"a": {"x": [1, {"y": "text"}]}, "b": {"c": "same", "d": 2}, "e": ["f"], "z": 0});
+        json!({"a": {"x": [1, {"y": "text"}]}, "b": {"c": long, "d": 2}, "e": [long], "z": 0});
+    assert!(!one(&tree["b"]["c"], &other["b"]["c"]));
     let meant = tree.to_string();
     assert!(!tree.share(&other));
     assert_eq!(tree.to_string(), meant);
@@ -111,6 +112,20 @@ fn what_somebody_else_holds_is_shared_as_a_whole_or_not_at_all() {
     assert!(one(&tree["same"], &other["same"]));
     assert!(one(&tree["not"], &held.1));
     assert_eq!(held.0, other["same"]);
+}
+
+#[test]
+fn keys_of_any_length_are_told_apart_by_each_byte() {
+    for length in 1..=40 {
+        let key = "a".repeat(length);
+        let tree = json!({(key.as_str()): 1});
+        assert_eq!(tree[&key], 1);
+        for at in 0..length {
+            let mut other = key.clone();
+            other.replace_range(at..=at, "b");
+            assert_eq!(tree.get(&other), None, "{other}");
+        }
+    }
 }
 
 fn any() -> impl Strategy<Value = serde_json::Value> {

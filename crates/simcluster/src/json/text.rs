@@ -3,27 +3,35 @@
 use std::borrow::{Borrow, Cow};
 use std::fmt;
 use std::ops::Deref;
-use std::sync::Arc;
 
-/// A key or a string: as a `str`, and copied by counting.
+use smol_str::SmolStr;
+
+/// A key or a string: as a `str`. A short one is held in place, and a long one copied by counting.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Text(Arc<str>);
+pub struct Text(SmolStr);
 
 impl Text {
+    /// A constant.
+    pub const fn known(text: &'static str) -> Self {
+        Self(SmolStr::new_static(text))
+    }
+
     /// As it is.
+    #[inline]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether both are one in memory.
+    /// Whether it takes no memory beside the other's.
     pub(super) fn is(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
+        !self.0.is_heap_allocated() || std::ptr::eq(self.as_str(), other.as_str())
     }
 }
 
 impl Deref for Text {
     type Target = str;
 
+    #[inline]
     fn deref(&self) -> &str {
         &self.0
     }

@@ -1,5 +1,6 @@
 //! A tree, and what can be asked of it.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use super::{At, List, Map, Number, Text};
@@ -37,7 +38,7 @@ impl Value {
     pub fn pointer(&self, pointer: &str) -> Option<&Self> {
         steps(pointer)?.try_fold(self, |at, step| match at {
             Self::Array(_) => at.get(number(&step)?),
-            _ => at.get(step),
+            _ => at.get(&*step),
         })
     }
 
@@ -45,7 +46,7 @@ impl Value {
     pub fn pointer_mut(&mut self, pointer: &str) -> Option<&mut Self> {
         steps(pointer)?.try_fold(self, |at, step| match at {
             Self::Array(_) => at.get_mut(number(&step)?),
-            _ => at.get_mut(step),
+            _ => at.get_mut(&*step),
         })
     }
 
@@ -135,10 +136,13 @@ impl Value {
     }
 }
 
-fn steps(pointer: &str) -> Option<impl Iterator<Item = String>> {
+fn steps(pointer: &str) -> Option<impl Iterator<Item = Cow<'_, str>>> {
     let rest = if pointer.is_empty() { None } else { Some(pointer.strip_prefix('/')?) };
     let parts = rest.into_iter().flat_map(|rest| rest.split('/'));
-    Some(parts.map(|part| part.replace("~1", "/").replace("~0", "~")))
+    Some(parts.map(|part| match part.contains('~') {
+        true => part.replace("~1", "/").replace("~0", "~").into(),
+        false => part.into(),
+    }))
 }
 
 fn number(step: &str) -> Option<usize> {

@@ -88,8 +88,8 @@ impl Kind {
 
     /// The collection, which all versions share. Events of both groups are one.
     pub fn collection(&self) -> Collection {
-        let group = if self.plural == "events" { String::new() } else { self.group.clone() };
-        Collection { group: group.into(), plural: self.plural.clone().into() }
+        let group = if self.plural == "events" { "" } else { &self.group };
+        Collection { group: group.into(), plural: self.plural.as_str().into() }
     }
 
     /// Whether objects are stored in this version; those of the others are converted.

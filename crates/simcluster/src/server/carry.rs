@@ -4,11 +4,11 @@ use jiff::Timestamp;
 
 use super::Server;
 use super::events::{EVENTS, Said, Saying};
-use crate::admission::{MUTATING, VALIDATING};
+use crate::admission::{MUTATING, VALIDATING, names_group};
 use crate::authorization::User;
 use crate::behaviour::{View, WriteRequest};
 use crate::error::ApiError;
-use crate::object::{self, Key};
+use crate::object::{self, Key, PODS};
 use crate::server::options::{DeleteOptions, WriteOptions};
 use crate::server::part::Part;
 
@@ -20,7 +20,7 @@ impl Server {
         actor: &str,
         now: Timestamp,
     ) -> Result<(), ApiError> {
-        if self.asks_nobody() {
+        if self.asks_nobody(&write) {
             return self.commit(write, actor, now);
         }
         let user = self.component(actor, &write.target().1);
@@ -69,10 +69,14 @@ impl Server {
         self.remove(&kind, &key, &deletion, &options.user, now).await.map(drop)
     }
 
-    /// Whether there is nobody who could want to be asked: so it is in most clusters.
-    fn asks_nobody(&self) -> bool {
+    /// Whether there is nobody who could want to be asked: so it is in most clusters, and for most Pods.
+    fn asks_nobody(&self, write: &WriteRequest) -> bool {
+        let is_pod =
+            !matches!(write, WriteRequest::Event { .. }) && write.target().1.collection == PODS;
         let none = |inner: &super::Inner| {
-            [MUTATING, VALIDATING].iter().all(|all| inner.store.list(all, None).next().is_none())
+            let mut all =
+                [MUTATING, VALIDATING].into_iter().flat_map(|it| inner.store.list(&it, None));
+            all.all(|configuration| is_pod && !names_group(configuration, ""))
         };
         self.webhook_caller().is_none() || none(&self.lock())
     }

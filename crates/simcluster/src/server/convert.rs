@@ -1,7 +1,5 @@
 //! Versions: objects are stored in one and served in any that the kind has.
 
-use std::sync::Arc;
-
 use crate::behaviour::kruise::conversion;
 use crate::json::{Map, Value, json};
 use crate::kind::Kind;
@@ -17,7 +15,7 @@ pub fn served(kind: &Kind, stored: &Object) -> Object {
     if kind.custom.is_none() {
         rename(&mut out, EVENT_FIELDS, false);
     }
-    Arc::new(conversion::convert(out, &kind.api_version()))
+    Object::new(conversion::convert(out, &kind.api_version()))
 }
 
 /// An object of `kind`'s version as it is stored.

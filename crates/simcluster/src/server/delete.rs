@@ -49,13 +49,13 @@ impl Inner {
             let is_pod = kind.plural == "pods";
             let marked = is_pod && mark(kind, &before, &mut after, grace, now);
             if !options.dry_run {
-                if marked {
+                if marked && !self.brief {
                     self.put(key.clone(), after.clone());
                 }
                 self.take(key);
             }
             if is_pod {
-                return Ok(Deleted::Object(Arc::new(after)));
+                return Ok(Deleted::Object(Object::new(after)));
             }
             // The kinds whose registry answers with the object rather than with a Status.
             let shown = matches!(
@@ -65,7 +65,7 @@ impl Inner {
             return Ok(if shown { Deleted::Object(before) } else { Deleted::Gone(before) });
         }
         if !mark(kind, &before, &mut after, grace, now) || options.dry_run {
-            return Ok(Deleted::Object(if options.dry_run { Arc::new(after) } else { before }));
+            return Ok(Deleted::Object(if options.dry_run { Object::new(after) } else { before }));
         }
         Ok(Deleted::Object(self.put(key.clone(), after)))
     }

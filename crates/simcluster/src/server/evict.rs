@@ -39,11 +39,13 @@ impl Inner {
         let wrong = || options.wrong.clone().map_or(Ok(()), Err);
         let Some(marked) = decision.verdict? else { return wrong() };
         let kind = self.kind_of(&PODS)?;
-        let mut attempt = self.prepare_update(&kind, key, Part::Status, marked, now)?;
-        // This write goes past the field managers in the real server too.
-        attempt.tracked = true;
-        self.settle(&mut attempt, &writer, now)?;
-        self.store(attempt, &writer)?;
+        if !self.brief {
+            let mut attempt = self.prepare_update(&kind, key, Part::Status, marked, now)?;
+            // This write goes past the field managers in the real server too.
+            attempt.tracked = true;
+            self.settle(&mut attempt, &writer, now)?;
+            self.store(attempt, &writer)?;
+        }
         wrong()?;
         let options = DeleteOptions {
             // The condition has just been written: the version that the caller named is gone.

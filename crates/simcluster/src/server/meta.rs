@@ -81,6 +81,9 @@ pub fn born(kind: &Kind, object: &mut Value, rng: &mut fastrand::Rng, now: Times
 /// another value of it that he must not want, that stays and is refused later.
 pub fn kept(before: &Value, after: &mut Value) {
     let old = &before["metadata"];
+    if after["metadata"] == *old {
+        return;
+    }
     let meta = after["metadata"].as_object_mut().expect("placed before");
     for field in ["creationTimestamp", "generation", "generateName", "selfLink", "resourceVersion"]
     {
@@ -118,8 +121,10 @@ pub fn single_owners(object: &mut Value, when: &str) -> Option<String> {
 pub const AFTER_ADMISSION: &str = " after mutating admission happens";
 
 fn take_twofold_owners(object: &mut Value) -> Vec<String> {
-    let owners = object.pointer_mut("/metadata/ownerReferences").and_then(Value::as_array_mut);
-    let Some(owners) = owners else { return Vec::new() };
+    if object["metadata"]["ownerReferences"].as_array().is_none_or(|all| all.len() < 2) {
+        return Vec::new();
+    }
+    let owners = object["metadata"]["ownerReferences"].as_array_mut().expect("just looked");
     let (mut kept, mut twice) = (Vec::new(), Vec::new());
     for owner in owners.drain(..) {
         if kept.contains(&owner) {

@@ -32,7 +32,7 @@ use jiff::Timestamp;
 use tokio::sync::Notify;
 
 use crate::admission::WebhookCaller;
-use crate::behaviour::{Change, WriteRequest};
+use crate::behaviour::WriteRequest;
 use crate::conversion::Converted;
 use crate::error::ApiError;
 use crate::json::{Value, json};
@@ -40,7 +40,7 @@ use crate::kind::{Kind, Registry};
 use crate::object::Collection;
 use crate::server::options::{DeleteOptions, WriteOptions};
 use crate::server::part::Part;
-use crate::store::Store;
+use crate::store::{Logged, Store};
 
 /// Everything behind one lock.
 #[derive(Debug)]
@@ -53,6 +53,8 @@ pub struct Inner {
     pub rng: fastrand::Rng,
     /// What stands between the two looks of a write through a version that is not the stored one.
     pub(crate) converted: Converted,
+    /// See [`Thrift::brief`](crate::driver::Thrift::brief).
+    pub(crate) brief: bool,
     /// Woken when a collection changes; one each, so that a watch of Pods sleeps through Leases.
     wakers: BTreeMap<Collection, Arc<Notify>>,
 }
@@ -85,6 +87,7 @@ impl Server {
                 registry: Registry::built_in(),
                 rng: fastrand::Rng::with_seed(seed),
                 converted: Converted::default(),
+                brief: false,
                 wakers: BTreeMap::new(),
             }),
             changed: Arc::new(Notify::new()),
@@ -108,9 +111,9 @@ impl Server {
     }
 
     /// The changes after a cursor (0 at first), and the cursor to ask with next.
-    pub fn changes_since(&self, cursor: u64) -> (Vec<Change>, u64) {
+    pub fn changes_since(&self, cursor: u64) -> (Vec<Arc<Logged>>, u64) {
         let inner = self.lock();
-        let changes = inner.store.log_after(cursor).map(|logged| logged.change.clone()).collect();
+        let changes = inner.store.log_after(cursor).cloned().collect();
         (changes, inner.store.revision())
     }
 

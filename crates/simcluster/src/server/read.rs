@@ -1,7 +1,5 @@
 //! GET and LIST, with selectors, pages and resourceVersions of the past.
 
-use std::sync::Arc;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 
@@ -283,7 +281,7 @@ struct Token {
 }
 
 impl Token {
-    fn after(revision: u64, all_namespaces: bool, last: &Arc<Value>) -> String {
+    fn after(revision: u64, all_namespaces: bool, last: &Object) -> String {
         let place = if all_namespaces && !object::namespace(last).is_empty() {
             format!("/{}/{}\0", object::namespace(last), object::name(last))
         } else {

@@ -109,7 +109,7 @@ pub fn select(
         (true, false) => {
             let mut left = (**change.before.as_ref()?).clone();
             left["metadata"]["resourceVersion"] = logged.revision.to_string().into();
-            Some((EventType::Deleted, Shown::Left(Arc::new(left))))
+            Some((EventType::Deleted, Shown::Left(Object::new(left))))
         }
     }
 }

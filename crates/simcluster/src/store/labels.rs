@@ -1,18 +1,17 @@
 //! Which Pods carry a label, so that a selector need not look at all of them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use crate::json::Value;
+use crate::json::{Text, Value};
 
 /// Labels whose value no two Pods of a namespace share: nothing is selected by them.
 const ALONE: &[&str] = &["statefulset.kubernetes.io/pod-name"];
 
-type Names = BTreeSet<Arc<str>>;
+type Names = BTreeSet<Text>;
 
 /// Namespace → label → value → names.
 #[derive(Debug, Default)]
-pub(super) struct Labels(BTreeMap<String, BTreeMap<String, BTreeMap<String, Names>>>);
+pub(super) struct Labels(BTreeMap<Text, BTreeMap<Text, BTreeMap<Text, Names>>>);
 
 impl Labels {
     /// Takes in what an object's labels were and are; `null` for one that was not or is not there.
@@ -20,15 +19,14 @@ impl Labels {
         if before == after {
             return;
         }
-        for (label, value) in pairs(before) {
+        for (label, value) in pairs(before).filter(|(label, value)| after[*label] != *value) {
             self.forget(namespace, name, label, value);
         }
-        let mut shared: Option<Arc<str>> = None;
-        for (label, value) in pairs(after) {
-            let name = shared.get_or_insert_with(|| name.into()).clone();
-            let labels = self.0.entry(namespace.to_owned()).or_default();
-            let values = labels.entry(label.to_owned()).or_default();
-            values.entry(value.to_owned()).or_default().insert(name);
+        let name = Text::from(name);
+        for (label, value) in pairs(after).filter(|(label, value)| before[*label] != *value) {
+            let labels = self.0.entry(namespace.into()).or_default();
+            let values = labels.entry(label.into()).or_default();
+            values.entry(value.into()).or_default().insert(name.clone());
         }
     }
 
@@ -61,7 +59,7 @@ impl Labels {
         (label, value): (&str, &str),
     ) -> impl Iterator<Item = (&'a str, &'a Names)> + use<'a> {
         use std::ops::Bound::{Included, Unbounded};
-        let (label, value) = (label.to_owned(), value.to_owned());
+        let (label, value) = (Text::from(label), Text::from(value));
         let range = match namespace {
             Some(one) => (Included(one), Included(one)),
             None => (Unbounded, Unbounded),

@@ -37,7 +37,14 @@ impl Logged {
 
     /// The event of [`Self::type_`] as a line, encoded at most once however many watches send it.
     pub fn event(&self) -> Bytes {
-        self.event.get_or_init(|| line(self.type_(), &encode(&self.shown))).clone()
+        let encode = || {
+            let mut event = Vec::with_capacity(USUAL_LENGTH);
+            [OPEN, self.type_().as_bytes(), OBJECT].iter().for_each(|part| event.extend(*part));
+            serde_json::to_writer(&mut event, &*self.shown).expect("a Value always encodes");
+            event.extend(CLOSE);
+            event.into_boxed_slice().into()
+        };
+        self.event.get_or_init(encode).clone()
     }
 
     /// `shown` as JSON: a part of the event.
@@ -47,6 +54,7 @@ impl Logged {
     }
 }
 
+const USUAL_LENGTH: usize = 4096;
 const OPEN: &[u8] = b"{\"type\":\"";
 const OBJECT: &[u8] = b"\",\"object\":";
 const CLOSE: &[u8] = b"}\n";
@@ -68,7 +76,6 @@ pub(crate) fn encode(object: &Value) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
 
     use super::*;
     use crate::json::json;
@@ -76,7 +83,7 @@ mod tests {
 
     #[test]
     fn what_an_event_shows_is_a_part_of_it() {
-        let object: Object = Arc::new(json!({"kind": "Pod"}));
+        let object = Object::new(json!({"kind": "Pod"}));
         let (before, after) = (None, Some(object.clone()));
         let change = Change { key: Key::new(PODS, "ns", "p"), before, after };
         let logged = Logged::new(1, change, object);

@@ -166,7 +166,8 @@ async fn note_pods(server: Arc<simcluster::server::Server>, made: Arc<Mutex<Vec<
         let notified = changed.notified();
         let (changes, now) = server.changes_since(cursor);
         cursor = now;
-        let new = changes.iter().filter(|c| c.key.collection == PODS && c.before.is_none());
+        let changes = changes.iter().map(|it| &it.change);
+        let new = changes.filter(|c| c.key.collection == PODS && c.before.is_none());
         let uids = new.filter_map(|c| c.after.as_deref()).map(simcluster::object::uid);
         made.lock().expect("nobody panics").extend(uids.map(str::to_owned));
         notified.await;

@@ -1,5 +1,3 @@
-use std::sync::Arc;
-
 use super::*;
 use crate::store::Store;
 
@@ -180,7 +178,7 @@ fn only_what_matters_about_selected_pods_wakes_the_controller() {
     let mut broken = bound.clone();
     broken["status"]["conditions"][0]["status"] = "False".into();
     let check = |before: &Object, after: &Value, expect: usize| {
-        let after = Some(Arc::new(after.clone()));
+        let after = Some(Object::new(after.clone()));
         let change = Change { key: key.clone(), before: Some(before.clone()), after };
         assert_eq!(Budgets.concerns(&store, &change).len(), expect);
     };

@@ -50,10 +50,13 @@ pub fn fit(template: &Value, node: &Value) -> Fit {
     if pinned.is_some_and(|name| name != object::name(node)) || !affinity::asks_for(spec, node) {
         return Fit::default();
     }
+    let Some(taints) = node["spec"]["taints"].as_array() else {
+        return Fit { runs: true, keeps: true };
+    };
     let pod = json!({"spec": {"tolerations": tolerations(template)}});
     let bars = |effects: &[&str]| {
-        let taints = node["spec"]["taints"].as_array().into_iter().flatten();
         taints
+            .iter()
             .filter(|taint| effects.iter().any(|&effect| taint["effect"] == effect))
             .any(|taint| toleration(&pod, taint).is_none())
     };

@@ -7,7 +7,6 @@ use super::fit::tolerations;
 use super::history::HASH;
 use super::keep::Seen;
 use super::writer::CONTROL;
-use crate::behaviour::pod;
 use crate::json::{Value, json};
 use crate::object::{self, Object};
 
@@ -66,18 +65,19 @@ fn order(pod: &Value) -> (bool, &str, &str) {
 }
 
 /// What counts of a Pod for what is done next.
-pub fn seen(set: &Value, pod: &Value, hash: &str) -> Seen {
+pub fn seen(set: &Value, pod: &Object, hash: &str) -> Seen {
     let seconds = set["spec"]["minReadySeconds"].as_i64().unwrap_or(0);
     let same_template =
         generation(set).is_some_and(|wanted| object::label(pod, TEMPLATE) == Some(wanted));
+    let facts = pod.facts();
     Seen {
-        name: object::name(pod).to_owned(),
+        name: facts.name.to_string(),
         updated: same_template || object::label(pod, HASH) == Some(hash),
-        ready: pod::is_ready(pod),
-        available_at: pod::available_at(pod, seconds),
-        terminating: object::is_terminating(pod),
-        failed: pod::phase(pod) == "Failed",
-        succeeded: pod::phase(pod) == "Succeeded",
+        ready: facts.ready,
+        available_at: facts.available_at(seconds),
+        terminating: facts.terminating,
+        failed: facts.phase == "Failed",
+        succeeded: facts.phase == "Succeeded",
     }
 }
 
@@ -96,6 +96,6 @@ mod tests {
         assert_eq!(node(&pod), Some("node-1"));
         assert_eq!(pod["metadata"]["labels"], json!({"app": "agent", HASH: "abc", TEMPLATE: "3"}));
         assert_eq!(pod["spec"]["tolerations"].as_array().unwrap().len(), 6);
-        assert!(seen(&set, &pod, "other").updated);
+        assert!(seen(&set, &Object::new(pod), "other").updated);
     }
 }

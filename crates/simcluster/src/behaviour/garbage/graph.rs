@@ -1,6 +1,6 @@
 //! Which UIDs live, and who names them as owners.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use crate::behaviour::Change;
 use crate::json::Value;
@@ -10,14 +10,21 @@ use crate::object::{self, Key};
 #[derive(Debug, Default)]
 pub(super) struct Graph {
     /// UIDs of what is there.
-    pub(super) live: BTreeSet<String>,
+    pub(super) live: HashSet<String>,
     /// Owner UID to dependents.
-    dependents: BTreeMap<String, BTreeSet<Key>>,
+    dependents: HashMap<String, BTreeSet<Key>>,
 }
 
 impl Graph {
     /// Takes in a change.
     pub(super) fn learn(&mut self, change: &Change) {
+        if let (Some(before), Some(after)) = (&change.before, &change.after)
+            && object::uid(before) == object::uid(after)
+            && self.live.contains(object::uid(after))
+            && references(before).eq(references(after))
+        {
+            return;
+        }
         if let Some(before) = &change.before {
             for uid in owners(before) {
                 if let Some(keys) = self.dependents.get_mut(uid) {

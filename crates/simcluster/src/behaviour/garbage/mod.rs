@@ -177,7 +177,6 @@ fn blocked(owner: &Object, dependents: &[(&Key, &Object)]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
 
     use super::*;
     use crate::json::json;
@@ -227,7 +226,7 @@ mod tests {
         }
 
         fn remove(&mut self, name: &str) -> Vec<Key> {
-            let before: Option<Arc<Value>> = self.store.remove(&key(name));
+            let before = self.store.remove(&key(name));
             self.garbage.concerns(&self.store, &Change { key: key(name), before, after: None })
         }
 

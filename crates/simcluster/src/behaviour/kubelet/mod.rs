@@ -3,7 +3,7 @@
 pub mod script;
 pub mod status;
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use jiff::{SignedDuration, Timestamp};
@@ -25,7 +25,8 @@ const BACK_OFF_LIMIT: i64 = 300;
 /// kubelet that forgot (a restart) goes by what the API says.
 pub struct Kubelets {
     scripts: Scripts,
-    memory: Mutex<BTreeMap<String, ContainerTimes>>,
+    brief: bool,
+    memory: Mutex<HashMap<String, ContainerTimes>>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -44,10 +45,16 @@ impl Kubelets {
 
     /// Kubelets whose Pods do what `scripts` says.
     pub fn following(scripts: Scripts) -> Self {
-        Self { scripts, memory: Mutex::default() }
+        Self { scripts, brief: false, memory: Mutex::default() }
     }
 
-    fn memory(&self) -> MutexGuard<'_, BTreeMap<String, ContainerTimes>> {
+    /// Brief kubelets report a Pod only once it runs, and delete it without a last status.
+    #[must_use]
+    pub fn brief(self, brief: bool) -> Self {
+        Self { brief, ..self }
+    }
+
+    fn memory(&self) -> MutexGuard<'_, HashMap<String, ContainerTimes>> {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -92,7 +99,8 @@ impl Behaviour for Kubelets {
         let mut memory = self.memory();
         let memory = memory.entry(object::uid(pod).to_owned()).or_default();
         let script = (self.scripts)(pod);
-        Reconcile { key, pod, node, now, script, memory, writes: Vec::new() }.step()
+        let brief = self.brief;
+        Reconcile { key, pod, node, now, script, brief, memory, writes: Vec::new() }.step()
     }
 }
 
@@ -102,6 +110,7 @@ struct Reconcile<'a> {
     node: &'a Object,
     now: Timestamp,
     script: Script,
+    brief: bool,
     memory: &'a mut ContainerTimes,
     writes: Vec<WriteRequest>,
 }
@@ -112,10 +121,13 @@ impl Reconcile<'_> {
             self.stop()
         } else if pod::has_ended(self.pod) {
             None
-        } else if !self.pod["status"]["startTime"].is_string() {
-            self.admit()
-        } else {
+        } else if self.pod["status"]["startTime"].is_string() {
             self.live()
+        } else if self.brief {
+            self.memory.since.get_or_insert(self.now);
+            self.start(0)
+        } else {
+            self.admit()
         };
         Step { writes: self.writes, wake }
     }
@@ -129,6 +141,9 @@ impl Reconcile<'_> {
 
     fn write(&mut self, edit: impl FnOnce(&mut Value, Timestamp)) {
         let mut object = Value::clone(self.pod);
+        if self.brief && !object["status"]["startTime"].is_string() {
+            object["status"]["startTime"] = object["metadata"]["creationTimestamp"].clone();
+        }
         edit(&mut object, self.now);
         if object != **self.pod {
             let key = self.key.clone();
@@ -337,7 +352,7 @@ impl Reconcile<'_> {
         if from + span > self.now {
             return Some(from + span);
         }
-        if !ended {
+        if !ended && (held || !self.brief) {
             let killed = self.script.terminate_after > SignedDuration::from_secs(grace);
             let code = if killed { 137 } else { 0 };
             self.write(|object, now| {

@@ -9,9 +9,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use super::pod_control::PodControl;
+use super::select::Selector;
 use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, own, pod};
 use crate::json::Value;
-use crate::object::{self, Key, PODS, REPLICASETS};
+use crate::object::{self, Key, Object, PODS, REPLICASETS};
 
 const COMPONENT: &str = "replicaset-controller";
 const KIND: &str = "ReplicaSet";
@@ -75,7 +76,7 @@ impl Behaviour for ReplicaSets {
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, rng: &mut fastrand::Rng) -> Step {
         let Some(set) = view.get(key) else { return Step::default() };
-        let claimed = own::claim(view, &PODS, set, KIND, pod::is_active);
+        let claimed = own::claim(view, &PODS, set, KIND, |pod| pod.facts().is_active());
         let mut step = Step { writes: claimed.writes, wake: None };
         if !step.writes.is_empty() {
             // The rest follows when they are known to be ours, or not.
@@ -83,12 +84,11 @@ impl Behaviour for ReplicaSets {
         }
         let mut pods = claimed.objects;
         let failed = self.outcome(key, pods.len());
+        let selector = Selector::of(&set["spec"]["selector"]);
         let gone = view
             .controlled_by(&PODS, object::uid(set))
-            .filter(|pod| object::is_terminating(pod) && !pod::has_ended(pod))
-            .filter(|pod| {
-                super::select::selects(&set["spec"]["selector"], &pod["metadata"]["labels"])
-            })
+            .filter(|pod| pod.facts().terminating && !pod.facts().ended)
+            .filter(|pod| selector.selects(pod.labels()))
             .count();
         let counted = status::of(set, &pods, gone, failed.as_deref(), now);
         step.wake = counted.wake;
@@ -126,16 +126,15 @@ impl ReplicaSets {
 }
 
 /// How many active Pods of the same controller, in whichever of its ReplicaSets, are on each node.
-fn crowd(view: &dyn View, set: &Value) -> BTreeMap<String, usize> {
+fn crowd<'a>(view: &'a dyn View, set: &Value) -> BTreeMap<&'a str, usize> {
     let mut crowd = BTreeMap::new();
     let Some(owner) = object::controller(set).and_then(|owner| owner["uid"].as_str()) else {
         return crowd;
     };
     for sibling in view.controlled_by(&REPLICASETS, owner) {
-        for pod in view.controlled_by(&PODS, object::uid(sibling)).filter(|pod| pod::is_active(pod))
-        {
-            let node = pod["spec"]["nodeName"].as_str().unwrap_or_default();
-            *crowd.entry(node.to_owned()).or_default() += 1;
+        let pods = view.controlled_by(&PODS, object::uid(sibling)).map(Object::facts);
+        for pod in pods.filter(|pod| pod.is_active()) {
+            *crowd.entry(pod.node.as_str()).or_default() += 1;
         }
     }
     crowd

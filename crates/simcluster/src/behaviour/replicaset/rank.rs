@@ -5,27 +5,26 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod;
-use crate::json::Value;
-use crate::object::{self, Object};
-
-const COST: &str = "controller.kubernetes.io/pod-deletion-cost";
+use crate::behaviour::pod_facts::PodFacts;
+use crate::object::Object;
 
 /// Puts the Pods that go first in front. `crowd` says how many active Pods of the same controller
 /// are on each node.
-pub fn sort(pods: &mut [Object], crowd: &BTreeMap<String, usize>, now: Timestamp) {
-    let (ready, born) = (Ages::of(pods, ready_since, now), Ages::of(pods, created, now));
+pub fn sort(pods: &mut [Object], crowd: &BTreeMap<&str, usize>, now: Timestamp) {
+    let ready = Ages::of(pods, |pod| pod.ready_since, now);
+    let born = Ages::of(pods, |pod| pod.created, now);
     pods.sort_by_cached_key(|pod| {
-        let crowded = crowd.get(node(pod)).copied().unwrap_or(0);
+        let pod = pod.facts();
+        let crowded = crowd.get(pod.node.as_str()).copied().unwrap_or(0);
         (
-            Reverse(node(pod).is_empty()),
-            stage(pod),
-            pod::is_ready(pod),
-            cost(pod),
+            Reverse(pod.node.is_empty()),
+            pod.stage(),
+            pod.ready,
+            pod.cost,
             Reverse(crowded),
-            ready.of_pod(ready_since(pod)),
-            Reverse(restarts(pod)),
-            born.of_pod(created(pod)),
+            ready.of_pod(pod.ready_since),
+            Reverse(pod.restarts),
+            born.of_pod(pod.created),
         )
     });
 }
@@ -34,72 +33,38 @@ pub fn sort(pods: &mut [Object], crowd: &BTreeMap<String, usize>, now: Timestamp
 /// are the same to the nanosecond what comes after does. The real one compares two Pods at a time, by which
 /// three may go round in a circle; here all of one time stand where the first UID among them does.
 struct Ages {
-    first: BTreeMap<Timestamp, String>,
-    now: Timestamp,
+    /// The age, and the place of the first UID among those of all times.
+    ranks: BTreeMap<Timestamp, (i64, usize)>,
 }
 
 impl Ages {
-    fn of(pods: &[Object], time: fn(&Value) -> Option<Timestamp>, now: Timestamp) -> Self {
-        let mut first: BTreeMap<Timestamp, String> = BTreeMap::new();
-        for pod in pods {
+    fn of(pods: &[Object], time: fn(&PodFacts) -> Option<Timestamp>, now: Timestamp) -> Self {
+        let mut first: BTreeMap<Timestamp, &str> = BTreeMap::new();
+        for pod in pods.iter().map(Object::facts) {
             let Some(at) = time(pod) else { continue };
-            let uid = object::uid(pod);
-            let known = first.entry(at).or_insert_with(|| uid.to_owned());
-            if uid < known.as_str() {
-                uid.clone_into(known);
-            }
+            let known = first.entry(at).or_insert(&pod.uid);
+            *known = pod.uid.as_str().min(known);
         }
-        Self { first, now }
+        let mut uids: Vec<&str> = first.values().copied().collect();
+        uids.sort_unstable();
+        let rank = |(at, uid): (Timestamp, &str)| {
+            let nanos = u128::try_from(now.duration_since(at).as_nanos()).ok();
+            let age = nanos.and_then(u128::checked_ilog2).map_or(-1, i64::from);
+            (at, (age, uids.partition_point(|other| *other < uid)))
+        };
+        Self { ranks: first.into_iter().map(rank).collect() }
     }
 
-    fn of_pod(&self, since: Option<Timestamp>) -> Option<(i64, String)> {
-        let since = since?;
-        let nanos = u128::try_from(self.now.duration_since(since).as_nanos()).ok();
-        let age = nanos.and_then(u128::checked_ilog2).map_or(-1, i64::from);
-        Some((age, self.first.get(&since).cloned().unwrap_or_default()))
+    fn of_pod(&self, since: Option<Timestamp>) -> Option<(i64, usize)> {
+        self.ranks.get(&since?).copied()
     }
-}
-
-/// The node that a Pod is on, empty for none.
-pub fn node(pod: &Value) -> &str {
-    pod["spec"]["nodeName"].as_str().unwrap_or_default()
-}
-
-/// How far a Pod is: 0 not running yet, 1 unknown, 2 beyond.
-pub fn stage(pod: &Value) -> u8 {
-    match pod::phase(pod) {
-        "Pending" | "" => 0,
-        "Unknown" => 1,
-        _ => 2,
-    }
-}
-
-/// What the user says that deleting a Pod costs.
-pub fn cost(pod: &Value) -> i32 {
-    object::annotation(pod, COST).and_then(|text| text.parse().ok()).unwrap_or(0)
-}
-
-/// Since when a Pod has been ready.
-pub fn ready_since(pod: &Value) -> Option<Timestamp> {
-    let ready = pod::condition(pod, "Ready").filter(|ready| ready["status"] == "True")?;
-    pod::time(&ready["lastTransitionTime"])
-}
-
-/// When a Pod was made.
-pub fn created(pod: &Value) -> Option<Timestamp> {
-    pod::time(&pod["metadata"]["creationTimestamp"])
-}
-
-/// How often the container of a Pod that was restarted most has been.
-pub fn restarts(pod: &Value) -> i64 {
-    let statuses = pod["status"]["containerStatuses"].as_array().into_iter().flatten();
-    statuses.filter_map(|status| status["restartCount"].as_i64()).max().unwrap_or(0)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::json::json;
+    use crate::behaviour::pod_facts::COST;
+    use crate::json::{Value, json};
 
     fn pod(edit: impl FnOnce(&mut Value)) -> Value {
         let mut pod = json!({
@@ -117,7 +82,7 @@ mod tests {
     #[track_caller]
     fn check_first(edit: impl FnOnce(&mut Value)) {
         let now = "2026-01-01T01:00:00Z".parse().unwrap();
-        let crowd = BTreeMap::from([("node-1".to_owned(), 1), ("node-2".to_owned(), 2)]);
+        let crowd = BTreeMap::from([("node-1", 1), ("node-2", 2)]);
         let (first, ordinary) = (Object::new(pod(edit)), Object::new(pod(|_| {})));
         for mut both in [[first.clone(), ordinary.clone()], [ordinary, first.clone()]] {
             sort(&mut both, &crowd, now);
@@ -175,7 +140,7 @@ mod tests {
             })
             .collect();
         sort(&mut pods, &BTreeMap::new(), now);
-        let times = pods.iter().map(|pod| ready_since(pod)).collect::<Vec<_>>();
+        let times = pods.iter().map(|pod| pod.facts().ready_since).collect::<Vec<_>>();
         assert!(times.is_sorted(), "all of one time stand together");
     }
 

@@ -27,10 +27,10 @@ pub fn of(
     let spec = &set["spec"];
     let min_ready_seconds = spec["minReadySeconds"].as_i64().unwrap_or(0);
     let ready: Vec<Timestamp> =
-        pods.iter().filter_map(|pod| pod::available_at(pod, min_ready_seconds)).collect();
+        pods.iter().filter_map(|pod| pod.facts().available_at(min_ready_seconds)).collect();
     let labels = spec["template"]["metadata"]["labels"].as_object();
     let labelled = |pod: &&Object| {
-        let has = |(key, value): (&Text, &Value)| pod["metadata"]["labels"].get(key) == Some(value);
+        let has = |(key, value): (&Text, &Value)| pod.labels().get(key) == Some(value);
         labels.is_none_or(|labels| labels.iter().all(has))
     };
     let mut status = Map::new();

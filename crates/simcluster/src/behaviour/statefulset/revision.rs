@@ -213,7 +213,6 @@ pub fn surplus(history: &[Object], live: impl Fn(&str) -> bool, limit: usize) ->
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
 
     use super::*;
 
@@ -242,7 +241,7 @@ mod tests {
         let mut all = Vec::new();
         for image in images {
             let (update, _) = update(&set(image), &all, |_| false);
-            all.push(Arc::new(update.object().clone()));
+            all.push(Object::new(update.object().clone()));
         }
         all
     }

@@ -4,16 +4,14 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::replica::REVISION_LABEL;
-use crate::behaviour::pod;
-use crate::json::Value;
-use crate::object;
+use crate::json::Text;
+use crate::object::Object;
 
 /// What the controller sees of one Pod.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
     /// The value of the revision label.
-    pub revision: String,
+    pub revision: Text,
     /// It has a phase.
     pub created: bool,
     /// Its phase is Failed or Succeeded.
@@ -31,15 +29,16 @@ pub struct Seen {
 
 impl Seen {
     /// Of a Pod that is not being changed.
-    pub fn of(pod: &Value, min_ready_seconds: i64) -> Self {
-        let ready = pod::is_running_and_ready(pod);
+    pub fn of(pod: &Object, min_ready_seconds: i64) -> Self {
+        let pod = pod.facts();
+        let ready = pod.is_running_and_ready();
         Self {
-            revision: object::label(pod, REVISION_LABEL).unwrap_or_default().to_owned(),
-            created: !pod::phase(pod).is_empty(),
-            ended: pod::has_ended(pod),
+            revision: pod.revision.clone(),
+            created: !pod.phase.is_empty(),
+            ended: pod.ended,
             ready,
-            available_at: ready.then(|| pod::available_at(pod, min_ready_seconds)).flatten(),
-            terminating: object::is_terminating(pod),
+            available_at: ready.then(|| pod.available_at(min_ready_seconds)).flatten(),
+            terminating: pod.terminating,
             changing: false,
         }
     }
@@ -100,7 +99,7 @@ pub(crate) mod tests {
         let pod = |c: char| {
             let kind = c.to_ascii_lowercase();
             Seen {
-                revision: if c.is_uppercase() { "new" } else { "old" }.to_owned(),
+                revision: if c.is_uppercase() { "new" } else { "old" }.into(),
                 created: true,
                 ended: kind == 'f',
                 ready: matches!(kind, 'r' | 't' | 'c'),

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use super::revisions::Revisions;
 use super::{replica, revision};
 use crate::behaviour::pod::Matters;
+use crate::behaviour::select::Selector;
 use crate::behaviour::{Change, Refusal, Verb, View, WriteRequest, own, select};
 use crate::json::{Value, json};
 use crate::object::{
@@ -119,27 +120,20 @@ impl<'a> Writer<'a> {
     /// takes all of nobody's that are selected and named as its own, also those that it will scale
     /// in at once. Any other Pod under such a name makes the creation fail, again and again.
     pub fn pods(&mut self) -> Vec<(i64, Object)> {
-        self.release();
-        let adopted: Vec<Object> = self.orphans().cloned().collect();
-        self.writes.extend(adopted.iter().map(|orphan| own::adopt(&PODS, self.set, KIND, orphan)));
-        let set_name = object::name(self.set);
-        self.view
-            .controlled_by(&PODS, object::uid(self.set))
-            .filter(|pod| self.selects(pod))
-            .chain(&adopted)
-            .filter_map(|pod| Some((replica::ordinal(set_name, object::name(pod))?, pod.clone())))
-            .collect()
-    }
-
-    /// Lets go of Pods whose labels the selector no longer selects.
-    fn release(&mut self) {
-        let strays: Vec<Object> = self
+        let selector = Selector::of(&self.set["spec"]["selector"]);
+        let (mut pods, strays): (Vec<&Object>, Vec<&Object>) = self
             .view
             .controlled_by(&PODS, object::uid(self.set))
-            .filter(|pod| !self.selects(pod) && !object::is_terminating(pod))
-            .cloned()
-            .collect();
-        self.writes.extend(strays.iter().map(|stray| own::release(&PODS, self.set, stray)));
+            .partition(|pod| selector.selects(pod.labels()));
+        let strays = strays.into_iter().filter(|pod| !pod.facts().terminating);
+        self.writes.extend(strays.map(|stray| own::release(&PODS, self.set, stray)));
+        let adopted: Vec<&Object> = self.orphans().collect();
+        self.writes.extend(adopted.iter().map(|orphan| own::adopt(&PODS, self.set, KIND, orphan)));
+        pods.extend(adopted);
+        let set_name = object::name(self.set);
+        let numbered =
+            |pod: &Object| Some((replica::ordinal(set_name, &pod.facts().name)?, pod.clone()));
+        pods.into_iter().filter_map(numbered).collect()
     }
 
     /// Whether there is anything that it would have to take over before it does anything else, and
@@ -234,8 +228,7 @@ impl<'a> Writer<'a> {
 
     /// Deletes the revisions above the history limit that no Pod is of.
     pub fn prune(&mut self, revisions: &Revisions, pods: &[(i64, Object)]) {
-        let of = |pod| object::label(pod, replica::REVISION_LABEL);
-        let in_use = |name: &str| pods.iter().any(|(_, pod)| of(pod) == Some(name));
+        let in_use = |name: &str| pods.iter().any(|(_, pod)| pod.facts().revision == name);
         self.writes.extend(revisions.prune(self.set, in_use));
     }
 }

@@ -94,6 +94,33 @@ fn a_rollout_of_a_thousand_pods_takes_few_looks_a_pod() {
 }
 
 #[test]
+fn a_brief_cluster_shows_the_same_counts_with_half_the_writes_of_pods() {
+    let run = |brief| {
+        let mut lab =
+            Lab::with_thrift(18, Thrift { brief, ..Thrift::default() }).and_set(6, |_| ());
+        lab.create(BUDGETS, budget(&json!(3)));
+        lab.set_image("app:v2");
+        lab.pass(5);
+        let revision = lab.server.view().revision();
+        (0..3).for_each(|ordinal| lab.evict(ordinal).unwrap());
+        let mut counts = Vec::new();
+        for seconds in [0, 2, 10] {
+            lab.pass(seconds);
+            let budget = lab.get(&Key::new(BUDGETS, "default", "web")).unwrap();
+            counts.push((lab.status(), budget["status"]["disruptionsAllowed"].clone()));
+        }
+        let mut nodes: Vec<String> =
+            (0..6).map(|i| lab.get(&pod_key(i)).unwrap()["spec"]["nodeName"].to_string()).collect();
+        nodes.sort();
+        let writes = lab.server.view().log_of(&PODS, revision).unwrap().len();
+        ((counts, nodes), writes / 3)
+    };
+    let ((whole, many), (brief, few)) = (run(false), run(true));
+    assert_eq!(brief, whole);
+    assert_eq!((many, few), (9, 4));
+}
+
+#[test]
 fn the_driver_runs_on_tokios_paused_clock() {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
@@ -116,6 +143,6 @@ fn the_driver_runs_on_tokios_paused_clock() {
             .unwrap();
         tokio::time::sleep(std::time::Duration::from_secs(3)).await;
         let pod = lab.server.view().get(&pod_key(0)).unwrap().clone();
-        assert!(pod::is_ready(&pod), "{pod}");
+        assert!(pod::is_ready(&pod), "{pod:?}");
     });
 }

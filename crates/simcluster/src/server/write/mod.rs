@@ -15,7 +15,7 @@ use crate::builtin;
 use crate::conform;
 use crate::error::ApiError;
 use crate::kind::Kind;
-use crate::object::{self, Key, Object};
+use crate::object::{self, BUDGETS, CLAIMS, Key, Object, PODS};
 use crate::server::options::WriteOptions;
 use crate::server::part::{Part, only_part};
 
@@ -100,7 +100,10 @@ impl Inner {
             only_part(&kind, attempt.part, &before, &mut attempt.after);
             meta::kept(&before, &mut attempt.after);
         }
-        conform::default(&kind, &mut attempt.after);
+        // All defaults of a Pod are in its spec, which is as it was stored.
+        if kind.plural != "pods" || !matches!(attempt.part, Part::Status | Part::Binding) {
+            conform::default(&kind, &mut attempt.after);
+        }
         Ok(())
     }
 
@@ -123,7 +126,9 @@ impl Inner {
         }
         if before.is_none() {
             // What admission gives a new object is nobody's, and looked at like all else.
-            note(attempt, None, options, now);
+            if !(self.brief && [PODS, CLAIMS, BUDGETS].contains(&attempt.key.collection)) {
+                note(attempt, None, options, now);
+            }
             let namespace = attempt.key.namespace.clone();
             self.give(&kind, &namespace, &mut attempt.after)?;
             born::drop_status(&kind, &mut attempt.after);
@@ -190,12 +195,12 @@ impl Inner {
                 }
                 return Err(error);
             }
-            let object = if options.dry_run { Arc::new(after) } else { self.put(key, after) };
+            let object = if options.dry_run { Object::new(after) } else { self.put(key, after) };
             return Ok(Outcome { object, created: true, warnings });
         };
         match current {
             None => return Err(ApiError::not_found(&kind, &key.name)),
-            Some(current) if !Arc::ptr_eq(current, &before) => {
+            Some(current) if !current.is(&before) => {
                 return Err(ApiError::stale(&kind, &key.name));
             }
             Some(_) => {}
@@ -204,12 +209,12 @@ impl Inner {
             return Ok(Outcome { object: before, created: false, warnings });
         }
         if options.dry_run {
-            return Ok(Outcome { object: Arc::new(after), created: false, warnings });
+            return Ok(Outcome { object: Object::new(after), created: false, warnings });
         }
         // The last finalizer of an object that waits for nothing else takes the object with it.
         if may_go(&after) && !may_go(&before) {
             self.take(&key);
-            return Ok(Outcome { object: Arc::new(after), created: false, warnings });
+            return Ok(Outcome { object: Object::new(after), created: false, warnings });
         }
         let object = self.put(key, after);
         Ok(Outcome { object, created: false, warnings })

@@ -35,8 +35,8 @@ impl Inner {
             self.check_namespace(kind, namespace, object::name(&object))?;
         }
         self.check_definition(kind)?;
-        object["apiVersion"] = json!(kind.api_version());
-        object["kind"] = json!(kind.kind);
+        object["apiVersion"] = kind.api_version().into();
+        object["kind"] = kind.kind.as_str().into();
         let key = Key::new(
             kind.collection(),
             if kind.namespaced { namespace } else { "" },
@@ -149,8 +149,8 @@ impl Inner {
         if !version.is_empty() && version != object::resource_version(before) {
             return Err(ApiError::stale(kind, &key.name));
         }
-        object["apiVersion"] = json!(kind.api_version());
-        object["kind"] = json!(kind.kind);
+        object["apiVersion"] = kind.api_version().into();
+        object["kind"] = kind.kind.as_str().into();
         Ok(Attempt {
             kind: kind.clone(),
             key: key.clone(),

@@ -17,7 +17,7 @@ use self::sizes::{Bounds, Group, Sizes};
 use super::{CLONESETS, MANAGER, in_place, lifecycle};
 use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::behaviour::statefulset::revisions::Revisions;
-use crate::behaviour::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own, pod};
+use crate::behaviour::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own};
 use crate::json::Value;
 use crate::object::{self, CONTROLLER_REVISIONS, Key, Object, PODS};
 
@@ -60,7 +60,7 @@ impl Behaviour for CloneSets {
 
     fn step(&self, view: &dyn View, key: &Key, now: Timestamp, rng: &mut fastrand::Rng) -> Step {
         let Some(set) = view.get(key) else { return Step::default() };
-        let claimed = own::owned(view, &PODS, set, pod::is_active);
+        let claimed = own::owned(view, &PODS, set, |pod| pod.facts().is_active());
         let history = own::claim(view, &CONTROLLER_REVISIONS, set, KIND, |_| true);
         if !claimed.writes.is_empty() || !history.writes.is_empty() {
             // The rest follows when it is known what is ours.
@@ -100,7 +100,7 @@ pub struct Seen<'a> {
 impl<'a> Seen<'a> {
     /// Of a Pod, by the name of the update revision and the names on the set's list.
     pub fn of(pod: &'a Object, update: &str, listed: &[Value], min_ready_seconds: i64) -> Self {
-        let ready = pod::is_running_and_ready(pod) && in_place::lets_pass(pod);
+        let ready = pod.facts().is_running_and_ready() && in_place::lets_pass(pod);
         Self {
             pod,
             updated: object::label(pod, REVISION_LABEL) == Some(update),
@@ -108,7 +108,7 @@ impl<'a> Seen<'a> {
                 || listed.iter().any(|name| *name == *object::name(pod)),
             normal: lifecycle::counts(pod),
             ready,
-            available_at: ready.then(|| pod::available_at(pod, min_ready_seconds)).flatten(),
+            available_at: ready.then(|| pod.facts().available_at(min_ready_seconds)).flatten(),
         }
     }
 

@@ -8,28 +8,25 @@ use jiff::Timestamp;
 use super::Seen;
 use crate::behaviour::kruise::in_place;
 use crate::behaviour::kruise::priority::Priority;
-use crate::behaviour::pod;
-use crate::behaviour::replicaset::rank;
 use crate::json::Value;
-use crate::object;
+use crate::object::Object;
 
 /// Puts those in front that are to be deleted first: whatever is least at work, then of each node all
 /// but the one that would go last there, the more of them after it the sooner; then the youngest.
 pub fn to_delete(pods: &mut [&Seen<'_>], now: Timestamp) {
     let first = |seen: &Seen<'_>| {
-        let pod = seen.pod;
-        let node = rank::node(pod);
-        (!node.is_empty(), rank::stage(pod), seen.serves(now), pod::is_ready(pod), rank::cost(pod))
+        let pod = seen.pod.facts();
+        (!pod.node.is_empty(), pod.stage(), seen.serves(now), pod.ready, pod.cost)
     };
-    pods.sort_by_cached_key(|seen| (stage(seen.pod), rank::cost(seen.pod), age(seen.pod)));
-    let mut after: BTreeMap<String, usize> = BTreeMap::new();
-    let mut ranks: BTreeMap<String, usize> = BTreeMap::new();
-    for seen in pods.iter().rev().filter(|seen| !rank::node(seen.pod).is_empty()) {
-        let count = after.entry(rank::node(seen.pod).to_owned()).or_default();
-        ranks.insert(object::uid(seen.pod).to_owned(), *count);
+    pods.sort_by_cached_key(|seen| (stage(seen.pod), seen.pod.facts().cost, age(seen.pod)));
+    let mut after: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut ranks: BTreeMap<&str, usize> = BTreeMap::new();
+    for pod in pods.iter().rev().map(|seen| seen.pod.facts()).filter(|pod| !pod.node.is_empty()) {
+        let count = after.entry(&pod.node).or_default();
+        ranks.insert(&pod.uid, *count);
         *count += 1;
     }
-    let rank = |seen: &Seen<'_>| ranks.get(object::uid(seen.pod)).copied().unwrap_or(0);
+    let rank = |seen: &Seen<'_>| ranks.get(seen.pod.facts().uid.as_str()).copied().unwrap_or(0);
     pods.sort_by_cached_key(|seen| (first(seen), Reverse(rank(seen)), age(seen.pod)));
 }
 
@@ -43,25 +40,22 @@ pub fn to_update(pods: &mut [&Seen<'_>], priorities: &Value) {
 }
 
 /// Without a node before with one, pending before running, unready before ready.
-fn stage(pod: &Value) -> impl Ord + use<> {
-    (!rank::node(pod).is_empty(), rank::stage(pod), pod::is_ready(pod))
+fn stage(pod: &Object) -> impl Ord + use<> {
+    let pod = pod.facts();
+    (!pod.node.is_empty(), pod.stage(), pod.ready)
 }
 
 /// Ready for less time first, then restarted more often, then younger; the name where all are alike.
-fn age(pod: &Value) -> impl Ord + use<> {
-    (
-        Reverse(rank::ready_since(pod)),
-        Reverse(rank::restarts(pod)),
-        Reverse(rank::created(pod)),
-        object::name(pod).to_owned(),
-    )
+fn age(pod: &Object) -> impl Ord + use<> {
+    let pod = pod.facts();
+    (Reverse(pod.ready_since), Reverse(pod.restarts), Reverse(pod.created), pod.name.clone())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::json::json;
-    use crate::object::Object;
+    use crate::object;
 
     /// The Pods in the order in which they would be deleted, and in that in which they would be
     /// updated.

@@ -178,7 +178,7 @@ impl Reconcile<'_> {
                 hold.keeps_current(self.want.below(ordinal))
             };
             outdated += i64::from(held);
-            let revision = if held { current } else { update }.to_owned();
+            let revision = if held { current } else { update }.into();
             (ordinal, Seen { revision, ..Seen::default() })
         };
         all.take(many).map(future).collect()

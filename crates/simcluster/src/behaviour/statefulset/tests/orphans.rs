@@ -1,7 +1,5 @@
 //! Pods and revisions that are nobody's.
 
-use std::sync::Arc;
-
 use super::*;
 
 #[test]
@@ -38,7 +36,7 @@ fn an_orphan_wakes_the_set_that_would_take_it() {
         "name": "web-1", "namespace": "exch", "labels": {"app": "web"},
     }});
     let change =
-        Change { key: Key::of(PODS, &orphan), before: None, after: Some(Arc::new(orphan)) };
+        Change { key: Key::of(PODS, &orphan), before: None, after: Some(Object::new(orphan)) };
     assert_eq!(StatefulSets.concerns(&lab.store, &change), [key()]);
 }
 
