@@ -44,7 +44,12 @@ impl Rehearsal {
         };
         let replicas = options.replicas.unwrap_or_else(|| size(&workload_of(&owner.object)));
         let neighbours = files.neighbours.iter().map(|it| u64::from(size(&it.object))).sum();
-        check_size(&subject, replicas, neighbours, &options)?;
+        check_size(&subject, replicas, neighbours, &options).map_err(|error| match error {
+            Error::TooManyPods { .. } if size(&workload_of(&owner.object)) > MAX_PODS => {
+                owner.error(error.to_string())
+            }
+            other => other,
+        })?;
         let (rollout, start_up) = (rollout.object.clone(), StartUp::new(&options, None));
         Ok(Self { subject, rollout, files, live: None, replicas, start_up, options })
     }

@@ -8,9 +8,10 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use simcluster::behaviour::node::LOST;
 use simcluster::behaviour::{View, WriteRequest};
-use simcluster::object::{self, Key, NODES, PODS};
+use simcluster::object::{self, Key, NODES, Object, PODS};
 use verbs::Session;
 use verbs::change::RolloutVerb;
+use verbs::diagnosis::NextStep;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::view::RolloutView;
 use verbs::wait::WaitState;
@@ -48,6 +49,7 @@ pub(crate) async fn run(rehearsal: &Rehearsal, seed: u64) -> Result<Report, Erro
         rng: fastrand::Rng::with_seed(seed),
         incidents: incidents.into(),
         timeline: Timeline::default(),
+        read: None,
         stage,
         session,
         change,
@@ -71,6 +73,8 @@ struct Run<'a> {
     /// Those still to come.
     incidents: VecDeque<Incident>,
     timeline: Timeline,
+    /// The last status, with the rollout and the workload that it is of.
+    read: Option<([Option<Object>; 2], Status)>,
 }
 
 impl Run<'_> {
@@ -91,7 +95,7 @@ impl Run<'_> {
                 let what = self.suffer(due.kind).await?;
                 self.timeline.note(self.time(), EventKind::Incident, what);
             }
-            let mut status = self.stage.status()?;
+            let mut status = self.status()?;
             let phase = self.next_phase(&status);
             if let Some(percent) = phase {
                 status.hold = Some(Hold::approval(&percent.to_string()));
@@ -131,6 +135,17 @@ impl Run<'_> {
                 .next_change(due.filter(|it| *it > now).fold(give_up, Timestamp::min))
                 .await?;
         }
+    }
+
+    /// Most changes are those of Pods, and leave the status as it was.
+    fn status(&mut self) -> Result<Status, Error> {
+        let objects = [self.stage.rollout(), self.stage.workload()];
+        let status = match self.read.take().filter(|(of, _)| *of == objects) {
+            Some((_, status)) => status,
+            None => self.stage.status()?,
+        };
+        self.read = Some((objects, status.clone()));
+        Ok(status)
     }
 
     /// Whether the workload has left the template that was released.
@@ -217,10 +232,19 @@ impl Run<'_> {
     async fn stuck(&self, status: Status) -> Result<Ending, Error> {
         let read = async {
             let found = verbs::find::find(&self.session, &self.name()).await?;
-            RolloutView::read(&self.session, &found).await
+            RolloutView::read(&self.session, &found).await.map(|view| (view, found.command("undo")))
         };
-        let view = read.await.map_err(|error| Error::Embedded(error.to_string()))?;
-        let diagnosis = view.diagnosis().clone();
+        let (view, undo) = read.await.map_err(|error| Error::Embedded(error.to_string()))?;
+        let mut diagnosis = view.diagnosis().clone();
+        // `sluice get` takes an unready Pod of a finished release for one that is still starting.
+        let recorder = self.stage.recording.as_ref().map(|(_, it)| it);
+        let mut lives = recorder.iter().flat_map(|it| &it.lives);
+        let has_failed = lives.any(|it| it.new && it.ready.is_none() && it.stopping.is_none());
+        let has_way_back =
+            diagnosis.next.iter().any(|it| it.command == undo || it.command.contains(" abort "));
+        if status.is_idle && has_failed && !has_way_back {
+            diagnosis.next.push(NextStep { why: "roll back".to_owned(), command: undo });
+        }
         let (WaitState::Reached(said)
         | WaitState::Failed(said)
         | WaitState::Waiting(said)

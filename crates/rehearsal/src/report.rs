@@ -35,6 +35,9 @@ pub struct Report {
     pub next: Vec<NextStep>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub runs: Option<Runs>,
+    /// The caller's findings in the files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     pub assumed: Vec<String>,
     pub not_simulated: &'static [&'static str],
     /// How many objects of each kind in the files play no part.

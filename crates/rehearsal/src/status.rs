@@ -23,6 +23,7 @@ use crate::report::WaitKind;
 /// The default of a StatefulsetRollout's `progressDeadlineSeconds`.
 const DEADLINE_SECONDS: i64 = 600;
 
+#[derive(Clone)]
 pub(crate) struct Status {
     /// Whether it is done.
     pub(crate) verdict: WaitState,

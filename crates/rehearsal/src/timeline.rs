@@ -162,6 +162,7 @@ impl Timeline {
             cause,
             next,
             runs: None,
+            warnings: Vec::new(),
             assumed: assumptions::of(rehearsal, release, missed),
             not_simulated: assumptions::NOT_SIMULATED,
             ignored: rehearsal.files.ignored.clone(),

@@ -132,6 +132,18 @@ fn a_small_share_of_failures_is_at_least_one_pod() {
 }
 
 #[test]
+fn a_pod_that_fails_in_the_last_step_has_a_way_back() {
+    let fail = Some(IntOrPercent::Percent(2));
+    let objects = [rollout("Deployment"), workload("Deployment", "web:v2")];
+    let ways_back = (1..=4).map(|seed| {
+        let report = play(&objects, Options { fail, seed, ..exact() });
+        assert_eq!(report.outcome, Outcome::NeverFinishes);
+        report.next[0].command.split(' ').nth(1).unwrap().to_owned()
+    });
+    assert!(Vec::from_iter(ways_back).contains(&"undo".to_owned()));
+}
+
+#[test]
 fn approvals_and_timed_pauses_take_their_time() {
     for objects in [by_steps("StatefulSet"), by_percent()] {
         let report =

@@ -21,6 +21,13 @@ pub(super) enum ManifestKind {
 
 const API_VERSION: &str = "bedrock.operator.slack.com/v1";
 const KIND: &str = "StatefulsetRollout";
+/// The kinds of Kubernetes that matter to a rollout.
+const BUILT_IN: [(&str, &[&str]); 4] = [
+    ("apps/v1", &["Deployment", "StatefulSet", "DaemonSet"]),
+    ("policy/v1", &["PodDisruptionBudget"]),
+    ("v1", &["Service"]),
+    ("networking.k8s.io/v1", &["Ingress"]),
+];
 
 /// Looks at apiVersion and kind.
 pub(super) fn kind(object: &Value) -> ManifestKind {
@@ -44,8 +51,25 @@ pub(super) fn kind(object: &Value) -> ManifestKind {
         (false, false) if kind.is_empty() => {
             ManifestKind::Wrong("kind", "is missing: this is not a Kubernetes object".to_owned())
         }
-        (false, false) => ManifestKind::Other,
+        (false, false) => built_in(version, kind),
     }
+}
+
+/// A budget or workload that is misspelt would be passed over, and the answer would be about other files.
+fn built_in(version: &str, kind: &str) -> ManifestKind {
+    for (known, kinds) in BUILT_IN {
+        if version.is_empty() && kinds.contains(&kind) {
+            return ManifestKind::Wrong("apiVersion", format!("is missing; write {known}"));
+        }
+        let is_close =
+            |it: &&&str| strsim::osa_distance(&it.to_lowercase(), &kind.to_lowercase()) <= 2;
+        if let Some(meant) =
+            kinds.iter().find(is_close).filter(|it| version == known && **it != kind)
+        {
+            return ManifestKind::Wrong("kind", format!("is {kind:?}; did you mean {meant}?"));
+        }
+    }
+    ManifestKind::Other
 }
 
 fn check(version: &str, kind: &str) -> ManifestKind {

@@ -184,15 +184,15 @@ fn of_other(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
     }
 }
 
-/// Fails with the first errors of the files, if they have any.
-pub(super) fn require_valid(files: &[(String, String)]) -> Result<(), Failure> {
-    let mut report = lint_all(files);
-    report.remarks.retain(|it| it.severity == "error");
-    if report.remarks.is_empty() {
-        return Ok(());
+/// Fails with the first errors of the files, if they have any. Otherwise returns their warnings.
+pub(super) fn require_valid(files: &[(String, String)]) -> Result<Vec<String>, Failure> {
+    let (errors, warnings): (Vec<_>, Vec<_>) =
+        lint_all(files).remarks.into_iter().partition(|it| it.severity == "error");
+    let line = |it: &LocatedFinding| it.line(Paint::default());
+    if errors.is_empty() {
+        return Ok(warnings.iter().map(line).collect());
     }
-    let text = words(&report, Paint::default());
-    let first: Vec<&str> = text.lines().take(report.remarks.len().min(5)).collect();
+    let first: Vec<String> = errors.iter().take(5).map(line).collect();
     Err(Failure::Failed(format!(
         "invalid manifest; see `sluice lint` for all findings\n{}",
         first.join("\n")

@@ -22,6 +22,19 @@ pub(super) struct LocatedFinding {
     pub(super) message: String,
 }
 
+impl LocatedFinding {
+    /// In the form of a compiler's message.
+    pub(super) fn line(&self, paint: Paint) -> String {
+        let Self { file, line, column, severity, path, message, .. } = self;
+        let tone = if *severity == "error" { Tone::Bad } else { Tone::Busy };
+        let field = if path.is_empty() { String::new() } else { format!("{path}: ") };
+        let severity = paint.text(tone, severity);
+        let [file, finding] =
+            [file, &format!("{field}{message}")].map(|it| paint.text(Tone::Plain, it));
+        format!("{file}:{line}:{column}: {severity}: {finding}")
+    }
+}
+
 /// The output of `lint`.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct LintReport {
@@ -43,16 +56,7 @@ fn is_zero(count: &usize) -> bool {
 }
 
 pub(super) fn words(report: &LintReport, paint: Paint) -> String {
-    let mut text = String::new();
-    for remark in &report.remarks {
-        let LocatedFinding { file, line, column, severity, path, message, .. } = remark;
-        let tone = if *severity == "error" { Tone::Bad } else { Tone::Busy };
-        let field = if path.is_empty() { String::new() } else { format!("{path}: ") };
-        let severity = paint.text(tone, severity);
-        let [file, finding] =
-            [file, &format!("{field}{message}")].map(|it| paint.text(Tone::Plain, it));
-        text.push_str(&format!("{file}:{line}:{column}: {severity}: {finding}\n"));
-    }
+    let mut text: String = report.remarks.iter().map(|it| it.line(paint) + "\n").collect();
     let of = |severity| {
         counted(report.remarks.iter().filter(|one| one.severity == severity).count(), severity)
     };

@@ -16,6 +16,8 @@ use crate::exit::Failure;
 #[derive(Default)]
 pub(super) struct Input {
     pub(super) manifests: Vec<Manifest>,
+    /// What `sluice lint` warns of.
+    pub(super) warnings: Vec<String>,
     /// The percentages of each service of a `bedrock.yaml`.
     phases: BTreeMap<String, Vec<u8>>,
 }
@@ -62,7 +64,9 @@ impl Input {
                 input.manifests.extend(objects.all().map(manifest));
             }
         } else {
-            require_valid(&files)?;
+            input.warnings = require_valid(&files)?;
+            // Most warnings are about the number of Pods in the files.
+            input.warnings.retain(|_| !flags.scenario.has_replicas());
         }
         Ok(input)
     }

@@ -71,6 +71,10 @@ pub(super) struct Scenario {
 }
 
 impl Scenario {
+    pub(super) fn has_replicas(&self) -> bool {
+        self.replicas.is_some()
+    }
+
     pub(super) fn options(&self, phases: Vec<u8>) -> Options {
         Options {
             seed: self.seed,

@@ -60,7 +60,7 @@ pub(crate) struct RehearseArgs {
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: ReportFormat,
 
-    /// Also write the report to this file, as one page with charts
+    /// Also write the report to this file, as one page with charts; - prints only the page
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 
@@ -84,6 +84,9 @@ enum ReportFormat {
     Markdown,
 }
 
+/// The rehearsals, and the warnings about their files.
+type Prepared = (Vec<Rehearsal>, Vec<String>);
+
 /// Runs the command.
 pub(crate) async fn run(flags: &RehearseArgs, out: &mut Out) -> CommandResult {
     if let Some(page) = flags.html.as_ref().and_then(|it| it.canonicalize().ok())
@@ -92,31 +95,34 @@ pub(crate) async fn run(flags: &RehearseArgs, out: &mut Out) -> CommandResult {
         let page = page.display();
         return Err(Failure::Usage(format!("--html would overwrite {page}; name another file")));
     }
-    let rehearsals = match &flags.name {
+    let (rehearsals, warnings) = match &flags.name {
         Some(name) => {
             // Exit code 1 speaks of the rollout.
             let session = flags.connection.open().await.map_err(|error| {
                 Failure::Usage(format!("{error}; to rehearse a file, give -f FILE without NAME"))
             })?;
-            vec![of_cluster(flags, name, &session).await?]
+            of_cluster(flags, name, &session).await?
         }
         None => of_files(flags)?,
     };
-    play(flags, &rehearsals, out)
+    play(flags, &rehearsals, warnings, out)
 }
 
 async fn of_cluster(
     flags: &RehearseArgs,
     name: &RolloutName,
     session: &Session,
-) -> Result<Rehearsal, Failure> {
+) -> Result<Prepared, Failure> {
     let policy = files::live_policy(session, &name.name).await;
     let input = Input::read(flags, &session.namespace, policy.as_deref())?;
     let options = flags.scenario.options(input.phases(&name.name));
-    Ok(Rehearsal::of_cluster(session, name, &input.manifests, options).await?)
+    Ok((
+        vec![Rehearsal::of_cluster(session, name, &input.manifests, options).await?],
+        input.warnings,
+    ))
 }
 
-fn of_files(flags: &RehearseArgs) -> Result<Vec<Rehearsal>, Failure> {
+fn of_files(flags: &RehearseArgs) -> Result<Prepared, Failure> {
     let input =
         Input::read(flags, flags.connection.namespace.as_deref().unwrap_or("default"), None)?;
     let mut rollouts: Vec<&Manifest> =
@@ -138,18 +144,32 @@ fn of_files(flags: &RehearseArgs) -> Result<Vec<Rehearsal>, Failure> {
         _ => {
             let rehearsal = |rollout: &&Manifest| {
                 let options = flags.scenario.options(input.phases(rollout.name()));
-                Ok(Rehearsal::of_files(rollout, &input.manifests, options)?)
+                Rehearsal::of_files(rollout, &input.manifests, options)
             };
-            return rollouts.iter().map(rehearsal).collect();
+            return Ok((rollouts.iter().map(rehearsal).collect::<Result<_, _>>()?, input.warnings));
         }
     };
     Err(Failure::Usage(why))
 }
 
 /// The exit code is that of the first rollout that does not go well.
-fn play(flags: &RehearseArgs, rehearsals: &[Rehearsal], out: &mut Out) -> CommandResult {
-    let reports: Vec<Report> = rehearsals.iter().map(Rehearsal::play).collect::<Result<_, _>>()?;
+fn play(
+    flags: &RehearseArgs,
+    rehearsals: &[Rehearsal],
+    warnings: Vec<String>,
+    out: &mut Out,
+) -> CommandResult {
+    let mut reports: Vec<Report> =
+        rehearsals.iter().map(Rehearsal::play).collect::<Result<_, _>>()?;
+    if let Some(first) = reports.first_mut() {
+        first.warnings = warnings;
+    }
+    let exit = reports.iter().map(exit).find(|it| *it != Exit::Done).unwrap_or(Exit::Done);
     if let Some(path) = &flags.html {
+        if path.as_os_str() == "-" {
+            out.text(&html::page(&reports))?;
+            return Ok(exit);
+        }
         std::fs::write(path, html::page(&reports))
             .map_err(|error| Failure::Usage(format!("cannot write {}: {error}", path.display())))?;
     }
@@ -163,7 +183,7 @@ fn play(flags: &RehearseArgs, rehearsals: &[Rehearsal], out: &mut Out) -> Comman
             ReportFormat::Markdown => out.text(&markdown::render(report))?,
         }
     }
-    Ok(reports.iter().map(exit).find(|it| *it != Exit::Done).unwrap_or(Exit::Done))
+    Ok(exit)
 }
 
 fn exit(report: &Report) -> Exit {

@@ -57,6 +57,21 @@ async fn bad_input_exits_with_2_and_names_its_line() {
         ("rehearse", rollout_alone, "web.yaml:2: Rollout web: its workload deployment/web is not"),
         ("rehearse", "", "nothing to rehearse"),
         ("rehearse --replicas 20001", DEPLOYMENT, "would have 20001 Pods"),
+        (
+            "rehearse",
+            &DEPLOYMENT.replace("replicas: 10\n", "replicas: 20001\n"),
+            "Deployment web: rollout",
+        ),
+        (
+            "rehearse",
+            &STATEFULSET.replace("PodDisruptionBudget\n", "PodDisruptionbudgets\n"),
+            "did you mean PodDisruptionBudget?",
+        ),
+        (
+            "rehearse",
+            &STATEFULSET.replace("apiVersion: policy/v1\n", ""),
+            "apiVersion: is missing; write policy/v1",
+        ),
         ("rehearse --scale 5@1m", &two, "give --rollout with one of: web, api"),
     ] {
         let (exit, text) = sluice(arguments, file).await;
@@ -80,6 +95,16 @@ async fn every_format_says_what_it_assumes_and_leaves_out_and_keeps_names_as_tex
         for words in ["Approvals come at once", "capacity", "Consul", "step 2 of 3", kind] {
             assert!(report.contains(words), "{words} in {report}");
         }
+    }
+}
+
+#[tokio::test]
+async fn every_format_has_the_warnings_of_lint() {
+    let file = STATEFULSET.replace("maxUnavailable: 30%", "maxUnavailable: 0");
+    for format in ["-o text", "-o json", "-o markdown", "--html -"] {
+        let (exit, report) = sluice(&format!("rehearse {format}"), &file).await;
+        assert!(exit == 3 && report.contains(": warning: "), "{exit}: {report}");
+        assert_eq!(report.contains("</html>"), format == "--html -");
     }
 }
 

@@ -95,7 +95,7 @@ fn assumed(report: &Report) -> Vec<String> {
     worst.into_iter().chain(report.assumed.iter().cloned()).collect()
 }
 
-/// What it leaves out.
+/// What it leaves out, and what `lint` says of the files.
 fn left_out(report: &Report) -> Vec<(&'static str, String)> {
     let ignored = report.ignored.iter().map(|(kind, count)| match count {
         1 => kind.clone(),
@@ -106,6 +106,7 @@ fn left_out(report: &Report) -> Vec<(&'static str, String)> {
         ("Ignored in the files", Vec::from_iter(ignored).join(", ")),
     ];
     all.retain(|(_, words)| !words.is_empty());
+    all.extend(report.warnings.iter().map(|it| ("Lint", it.clone())));
     all
 }
 
