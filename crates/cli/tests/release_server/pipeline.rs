@@ -85,7 +85,9 @@ async fn a_wait_succeeds_only_when_every_cluster_is_there() {
     stack.check(&format!("{} --yes --wait", launch("v1")), 0, "! v1 skips dev").await;
     stack.check(&format!("{} --wait", launch("v1")), 0, "shop v1 already runs in prod").await;
 
-    clusters.pop();
+    // The cluster stays: once it counted as silent, that would be the reason instead.
+    let (_eu, operator) = clusters.pop().unwrap();
+    drop(operator);
     let wait = "--wait --blocked-after 1s";
     let lags = "not every cluster has reached 25%: eu-1";
     stack.check(&format!("{} --yes {wait}", launch("v2")), 3, &format!("error: {lags}")).await;
