@@ -125,6 +125,11 @@ impl Stage<'_> {
     /// A budget, a Service or a route.
     pub(crate) async fn apply_companion(&self, manifest: &Manifest) -> Result<(), Error> {
         let is_budget = manifest.object["kind"] == "PodDisruptionBudget";
+        if is_budget && manifest.object["apiVersion"] != "policy/v1" {
+            return Err(
+                manifest.error("Kubernetes no longer serves its apiVersion; write policy/v1")
+            );
+        }
         self.apply(manifest, if is_budget { &["/spec"] } else { &[] }).await
     }
 

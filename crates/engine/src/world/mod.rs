@@ -18,7 +18,7 @@ pub use workload::{
     Workload,
 };
 
-/// A UID as the API server gives it; the only safe identity of a Pod, PodFields, since StatefulSets reuse names.
+/// A UID as the API server gives it; the only safe identity of a Pod, since StatefulSets reuse names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Uid(pub String);
 
@@ -73,6 +73,6 @@ pub enum UnhealthyPods {
     /// Name the budget and its remedy.
     #[default]
     Report,
-    /// Delete the Pod, PodFields, with its UID and resourceVersion as preconditions.
+    /// Delete the Pod, with its UID and resourceVersion as preconditions.
     Replace,
 }

@@ -21,12 +21,15 @@ pub(super) enum ManifestKind {
 
 const API_VERSION: &str = "bedrock.operator.slack.com/v1";
 const KIND: &str = "StatefulsetRollout";
-/// The kinds of Kubernetes that matter to a rollout.
-const BUILT_IN: [(&str, &[&str]); 4] = [
+/// The kinds that matter to a rollout.
+const KNOWN: [(&str, &[&str]); 7] = [
     ("apps/v1", &["Deployment", "StatefulSet", "DaemonSet"]),
     ("policy/v1", &["PodDisruptionBudget"]),
     ("v1", &["Service"]),
     ("networking.k8s.io/v1", &["Ingress"]),
+    ("gateway.networking.k8s.io/v1", &["HTTPRoute"]),
+    ("apps.kruise.io/v1alpha1", &["CloneSet"]),
+    ("rollouts.kruise.io/v1beta1", &["Rollout", "BatchRelease"]),
 ];
 
 /// Looks at apiVersion and kind.
@@ -51,13 +54,13 @@ pub(super) fn kind(object: &Value) -> ManifestKind {
         (false, false) if kind.is_empty() => {
             ManifestKind::Wrong("kind", "is missing: this is not a Kubernetes object".to_owned())
         }
-        (false, false) => built_in(version, kind),
+        (false, false) => other(version, kind),
     }
 }
 
 /// A budget or workload that is misspelt would be passed over, and the answer would be about other files.
-fn built_in(version: &str, kind: &str) -> ManifestKind {
-    for (known, kinds) in BUILT_IN {
+fn other(version: &str, kind: &str) -> ManifestKind {
+    for (known, kinds) in KNOWN {
         if version.is_empty() && kinds.contains(&kind) {
             return ManifestKind::Wrong("apiVersion", format!("is missing; write {known}"));
         }
@@ -68,6 +71,12 @@ fn built_in(version: &str, kind: &str) -> ManifestKind {
         {
             return ManifestKind::Wrong("kind", format!("is {kind:?}; did you mean {meant}?"));
         }
+    }
+    if version == "policy/v1" && !matches!(kind, "PodDisruptionBudget" | "Eviction") {
+        return ManifestKind::Wrong(
+            "kind",
+            format!("is {kind:?}; did you mean PodDisruptionBudget?"),
+        );
     }
     ManifestKind::Other
 }

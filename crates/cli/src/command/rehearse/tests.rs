@@ -72,6 +72,17 @@ async fn bad_input_exits_with_2_and_names_its_line() {
             &STATEFULSET.replace("apiVersion: policy/v1\n", ""),
             "apiVersion: is missing; write policy/v1",
         ),
+        (
+            "rehearse",
+            &STATEFULSET.replace("kind: PodDisruptionBudget", "kind: PDB"),
+            "did you mean",
+        ),
+        ("rehearse", &STATEFULSET.replace("policy/v1", "policy/v1beta1"), "write policy/v1"),
+        (
+            "rehearse",
+            &two.replacen("apiVersion: rollouts.kruise.io/v1beta1\n", "", 1),
+            "apiVersion: is missing",
+        ),
         ("rehearse --scale 5@1m", &two, "give --rollout with one of: web, api"),
     ] {
         let (exit, text) = sluice(arguments, file).await;
@@ -106,6 +117,12 @@ async fn every_format_has_the_warnings_of_lint() {
         assert!(exit == 3 && report.contains(": warning: "), "{exit}: {report}");
         assert_eq!(report.contains("</html>"), format == "--html -");
     }
+}
+
+#[tokio::test]
+async fn a_budgets_figure_is_marked_as_that_before_a_scaling() {
+    let (_, text) = sluice("rehearse --scale 4@20s", STATEFULSET).await;
+    assert!(text.contains("budget db asks for 7 before the scaling"), "{text}");
 }
 
 #[tokio::test]

@@ -78,8 +78,11 @@ fn fewest(report: &Report) -> String {
     if let Some(all) = report.runs.as_ref().and_then(|it| it.fewest_ready) {
         words += &format!("; {} in the median", all.p50);
     }
+    let first = report.samples.iter().rfind(|it| it.at == Time::ZERO);
+    let is_scaled = first.is_some_and(|it| it.counts.replicas != lowest.of);
+    let when = if is_scaled { " before the scaling" } else { "" };
     for budget in &report.budgets {
-        words += &format!("; budget {} asks for {}", budget.name, budget.needs);
+        words += &format!("; budget {} asks for {}{when}", budget.name, budget.needs);
     }
     if let Some(limit) = &report.min_available {
         words += &format!("; --min-available asks for {}", limit.pods);

@@ -48,7 +48,7 @@ impl Kubelets {
         Self { scripts, brief: false, memory: Mutex::default() }
     }
 
-    /// Brief kubelets report a Pod only once it runs, and delete it without a last status.
+    /// Brief kubelets report a healthy Pod only once it runs, and delete it without a last status.
     #[must_use]
     pub fn brief(self, brief: bool) -> Self {
         Self { brief, ..self }
@@ -123,13 +123,20 @@ impl Reconcile<'_> {
             None
         } else if self.pod["status"]["startTime"].is_string() {
             self.live()
-        } else if self.brief {
+        } else if self.brief && self.starts_plainly() {
             self.memory.since.get_or_insert(self.now);
             self.start(0)
         } else {
             self.admit()
         };
         Step { writes: self.writes, wake }
+    }
+
+    /// Whether nobody needs a status before it runs: to tell since when it fails, or to update it in place.
+    fn starts_plainly(&self) -> bool {
+        let Script { broken, crashes, ready_after, .. } = &self.script;
+        let has_gates = self.pod["spec"]["readinessGates"].is_array();
+        broken.is_none() && !crashes && ready_after.is_zero() && !has_gates
     }
 
     /// When the containers took the state that they are in.

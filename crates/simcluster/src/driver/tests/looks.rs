@@ -121,6 +121,23 @@ fn a_brief_cluster_shows_the_same_counts_with_half_the_writes_of_pods() {
 }
 
 #[test]
+fn a_brief_cluster_reports_a_pod_that_will_fail_or_may_change_in_place_from_the_start() {
+    let lab = &mut Lab::with_thrift(19, Thrift { brief: true, ..Thrift::default() });
+    let gates = json!([{"conditionType": "InPlaceUpdateReady"}]);
+    for (ordinal, image, gates) in
+        [(0, "app:v1", None), (1, "crash:v1", None), (2, "app:v1", Some(gates))]
+    {
+        let mut spec = json!({"containers": [{"name": "main", "image": image}]});
+        spec.as_object_mut().unwrap().extend(gates.map(|it| ("readinessGates", it)));
+        lab.create(PODS, json!({"metadata": {"name": pod_key(ordinal).name, "namespace": "default"}, "spec": spec}));
+    }
+    lab.pass(1);
+    let is_reported =
+        |ordinal| pod::condition(&lab.get(&pod_key(ordinal)).unwrap(), "Ready").is_some();
+    assert_eq!([0, 1, 2].map(is_reported), [false, true, true]);
+}
+
+#[test]
 fn the_driver_runs_on_tokios_paused_clock() {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
