@@ -37,7 +37,7 @@ pub enum Side {
 /// The embedded cluster with its controllers.
 pub struct Embedded {
     router: Router,
-    driver: Mutex<Driver>,
+    driver: Box<Mutex<Driver>>,
     now: Arc<Mutex<Timestamp>>,
 }
 
@@ -61,7 +61,8 @@ impl Embedded {
         let start_up = SignedDuration::from_millis(100);
         let options = Options { start_up, kruise, publisher: false, ..Options::new(seed, clock) };
         let cluster = SimCluster::new(options);
-        let this = Self { router: cluster.router(), driver: Mutex::new(cluster.driver()), now };
+        let driver = Box::new(Mutex::new(cluster.driver()));
+        let this = Self { router: cluster.router(), driver, now };
         this.pass(SignedDuration::from_secs(1));
         this
     }
