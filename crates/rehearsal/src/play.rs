@@ -106,6 +106,7 @@ impl Run<'_> {
             if is_done || status.is_rolled_back {
                 let outcome = if is_back { Outcome::RolledBack } else { Outcome::Finishes };
                 let cause = status.rollback.filter(|_| is_back);
+                let cause = cause.map(|it| self.with_slow_start(it, status.deadline));
                 return Ok(Ending { outcome, at: self.time(), cause, next: Vec::new() });
             }
             let approval = self.timeline.waiting_since(WaitKind::Approval);
@@ -117,7 +118,8 @@ impl Run<'_> {
                 status.verdict,
                 WaitState::Failed(_) | WaitState::Blocked { lasting: true, .. }
             );
-            let patience = if is_final && !is_back { BLOCKED } else { status.patience + SETTLED };
+            let until_stuck = status.deadline + status.interval + SETTLED;
+            let patience = if is_final && !is_back { BLOCKED } else { until_stuck };
             let changed = self.stage.recording.as_ref().map(|(_, it)| it.changed());
             let changed = changed.unwrap_or_default().max(self.timeline.changed());
             let incident = self.incidents.front().map(|it| self.began + signed(it.at));
@@ -228,6 +230,20 @@ impl Run<'_> {
         patched.map(drop).map_err(|error| Error::Embedded(message(&error)))
     }
 
+    /// The operator cannot tell a slow Pod from a broken one, but a rehearsal knows how long they take.
+    fn with_slow_start(&self, cause: String, deadline: SignedDuration) -> String {
+        let longest = self.stage.rehearsal.start_up.longest();
+        let mut lives = self.stage.recording.iter().flat_map(|(_, it)| &it.lives);
+        if longest <= deadline || !lives.any(|it| it.new) {
+            return cause;
+        }
+        format!(
+            "Pods take up to {} to get ready, so raise progressDeadlineSeconds from {}; {cause}",
+            Time::of(longest),
+            deadline.as_secs()
+        )
+    }
+
     /// The cause and the ways out, as `sluice get` would give them.
     async fn stuck(&self, status: Status) -> Result<Ending, Error> {
         let read = async {
@@ -251,7 +267,8 @@ impl Run<'_> {
         | WaitState::Blocked { message: said, .. }) = status.verdict;
         let hold = status.hold.filter(|it| matches!(it.kind, WaitKind::Block | WaitKind::Pace));
         let said = hold.map_or(said, |it| format!("{}: {}", it.reason, it.message));
-        let cause = Some(diagnosis.cause.map_or(said.clone(), |more| format!("{said}; {more}")));
+        let cause = diagnosis.cause.map_or(said.clone(), |more| format!("{said}; {more}"));
+        let cause = Some(self.with_slow_start(cause, status.deadline));
         let at = self.stage.recording.as_ref().map(|(_, it)| it.changed()).unwrap_or_default();
         Ok(Ending { outcome: Outcome::NeverFinishes, at, cause, next: diagnosis.next })
     }

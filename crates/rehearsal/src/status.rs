@@ -45,8 +45,10 @@ pub(crate) struct Status {
     pub(crate) rollback: Option<String>,
     /// Whether a StatefulsetRollout has ended at its stable revision.
     pub(crate) is_rolled_back: bool,
-    /// How long it may rest before the operator calls it stuck.
-    pub(crate) patience: SignedDuration,
+    /// Its `progressDeadlineSeconds`.
+    pub(crate) deadline: SignedDuration,
+    /// Its `minPodEvictionIntervalSeconds`.
+    pub(crate) interval: SignedDuration,
 }
 
 /// What keeps it from moving.
@@ -100,9 +102,9 @@ impl Status {
             }),
             _ => None,
         };
-        let seconds = |field: &str| raw["spec"][field].as_i64();
-        let patience = seconds("progressDeadlineSeconds").unwrap_or(DEADLINE_SECONDS)
-            + seconds("minPodEvictionIntervalSeconds").unwrap_or(0);
+        let seconds = |field: &str, default| {
+            SignedDuration::from_secs(raw["spec"][field].as_i64().unwrap_or(default))
+        };
         Ok(Self {
             is_seen: status.phase.is_some(),
             is_idle: all.updated_replicas >= all.replicas,
@@ -113,7 +115,8 @@ impl Status {
             timer: None,
             rollback: rollback.map(|it| it.message.clone()),
             is_rolled_back: has_failed && status.reason() == Some(Reason::RolledBack),
-            patience: SignedDuration::from_secs(patience),
+            deadline: seconds("progressDeadlineSeconds", DEADLINE_SECONDS),
+            interval: seconds("minPodEvictionIntervalSeconds", 0),
             domain: all.domain,
             verdict,
         })
@@ -158,7 +161,8 @@ impl Status {
             timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
             rollback: why.map(|it| it.message.clone()),
             is_rolled_back: false,
-            patience: cluster::observe::batch_release::progress_deadline(Some(&rollout), workload),
+            deadline: cluster::observe::batch_release::progress_deadline(Some(&rollout), workload),
+            interval: SignedDuration::ZERO,
             domain: all.domain.clone(),
         })
     }

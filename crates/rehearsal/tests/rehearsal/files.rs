@@ -106,13 +106,29 @@ fn images_annotations_and_outside_controllers_do_not_change_how_pods_behave() {
 }
 
 #[test]
+fn a_deadline_shorter_than_the_start_up_is_named_as_the_cause() {
+    let mut rolled_back = by_steps("Deployment");
+    rolled_back[0]["spec"]["onFailure"] = "RollBack".into();
+    for (mut objects, outcome) in
+        [(by_percent(), Outcome::NeverFinishes), (rolled_back, Outcome::RolledBack)]
+    {
+        objects[0]["spec"]["progressDeadlineSeconds"] = 10.into();
+        let report = play(&objects, exact());
+        assert_eq!(report.outcome, outcome);
+        let cause = report.cause.unwrap();
+        let remedy = "Pods take up to 20s to get ready, so raise progressDeadlineSeconds from 10;";
+        assert!(cause.starts_with(remedy), "{cause}");
+    }
+}
+
+#[test]
 fn a_bad_version_stops_at_its_first_step_or_is_rolled_back() {
     for mut objects in [by_steps("Deployment"), by_steps("StatefulSet"), by_percent()] {
         let bad = || Options { fail: Some(IntOrPercent::Percent(100)), ..exact() };
         let held = play(&objects, bad());
         assert_eq!((held.outcome, held.end.unready), (Outcome::NeverFinishes, 2));
         assert!(
-            held.cause.as_ref().unwrap().contains("ProgressDeadlineExceeded"),
+            held.cause.as_ref().unwrap().starts_with("ProgressDeadlineExceeded"),
             "{:?}",
             held.cause
         );

@@ -26,7 +26,11 @@ struct Live {
 impl Live {
     /// Its Pods start in 30 s.
     async fn with(objects: &[Value]) -> Self {
-        let harness = Harness::with(1, |it| it.start_up = SignedDuration::from_secs(30)).await;
+        let harness = Harness::with(1, |it| {
+            it.start_up = SignedDuration::from_secs(30);
+            it.kruise = objects.iter().any(|it| it["kind"] == "CloneSet");
+        })
+        .await;
         let operator = harness.operator(harness.router(), "live", ControllerSettings::default());
         harness.admit_by(operator.admission.clone()).await;
         let live = Self { harness, _operator: operator };
@@ -119,6 +123,27 @@ fn a_release_goes_on_from_the_middle_with_or_without_new_files() {
             );
         });
     }
+}
+
+#[test]
+fn a_live_cloneset_is_rehearsed_at_rest_and_from_the_middle_of_a_release() {
+    let [mut rollout, mut set] = [rollout("CloneSet"), workload("CloneSet", "web:v2")];
+    set["apiVersion"] = "apps.kruise.io/v1alpha1".into();
+    set["spec"]["updateStrategy"] = json!({"maxUnavailable": 2});
+    rollout["spec"]["workloadRef"]["apiVersion"] = set["apiVersion"].clone();
+    in_virtual_time(async {
+        let live = Live::with(&[rollout, set.clone()]).await;
+        let at_rest = live.rehearse(&[]).await;
+        assert_eq!((at_rest.outcome, at_rest.release), (Outcome::Finishes, Release::MadeUp));
+        assert_eq!((at_rest.fewest_ready.pods, at_rest.end.new_ready), (6, 8));
+
+        set["spec"]["template"]["spec"]["containers"][0]["image"] = "web:v3".into();
+        live.patch(&set).await;
+        live.wait(15).await;
+        let going_on = live.rehearse(&[]).await;
+        assert_eq!((going_on.outcome, going_on.release), (Outcome::Finishes, Release::Running));
+        assert_eq!((going_on.samples[0].counts.unready, going_on.end.new_ready), (2, 8));
+    });
 }
 
 #[test]
