@@ -63,7 +63,16 @@ impl TestCluster {
     }
 
     pub(crate) async fn with_kruise() -> Self {
-        Self::operated(Self::bare(true).await, controller::Gates::default()).await
+        Self::operated(Self::bare(1, true).await, controller::Gates::default()).await
+    }
+
+    /// With the objects that another cluster had, one a line.
+    pub(crate) async fn restored(objects: &str) -> Self {
+        // The usual seed would hand out their UIDs again.
+        let cluster = Self::bare(2, false).await;
+        let objects = objects.lines().map(|line| serde_json::from_str(line).unwrap());
+        cluster.harness.cluster.server().restore(objects.collect()).unwrap();
+        Self::operated(cluster, controller::Gates::default()).await
     }
 
     async fn operated(cluster: Self, gates: controller::Gates) -> Self {
@@ -90,11 +99,11 @@ impl TestCluster {
     }
 
     pub(crate) async fn without_operator() -> Self {
-        Self::bare(false).await
+        Self::bare(1, false).await
     }
 
-    async fn bare(kruise: bool) -> Self {
-        let mut harness = Harness::with(1, |options| {
+    async fn bare(seed: u64, kruise: bool) -> Self {
+        let mut harness = Harness::with(seed, |options| {
             options.kruise = kruise;
             options.clock = Arc::new(|| Clock::system().now());
             options.start_up = SignedDuration::from_millis(50);
