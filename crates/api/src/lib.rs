@@ -12,6 +12,7 @@ pub mod checkpoint;
 pub mod checks;
 pub mod crds;
 pub mod domains;
+pub mod group;
 pub mod finding;
 pub mod gate;
 mod notice;

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// The first delay, before jitter.
 const FIRST: Duration = Duration::from_secs(1);
+/// The delay before a quick retry.
+const QUICK: Duration = Duration::from_millis(250);
 /// The default maximum delay.
 const LONGEST: Duration = Duration::from_secs(30);
 
@@ -13,12 +15,14 @@ pub struct Backoff {
     rng: fastrand::Rng,
     failures: u32,
     longest: Duration,
+    /// How many failures in a row are retried after [`QUICK`].
+    quick: u32,
 }
 
 impl Backoff {
     /// `seed` seeds the jitter.
     pub fn new(seed: u64) -> Self {
-        Self { rng: fastrand::Rng::with_seed(seed), failures: 0, longest: LONGEST }
+        Self { rng: fastrand::Rng::with_seed(seed), failures: 0, longest: LONGEST, quick: 0 }
     }
 
     /// Sets another maximum delay.
@@ -27,9 +31,17 @@ impl Backoff {
         Self { longest, ..self }
     }
 
+    /// Retries this many failures quickly before the doubling begins.
+    #[must_use]
+    pub fn with_quick_retries(self, quick: u32) -> Self {
+        Self { quick, ..self }
+    }
+
     /// How long to wait after one more failure.
     pub fn pause(&mut self) -> Duration {
-        let grown = FIRST.saturating_mul(2u32.saturating_pow(self.failures)).min(self.longest);
+        let grown = self.failures.checked_sub(self.quick).map_or(QUICK, |doublings| {
+            FIRST.saturating_mul(2u32.saturating_pow(doublings)).min(self.longest)
+        });
         self.failures = self.failures.saturating_add(1);
         grown.mul_f64(1.0 - 0.2 * self.rng.f64())
     }

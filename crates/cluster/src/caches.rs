@@ -8,12 +8,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
 use engine::action::Victim;
-use engine::world::{Pod, Uid};
+use engine::world::Uid;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
 
-use crate::cached::event::add_warnings;
 use crate::cached::labels::LabelPool;
 use crate::cached::meta::Meta;
 use crate::cached::{
@@ -171,30 +170,35 @@ impl Caches {
 
     /// Stores a watch update and wakes the affected subjects.
     fn apply<K: Cached>(&self, store_key: K::StoreKey, mut seen: WatchUpdate<K>) {
-        let woken = {
-            let mut stores = self.lock();
+        self.change(|stores, woken| {
             let all = matches!(seen, WatchUpdate::All(..));
             match &mut seen {
-                WatchUpdate::All(rows, _) => {
-                    rows.iter_mut().for_each(|row| row.compact(&mut stores));
-                }
-                WatchUpdate::Applied(row) => row.compact(&mut stores),
+                WatchUpdate::All(rows, _) => rows.iter_mut().for_each(|row| row.compact(stores)),
+                WatchUpdate::Applied(row) => row.compact(stores),
                 _ => {}
             }
-            let table = K::table_mut(&mut stores, store_key);
+            let table = K::table_mut(stores, store_key);
             let served = table.served();
             let changes = table.apply(seen);
             let served_changed = table.served() != served;
             if all {
-                K::listed(&mut stores);
+                K::listed(stores);
             }
-            let mut woken = Woken::new();
             for change in &changes {
-                K::on_change(&mut stores, store_key, change, &mut woken);
+                K::on_change(stores, store_key, change, woken);
             }
             if served_changed {
-                K::served_changed(&stores, store_key, &mut woken);
+                K::served_changed(stores, store_key, woken);
             }
+        });
+    }
+
+    /// Makes a change, and wakes the subjects that it collects and the others of their groups.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Stores, &mut Woken)) {
+        let woken = {
+            let (mut stores, mut woken) = (self.lock(), Woken::new());
+            change(&mut stores, &mut woken);
+            stores.wake_groups(&mut woken);
             if !stores.awake {
                 stores.awake = stores.waiting_for().is_empty();
                 woken.clear();
@@ -330,6 +334,7 @@ impl Stores {
                 Some(why) => format!("{kind} ({why})"),
                 None => kind.to_owned(),
             })
+            .chain(self.nodes.awaited.then(|| "nodes".to_owned()))
             .collect()
     }
 
@@ -357,16 +362,6 @@ impl Stores {
     {
         let meta = <Resource<T> as Cached>::table(self, ()).get(key).map(|seen| seen.meta.clone());
         T::written(&mut self.written).forget(key, meta.as_ref());
-    }
-
-    /// A Pod for the engine, with the warning Events that explain it.
-    pub(crate) fn with_warning(&self, pod: &Pod) -> Pod {
-        let mut explained = pod.clone();
-        let mut events = self.events.owned_by(&pod.uid.0).peekable();
-        if events.peek().is_some() {
-            add_warnings(&mut explained, events);
-        }
-        explained
     }
 
     /// A workload, if it is there.

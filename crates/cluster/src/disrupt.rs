@@ -93,9 +93,15 @@ fn read(answer: &ApiResponse) -> Option<Disruption> {
     let message = answer.message.clone();
     let refusal = match answer.effective_code() {
         200..300 => return Some(Disruption::Accepted),
+        // A webhook chooses its own code, and one that is down gives 500. Either way nothing was evicted.
+        _ if message.contains("admission webhook")
+            || message.contains("failed calling webhook") =>
+        {
+            Refusal::Policy(message)
+        }
         // An exhausted budget sets a cause; API priority and fairness does not.
         429 if answer.has_cause("DisruptionBudget") => Refusal::Budget(budget_words(answer)),
-        429 => Refusal::Overloaded,
+        429 => Refusal::Overloaded(message),
         // The Pod was replaced, deleted or changed. The next reconcile decides again.
         404 | 409 => Refusal::Gone,
         // This error has no reason or cause, so match on the message.

@@ -127,6 +127,11 @@ static FACTS: [KindInfo; Kind::ALL.len()] = [
 ];
 
 impl Kind {
+    /// Whether it has one Pod for each Node.
+    pub fn is_on_nodes(self) -> bool {
+        matches!(self, Self::DaemonSet | Self::AdvancedDaemonSet)
+    }
+
     /// All of them, in order.
     pub const ALL: [Self; 6] = [
         Self::Deployment,

@@ -25,6 +25,8 @@ pub mod key;
 pub mod kind;
 pub mod lease;
 mod nodes;
+pub mod scheduling;
+mod group;
 pub mod observe;
 pub mod ownership;
 pub mod kruise_manager;

@@ -4,13 +4,16 @@
 
 use std::collections::BTreeMap;
 
+use api::batches::BatchReleaseStatus;
 use api::update_rules::{InvalidRule, UpdateRules};
+use engine::group::Group;
 use engine::order::{self, DomainRecord, NodeAccess, Placement};
-use engine::world::Uid;
+use engine::world::{NodeState, Uid};
 
-use crate::cached::CachedPod;
 use crate::cached::labels::Labels;
+use crate::cached::{CachedBudget, CachedPod};
 use crate::caches::{Caches, Stores};
+use crate::key::Key;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::table::RowChange;
 
@@ -28,6 +31,8 @@ pub struct Basis {
     pub stops_at_a_loss: bool,
     /// Whether the rollout is unfinished, and has a Pod whose domain only its Node can tell.
     pub needs_nodes: bool,
+    /// Whether the rollout is in a group whose other members had all their Pods.
+    group_is_up: bool,
 }
 
 impl Basis {
@@ -82,7 +87,11 @@ impl Caches {
     /// Whether the rules, leaders and domains are as they were observed, and no Pod has gone down since that
     /// the decision needs to be up.
     pub fn is_placement_current(&self, subject: &Subject, basis: &Basis) -> bool {
-        self.lock().placement_changes.by_subject.get(subject).is_none_or(|latest| {
+        let stores = self.lock();
+        if basis.group_is_up && stores.group(subject).is_some_and(|it| !it.are_others_up()) {
+            return false;
+        }
+        stores.placement_changes.by_subject.get(subject).is_none_or(|latest| {
             let elsewhere = |domain| basis.domain.as_ref().is_some_and(|ours| ours != domain);
             latest.order <= basis.changes
                 && (latest.lost <= basis.changes || !basis.stops_at_a_loss)
@@ -101,17 +110,21 @@ impl Stores {
     /// Places the Pods of a rollout.
     pub(crate) fn place(
         &self,
+        subject: &Subject,
         rules: Option<&ReadRules>,
         pods: &[&CachedPod],
+        budgets: &[&CachedBudget],
         record: &DomainRecord,
         finished: bool,
     ) -> (Placement, Basis) {
-        let mut placement = Placement::default();
+        let (group, draining) = (self.group(subject), self.draining(pods, budgets));
+        let mut placement = Placement { group, draining, ..Placement::default() };
         let mut basis = Basis {
             changes: self.placement_changes.count,
             domain: record.last.clone(),
             stops_at_a_loss: rules.is_some_and(|(rules, _)| rules.max_unavailable.is_some()),
             needs_nodes: false,
+            group_is_up: placement.group.as_ref().is_some_and(Group::are_others_up),
         };
         let Some((rules, _)) = rules else { return (placement, basis) };
         let leaders = pods.iter().filter(|it| leads(rules, it));
@@ -126,6 +139,22 @@ impl Stores {
             basis.needs_nodes = by_node && !finished;
         }
         (placement, basis)
+    }
+
+    /// A cordoned Node with a ready Pod under the budget, which may cover other workloads too.
+    fn draining(&self, pods: &[&CachedPod], budgets: &[&CachedBudget]) -> Option<String> {
+        let [budget] = budgets else { return None };
+        let is_drained = |it: &&CachedPod| {
+            let node = it.pod.node.as_deref().and_then(|name| self.nodes.get(name));
+            it.pod.is_up() && node.is_some_and(|node| node.state == NodeState::Cordoned)
+        };
+        let found = if budget.budget.expected as usize > pods.len() {
+            let mut drained = self.pods.in_namespace(&budget.meta.namespace).filter(is_drained);
+            drained.find(|it| budget.selects(&it.labels.iter().collect()))
+        } else {
+            pods.iter().copied().find(is_drained)
+        };
+        found?.pod.node.clone()
     }
 
     fn domain<'a>(&'a self, pod: &'a CachedPod, key: &str) -> Option<&'a str> {
@@ -187,7 +216,7 @@ impl Stores {
     }
 
     /// The UIDs that a subject's status announces, including a write that its watch has not shown yet.
-    fn evicting(&self, subject: &Subject) -> Option<&Vec<String>> {
+    pub(crate) fn evicting(&self, subject: &Subject) -> Option<&Vec<String>> {
         match subject.front {
             Front::StatefulsetRollout => {
                 let seen = self.statefulset_rollouts.get(&subject.key)?;
@@ -195,14 +224,16 @@ impl Stores {
                 let stored = seen.object.as_ref().ok()?.status.as_ref();
                 Some(&written.map(|it| &it.status).or(stored)?.evicting)
             }
-            Front::BatchRelease => {
-                let seen = self.releases.get(&subject.key)?;
-                let written = self.written.releases.newer_than(&seen.meta);
-                let stored = seen.object.as_ref().ok()?.status.as_ref();
-                Some(&written.map(|it| &it.status).or(stored)?.evicting)
-            }
+            Front::BatchRelease => Some(&self.release_status(&subject.key)?.evicting),
             Front::Rollout => None,
         }
+    }
+
+    /// The status of a BatchRelease, including such a write.
+    pub(crate) fn release_status(&self, key: &Key) -> Option<&BatchReleaseStatus> {
+        let seen = self.releases.get(key)?;
+        let written = self.written.releases.newer_than(&seen.meta);
+        written.map(|it| &it.status).or(seen.object.as_ref().ok()?.status.as_ref())
     }
 
     /// Notes that a Node's labels have changed. That is too rare to ask whether the subject has a Pod there.
@@ -220,5 +251,5 @@ fn leads(rules: &UpdateRules, pod: &CachedPod) -> bool {
 }
 
 fn is_up(pod: Option<&CachedPod>) -> bool {
-    pod.is_some_and(|it| it.pod.ready_since.is_some() && it.pod.deletion.is_none())
+    pod.is_some_and(|it| it.pod.is_up())
 }

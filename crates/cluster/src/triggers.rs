@@ -162,6 +162,10 @@ where
     if !changed {
         return;
     }
+    if let Some(group) = old.and_then(|old| old.rules.0.group.as_deref()) {
+        // It may have left with the turn.
+        stores.wake_group(&change.key.namespace, group, woken);
+    }
     if let Some(workload) = old.and_then(|old| old.workload.as_ref()) {
         stores.unindex(workload, &subject);
         // Others may be waiting to claim that workload.

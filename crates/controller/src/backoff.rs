@@ -1,7 +1,7 @@
 //! When a write is tried again. The rule is the same for every resource:
 //!
-//! - After a failure the subject is reconciled again after a pause. It doubles until a write succeeds, and is
-//!   at least the server's `Retry-After`.
+//! - After a failure the subject is reconciled again after a pause. The first few are short, then it doubles
+//!   until such a write succeeds. It is at least the server's `Retry-After`.
 //! - After a failed action, actions wait for that pause even if an event triggers a reconcile. An urgent action
 //!   only waits after its own failure, and only its own failures lengthen that pause.
 //!   Nothing waits after a conflict, which the next event resolves.
@@ -11,6 +11,9 @@ use std::time::Duration;
 
 use cluster::Error;
 use jiff::{SignedDuration, Timestamp};
+
+/// With half of all requests failing, pauses that double from the start would take most of a rollout's time.
+const QUICK_RETRIES: u32 = 4;
 
 /// An action, as far as its backoff is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +30,8 @@ pub(crate) struct Attempt {
 #[derive(Debug)]
 pub(crate) struct Backoff {
     pauses: cluster::backoff::Backoff,
+    /// Those of actions, which the status write before each does not reset.
+    action_pauses: cluster::backoff::Backoff,
     /// The key of the action that failed last, and when its pause ends.
     failed: Option<(String, Timestamp)>,
     repeats: Option<Repeats>,
@@ -57,10 +62,17 @@ struct Repeats {
 impl Backoff {
     /// `seed` seeds the jitter.
     pub(crate) fn new(seed: u64) -> Self {
-        let pauses = cluster::backoff::Backoff::new(seed);
+        let pauses = cluster::backoff::Backoff::new(seed).with_quick_retries(QUICK_RETRIES);
         let [window, longest_pause] = [120, 30].map(SignedDuration::from_secs);
         let patience = Patience { window, free: 1, longest_pause };
-        Self { urgent: (None, pauses.clone()), pauses, failed: None, repeats: None, patience }
+        Self {
+            urgent: (None, pauses.clone()),
+            action_pauses: pauses.clone(),
+            pauses,
+            failed: None,
+            repeats: None,
+            patience,
+        }
     }
 
     /// For Services and routes. Every apply of the user's manifests reverts them, and requests go astray until
@@ -116,8 +128,10 @@ impl Backoff {
                 pauses.reset();
             }
             after(now, pauses.pause().max(retry_after(error)))
-        } else {
+        } else if error.is_conflict() {
             self.write_failed(error, now)
+        } else {
+            after(now, self.action_pauses.pause().max(retry_after(error)))
         };
         if !error.is_conflict() {
             self.failed = Some((attempt.key.clone(), retry));
@@ -128,6 +142,7 @@ impl Backoff {
     /// Records a successful action.
     pub(crate) fn action_succeeded(&mut self, attempt: &Attempt, now: Timestamp) {
         self.write_succeeded();
+        self.action_pauses.reset();
         self.failed = None;
         self.urgent.0 = None;
         if attempt.revertible {
@@ -225,11 +240,10 @@ mod tests {
         for _ in 0..6 {
             backoff.write_failed(&error, at(0));
         }
-        for (key, most) in [("hold", 1), ("hold", 2), ("hold", 4), ("roll-back", 1)] {
-            let urgent = Attempt { urgent: true, ..attempt(key) };
-            let retry = backoff.action_failed(&urgent, &error, at(0));
-            assert!(at(most / 2) < retry && retry <= at(most), "{key}: {retry} of {most} s");
-        }
+        let mut retry =
+            |key| backoff.action_failed(&Attempt { urgent: true, ..attempt(key) }, &error, at(0));
+        check_pauses(|| retry("hold"));
+        check_pauses(|| retry("roll-back"));
     }
 
     #[test]
@@ -241,13 +255,27 @@ mod tests {
     }
 
     #[test]
-    fn the_pause_doubles_until_a_write_succeeds() {
+    fn the_pause_is_short_at_first_and_then_doubles_until_a_write_succeeds() {
         let mut backoff = Backoff::new(1);
-        for most in [1, 2, 4, 8] {
-            let retry = backoff.write_failed(&unavailable(None), at(0));
-            assert!(at(most / 2) < retry && retry <= at(most), "{retry} of {most} s");
+        for _ in 0..2 {
+            check_pauses(|| backoff.write_failed(&unavailable(None), at(0)));
+            backoff.write_succeeded();
         }
-        backoff.write_succeeded();
-        assert!(backoff.write_failed(&unavailable(None), at(0)) <= at(1));
+    }
+
+    #[test]
+    fn a_status_write_does_not_reset_the_pause_of_a_failing_action() {
+        let mut backoff = Backoff::new(1);
+        check_pauses(|| {
+            backoff.write_succeeded();
+            backoff.action_failed(&attempt("evict"), &unavailable(None), at(0))
+        });
+    }
+
+    fn check_pauses(mut fail: impl FnMut() -> Timestamp) {
+        for most in [250, 250, 250, 250, 1000, 2000, 4000, 8000] {
+            let pause = fail().as_millisecond();
+            assert!(most / 2 < pause && pause <= most, "{pause} of {most} ms");
+        }
     }
 }

@@ -73,7 +73,7 @@ impl Controller {
         triggers.set_kruise_manager(&kruise_manager);
         watches.push(kruise_manager.watch(client, namespace, seed));
         watches.push(triggers.caches.watch_events(client, namespace, seed));
-        watches.push(triggers.caches.watch_nodes(client, seed));
+        watches.push(triggers.caches.watch_nodes(client, namespace, seed));
         watches.push(triggers.caches.watch_checks(client, namespace, seed));
         watches.push(triggers.caches.watch_networks(client, namespace, seed));
         Self {

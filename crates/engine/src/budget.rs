@@ -5,7 +5,8 @@ use jiff::Timestamp;
 use crate::account::{Account, PodState, Slot};
 use crate::discovery;
 use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remedy};
-use crate::inputs::{Facts, Inputs, Limits};
+use crate::inputs::{Facts, Inputs};
+use crate::mover::Mover;
 use crate::quantity::IntOrPercent;
 use crate::traits::ReplacementOrder;
 use crate::world::{Budget, BudgetLimit, Outcome, Pod, PodManagement, PodPhase};
@@ -34,13 +35,20 @@ pub fn allowance(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> 
     if let Some(hold) = busy.or_else(|| discovery::hold(inputs)) {
         return Allowance::none(hold);
     }
+    let group = facts.placement.group.as_ref();
+    if let Some(hold) =
+        group.and_then(|it| it.hold(facts.object(), inputs.recorded.rolling_back, now))
+    {
+        // Its own Pods keep their deadline.
+        return Allowance::none(if account.awaited() > 0 { waiting(account) } else { hold });
+    }
     let mut room = match facts.budgets {
-        [] => without_budget(limits, account),
+        [] => without_budget(inputs, account),
         [budget] => under_budget(facts, budget, account),
         several => Allowance::none(ambiguous(facts, several)),
     };
     if let Some(most) = limits.most {
-        at_most(&mut room, most, account);
+        at_most(&mut room, most, inputs, account);
     }
     if let Some(most) = limits.max_unavailable {
         at_most_down(&mut room, most, account);
@@ -51,7 +59,11 @@ pub fn allowance(inputs: &Inputs<'_>, account: &Account<'_>, now: Timestamp) -> 
         return Allowance { pods: 0, hold: Some(hold), pacing: room.pacing };
     }
     if facts.workload.management == PodManagement::OrderedReady {
-        let blocked = if account.awaited() > 0 { Some(waiting(account)) } else { lower(account) };
+        let blocked = if account.awaited() + account.stranded() > 0 {
+            Some(waiting(account))
+        } else {
+            lower(account)
+        };
         if room.pods > 0 && blocked.is_some() {
             room.hold = blocked;
             room.pods = 0;
@@ -86,24 +98,32 @@ pub(crate) fn busy(outcome: &Outcome, now: Timestamp) -> Option<(Timestamp, Caus
 /// Pods of the new revision that are in trouble are the reason to stop, not to go on: a Pod that is not
 /// ready at the old revision may recover, at the new one it would not.
 pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Option<Hold> {
-    let broken = account.slots.iter().filter(|slot| slot.state == PodState::Broken);
+    let broken =
+        account.slots.iter().filter(|slot| slot.state == PodState::Broken && !slot.stranded);
     let tolerated = usize::try_from(inputs.limits.tolerated).unwrap_or(usize::MAX);
     (broken.count() > tolerated).then(|| waiting(account))
 }
 
+/// The Pods that use up a limit on Pods in flight. Unready old ones do where Sluice can replace them first.
+fn in_flight(inputs: &Inputs<'_>, account: &Account<'_>) -> u32 {
+    let chooses = Mover::of(inputs) == Mover::Evict;
+    account.count(|slot| slot.awaited() || slot.stranded || (chooses && !slot.ready()))
+}
+
 /// The in-flight limit, minus the Pods in flight.
-fn without_budget(limits: &Limits<'_>, account: &Account<'_>) -> Allowance {
+fn without_budget(inputs: &Inputs<'_>, account: &Account<'_>) -> Allowance {
+    let limits = &inputs.limits;
     let by_default = limits.unbudgeted == 1 && limits.max_unavailable.is_none();
     let pacing = by_default.then_some(Pacing::NoBudget);
-    match limits.unbudgeted.saturating_sub(account.awaited()) {
+    match limits.unbudgeted.saturating_sub(in_flight(inputs, account)) {
         0 => Allowance { pods: 0, hold: Some(waiting(account)), pacing },
         pods => Allowance { pods, hold: None, pacing },
     }
 }
 
 /// The workload's own limit, beside what a disruption budget says.
-fn at_most(room: &mut Allowance, most: u32, account: &Account<'_>) {
-    let most = most.saturating_sub(account.awaited());
+fn at_most(room: &mut Allowance, most: u32, inputs: &Inputs<'_>, account: &Account<'_>) {
+    let most = most.saturating_sub(in_flight(inputs, account));
     if room.pods > 0 && most == 0 {
         room.hold = Some(waiting(account));
     }
@@ -116,7 +136,7 @@ fn at_most_down(room: &mut Allowance, most: u32, account: &Account<'_>) {
     if room.pods > 0 && down >= most {
         let old = account.slots.iter().filter(|slot| slot.state == PodState::OldUnready);
         room.hold = Some(match old.min_by_key(|slot| slot.ready()) {
-            Some(slot) if account.awaited() == 0 => {
+            Some(slot) if account.awaited() + account.stranded() == 0 => {
                 Cause::LimitReached { most, down, pod: PodProblem::of_slot(slot) }
                     .about(account.workload.clone())
                     .since(slot.pod.and_then(|pod| pod.unready_since))
@@ -137,7 +157,7 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Al
     let uncharged = account.count(|slot| slot.state == PodState::Evicting && slot.ready());
     let pods = budget.allowed.saturating_sub(uncharged).min(own).saturating_sub(soaking(account));
     let hold = (pods == 0).then(|| {
-        if account.awaited() > 0 {
+        if account.awaited() + account.stranded() > 0 {
             waiting(account)
         } else {
             let since = account.slots.iter().filter_map(|slot| slot.pod?.unready_since).max();
@@ -215,6 +235,9 @@ fn ambiguous(facts: &Facts<'_>, several: &[Budget]) -> Hold {
 
 /// The Pods that the rollout is waiting for.
 pub(crate) fn waiting(account: &Account<'_>) -> Hold {
+    if let Some(hold) = account.stranded_hold() {
+        return hold;
+    }
     if let Some(lower) = account.locked_out_by() {
         return lower_pod(account, lower);
     }
@@ -232,7 +255,7 @@ pub(crate) fn waiting_for_controller(
     account: &Account<'_>,
     opened: usize,
 ) -> Hold {
-    if account.worst().is_some() {
+    if account.worst().is_some() || account.stranded() >= inputs.limits.unbudgeted {
         return waiting(account);
     }
 

@@ -8,7 +8,18 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem, Remedy};
 use crate::quantity::IntOrPercent;
+use crate::stranded;
 use crate::world::{Pod, PodPhase};
+
+/// How long a Pod must be down before Sluice stops expecting it back. Probes that share a database or a
+/// quorum fail together, and recover together.
+pub const LASTING: SignedDuration = SignedDuration::from_secs(30);
+
+/// When an unready Pod has been so for [`LASTING`].
+pub(crate) fn lastingly_down_at(pod: &Pod) -> Option<Timestamp> {
+    let unready = pod.ready_since.is_none() && pod.deletion.is_none();
+    unready.then(|| pod.unready_since.unwrap_or(pod.created).checked_add(LASTING).ok())?
+}
 
 /// How long a restarted Pod must stay ready before it counts again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +72,9 @@ pub(crate) fn tolerated(
 /// Whether an updated Pod keeps the deadline running while old Pods shut down. An unscheduled one does not: it
 /// may need the room that they still take.
 pub(crate) fn is_unproven(pod: &Pod, now: Timestamp) -> bool {
-    pod.node.is_some() && (pod.ready_since.is_none() || Probation::is_recovering(pod, now))
+    pod.node.is_some()
+        && !stranded::is_stranded(pod, now)
+        && (pod.ready_since.is_none() || Probation::is_recovering(pod, now))
 }
 
 /// When the last grace period of the Pods that do not run `update` ends.
@@ -100,7 +113,7 @@ pub(crate) struct HealthCheck<'a> {
 impl<'a> HealthCheck<'a> {
     /// Holds the release if too many Pods are on probation.
     pub(crate) fn restarts(&self, probation: Probation, now: Timestamp) -> Option<Hold> {
-        let failing = self.too_many(|pod| probation.covers(pod, self.min_ready, now))?;
+        let failing = self.too_many(now, |pod| probation.covers(pod, self.min_ready, now))?;
         // One restart that the Pod has recovered from delays a release, but should not fail a pipeline.
         let crashing = |pod: &Pod| {
             pod.ready_since.is_none() || pod.restart.as_ref().is_some_and(|it| it.count > 1)
@@ -125,10 +138,10 @@ impl<'a> HealthCheck<'a> {
     }
 
     /// Holds the release if too many Pods are down: not ready, and not just `starting`.
-    pub(crate) fn outage(&self, starting: impl Fn(&Pod) -> bool) -> Option<Hold> {
+    pub(crate) fn outage(&self, now: Timestamp, starting: impl Fn(&Pod) -> bool) -> Option<Hold> {
         let down =
             |pod: &Pod| pod.ready_since.is_none() && (pod.trouble.is_some() || !starting(pod));
-        let failing = self.too_many(down)?;
+        let failing = self.too_many(now, down)?;
         let worst =
             failing.iter().min_by_key(|pod| (pod.trouble.is_none(), pod.warning.is_none()))?;
         let cause = Cause::PodsDown {
@@ -144,11 +157,13 @@ impl<'a> HealthCheck<'a> {
         )
     }
 
-    /// The failing Pods, if they exceed the threshold or leave no healthy one.
-    fn too_many(&self, fails: impl Fn(&Pod) -> bool) -> Option<Vec<&'a Pod>> {
-        let failing: Vec<&Pod> = self.pods.iter().copied().filter(|pod| fails(pod)).collect();
+    /// The failing Pods, if they exceed the threshold or leave no healthy one. Stranded Pods are not judged.
+    fn too_many(&self, now: Timestamp, fails: impl Fn(&Pod) -> bool) -> Option<Vec<&'a Pod>> {
+        let judged: Vec<&Pod> =
+            self.pods.iter().copied().filter(|pod| !stranded::is_stranded(pod, now)).collect();
+        let failing: Vec<&Pod> = judged.iter().copied().filter(|pod| fails(pod)).collect();
         let count = |pods: &[&Pod]| u32::try_from(pods.len()).unwrap_or(u32::MAX);
-        let updated = count(&self.pods);
+        let updated = count(&judged);
         let tolerated = tolerated(self.failure_threshold, self.max_unavailable, updated);
         (count(&failing) > tolerated.min(updated.saturating_sub(1))).then_some(failing)
     }

@@ -36,8 +36,13 @@ impl ReleaseHistory {
     }
 
     /// Whether `revision` finished before, and another one was tried since.
-    pub(crate) fn is_rollback(&self, revision: &str) -> bool {
+    pub fn is_rollback(&self, revision: &str) -> bool {
         self.attempted != revision && self.finished.iter().any(|known| known == revision)
+    }
+
+    /// Whether `revision` finished, and another one has since.
+    pub fn is_outdated(&self, revision: &str) -> bool {
+        self.finished.iter().skip(1).any(|known| known == revision)
     }
 
     /// Records the revision of the workload's template, and whether it has finished rolling out.

@@ -11,6 +11,7 @@ use crate::account::PodRow;
 use crate::explain::{ObjectName, Remedy};
 use crate::health::Probation;
 use crate::order::{DomainRecord, Placement, UpdateRules};
+use crate::quantity::IntOrPercent;
 use crate::traits::KindTraits;
 use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
 
@@ -92,12 +93,27 @@ pub struct Limits<'a> {
     pub max_unavailable: Option<u32>,
     /// How many Pods of the update revision may be in trouble before no more are moved.
     pub tolerated: u32,
+    /// What to do about Pods that are down because of a Node.
+    pub stranded: StrandedLimits,
     /// How long an updated Pod that restarted must stay ready.
     pub probation: Probation,
     /// The services that must list a Pod as passing.
     pub services: &'a [String],
     /// The remedies to suggest for this front's resource.
     pub remedies: Remedies,
+}
+
+/// How a front treats [stranded](crate::stranded) Pods.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StrandedLimits {
+    /// The release's `failureThreshold`.
+    pub failure_threshold: Option<IntOrPercent>,
+    /// The workload's own `maxUnavailable`.
+    pub max_unavailable: Option<IntOrPercent>,
+    /// Whether a step whose Pods are all stranded takes one more.
+    pub stand_in: bool,
+    /// Whether nobody would update them when their Nodes are back, so that they are evicted at the end.
+    pub last_chance: bool,
 }
 
 /// What a user can do about a hold, in the words of the front's resource.
@@ -122,6 +138,8 @@ pub struct Recorded<'a> {
     pub last_eviction: Option<Timestamp>,
     /// The Pods' revision when the release began; may be empty.
     pub stable_revision: &'a str,
+    /// The revision that finished last, or else `stable_revision`. Any other old one was abandoned.
+    pub finished_revision: &'a str,
     /// Services seen since the release began.
     pub services_seen: &'a [String],
     /// Whether the update revision is one that the workload goes back to.

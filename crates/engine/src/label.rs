@@ -31,7 +31,7 @@ pub fn hash(text: &str) -> String {
 }
 
 /// Whether Pods with this revision label run `revision`. A CloneSet's revisions go by the end of the label.
-pub(crate) fn is_of_revision(label: &str, revision: &str) -> bool {
+pub fn is_of_revision(label: &str, revision: &str) -> bool {
     let rest = label.strip_suffix(revision).filter(|_| !revision.is_empty());
     rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('-'))
 }

@@ -103,6 +103,14 @@ names!(
         CannotChoosePods,
         /// An annotation of the rollout cannot be read.
         InvalidAnnotation,
+        /// Pods are down because of dead, cordoned or full Nodes.
+        NodeUnavailable,
+        /// A DaemonSet's new template no longer fits Nodes that the stable one runs on.
+        NodesLost,
+        /// It is the turn of another member of `sluice.dev/group`.
+        WaitingForTurn,
+        /// Another member of that group has a Pod down.
+        GroupMemberDown,
         /// The step waits for the verdict of its RolloutCheck.
         WaitingForChecks,
         /// A check of the step has failed.
@@ -209,6 +217,16 @@ impl Reason {
         )
     }
 
+    /// Whether the rollout waits for another member of its group.
+    pub(crate) fn is_of_group(self) -> bool {
+        matches!(self, Self::WaitingForTurn | Self::GroupMemberDown)
+    }
+
+    /// Whether the wait says nothing against the revision, so that no deadline runs.
+    pub fn stops_deadline(self) -> bool {
+        self == Self::NodeUnavailable || self.is_of_group()
+    }
+
     /// Whether a block usually clears by itself, and so may come and go with every Pod.
     pub fn is_transient(self) -> bool {
         self.effect() == Effect::BlocksBriefly
@@ -236,7 +254,7 @@ impl Reason {
         use Reason::*;
         match self {
             BudgetExhausted | BudgetNotReady | ApiServerBusy | MaxUnavailableReached
-            | OtherDomainDown => Effect::BlocksBriefly,
+            | OtherDomainDown | NodeUnavailable | GroupMemberDown => Effect::BlocksBriefly,
             UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
             | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
             | PodsRestarting | PodsNotReady | DomainLabelMissing | CheckInconclusive
@@ -245,7 +263,7 @@ impl Reason {
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
             | ThirdVersionHeld
-            | InvalidAnnotation | CheckFailed | TrafficForbidden | CannotRoute => Effect::BlocksUntilFixed,
+            | InvalidAnnotation | CheckFailed | TrafficForbidden | CannotRoute | NodesLost => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | WaitingForInterval | PauseRequested | Completed | ProgressDeadlineExceeded
@@ -257,7 +275,7 @@ impl Reason {
             | WorkloadNotFound | NoStableRevision | Beginning | TakingOver | Moving | Sizing
             | Labelling | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack
             | UnsupportedStyle | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt
-            | MinReadyBatching | WaitingForNodes | WaitingForChecks | Self::None => Effect::None,
+            | MinReadyBatching | WaitingForNodes | WaitingForChecks | WaitingForTurn | Self::None => Effect::None,
         }
     }
 
@@ -303,6 +321,9 @@ impl Reason {
             NodesForbidden => Remedy::AllowNodesOrRemoveUpdateBy,
             CannotChoosePods => Remedy::RemoveOrder,
             InvalidAnnotation => Remedy::RemoveAnnotation,
+            NodeUnavailable => Remedy::FixNodes,
+            NodesLost => Remedy::RollBackOrAcceptLostNodes,
+            GroupMemberDown => Remedy::FixPodOrLeaveGroup,
             CheckFailed => Remedy::RetrySkipOrAbort,
             CheckInconclusive => Remedy::WaitOrSkipChecks,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
@@ -314,7 +335,7 @@ impl Reason {
             | CannotWriteWorkload | WorkloadNotFound | NoStableRevision | Beginning | TakingOver
             | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
             | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | WaitingForNodes
-            | WaitingForChecks | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | WaitingForChecks | WaitingForTurn | TrafficForbidden | TrafficTargetNotFound | CannotRoute
             | Self::None => return Option::None,
         })
     }

@@ -31,6 +31,7 @@ impl OnFailure {
 /// back would not help.
 pub fn old_pods_down<'a>(pods: impl IntoIterator<Item = &'a Pod>, update: &str) -> bool {
     let old = pods.into_iter().filter(|pod| pod.revision != update && pod.deletion.is_none());
+    let old = old.filter(|pod| !pod.node_state.is_down());
     let (down, ready): (Vec<_>, Vec<_>) = old.partition(|pod| pod.ready_since.is_none());
     down.len() > ready.len()
 }

@@ -250,14 +250,14 @@ pub const SERVED: &[Rule] = &[
     },
 ];
 
-/// The cluster-scoped rule for `sluice.dev/update-by`. An installation for one namespace goes without it.
+/// The cluster-scoped rule for Nodes. An installation for one namespace goes without it.
 pub const NODES: &[Rule] = &[Rule {
     group: "",
     resource: "nodes",
     verbs: &["list", "watch"],
     name: None,
-    why: "read their labels, only while a rollout with `sluice.dev/update-by` has a Pod that lacks \
-          that label itself",
+    why: "tell a Node's trouble from a version's, give drains their turn, and read their labels for \
+          `sluice.dev/update-by`",
 }];
 
 /// Rules for `trafficRoutings`, in every served namespace. They are optional, because whoever may write Services

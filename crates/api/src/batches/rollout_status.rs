@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use super::traffic::TrafficStatus;
 use super::{blue_green, schema};
+use crate::group::GroupStatus;
 use crate::history::HistoryStatus;
 
 /// The observed state of the release.
@@ -41,6 +42,14 @@ pub struct RolloutStatus {
     /// The domain in which a ready Pod was last evicted. A rollback starts there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_domain: Option<String>,
+
+    /// Whose turn it is, under the annotation sluice.dev/group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<GroupStatus>,
+
+    /// How many Nodes a DaemonSet had before its release. Only an operator that cannot read Nodes records it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stable_nodes: Option<i64>,
 
     /// The verdict on the current or last step, if the annotation sluice.dev/check names a RolloutCheck.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::schema;
 use crate::domains::DomainRecordStatus;
+use crate::group::GroupStatus;
 use crate::history::HistoryStatus;
 use crate::slack::SlackMessage;
 
@@ -155,6 +156,10 @@ pub struct StatefulsetRolloutStatus {
     /// What the operator remembers for that annotation.
     #[serde(skip_serializing_if = "DomainRecordStatus::is_empty")]
     pub domain_record: DomainRecordStatus,
+
+    /// Whose turn it is, under the annotation sluice.dev/group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<GroupStatus>,
 
     /// When the last eviction was requested.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,6 @@
 //! The annotations that set how many Pods are updated at once, and in which order.
 //!
-//! A Rollout and a StatefulsetRollout take the same three. [`UpdateRules::parse`] reads them.
+//! A Rollout and a StatefulsetRollout take the same four. [`UpdateRules::parse`] reads them.
 
 pub(crate) mod label;
 mod selector;
@@ -10,7 +10,7 @@ pub(crate) mod validate;
 
 use std::collections::BTreeMap;
 
-pub use engine::order::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+pub use engine::order::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 
@@ -19,7 +19,7 @@ pub use self::validate::misplaced;
 use crate::batches::count;
 
 /// The names of the annotations.
-pub const ANNOTATIONS: [&str; 3] = [MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST];
+pub const ANNOTATIONS: [&str; 4] = [MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, GROUP];
 
 /// What the annotations ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,6 +29,8 @@ pub struct UpdateRules {
     /// A label key.
     pub update_by: Option<String>,
     pub update_last: Option<PodSelector>,
+    /// A label value.
+    pub group: Option<String>,
 }
 
 /// An annotation whose value cannot be used.
@@ -48,6 +50,7 @@ impl InvalidRule {
             MAX_UNAVAILABLE => {
                 "a number of Pods such as \"3\", or a percentage from \"1%\" to \"100%\""
             }
+            GROUP => "a name of at most 63 letters, digits, `-`, `_` and `.`, such as ingester",
             UPDATE_BY => "the key of one label, such as topology.kubernetes.io/zone",
             _ => "a label selector, such as role=primary or \"role in (primary,leader)\"",
         }
@@ -68,6 +71,7 @@ impl UpdateRules {
             max_unavailable: read(annotations, MAX_UNAVAILABLE, max_unavailable, &mut invalid),
             update_by: read(annotations, UPDATE_BY, update_by, &mut invalid),
             update_last: read(annotations, UPDATE_LAST, PodSelector::parse, &mut invalid),
+            group: read(annotations, GROUP, group, &mut invalid),
         };
         (rules, invalid)
     }
@@ -125,6 +129,11 @@ fn max_unavailable(text: &str) -> Result<IntOrPercent, String> {
 
 fn update_by(text: &str) -> Result<String, String> {
     label::key(text).map(str::to_owned)
+}
+
+fn group(text: &str) -> Result<String, String> {
+    let name = engine::label::value(text);
+    if name == text { Ok(name) } else { Err(format!("{} is no valid name", quoted(text))) }
 }
 
 /// A user's text for a message. An annotation may have 256 kB, and the message may go into a status.

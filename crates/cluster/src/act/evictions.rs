@@ -119,6 +119,7 @@ impl ActReport {
         self.unanswered.retain(|uid| Some(uid) != answer.answered.as_ref());
         self.accepted.extend(answer.accepted);
         self.refused.extend(answer.refused);
+        self.refusal = self.refusal.take().or(answer.refusal);
         self.hold_until = self.hold_until.max(answer.hold_until);
         self.failed = self.failed.take().or(answer.failed);
     }
@@ -137,12 +138,17 @@ async fn request(api_client: ApiClient, namespace: String, pod: Victim, way: Rem
     match disruption {
         Ok(Disruption::Accepted) => report.accepted = [uid].into(),
         Ok(Disruption::Refused { refusal, retry_after }) => {
-            if refusal == Refusal::Overloaded {
+            report.refusal =
+                Some((uid.clone(), refusal.clone())).filter(|_| refusal != Refusal::Gone);
+            if matches!(refusal, Refusal::Overloaded(_)) {
                 report.hold(retry_after, now);
             }
             report.refused = [(uid, refusal)].into();
         }
-        Err(error) => report.failed = Some(error),
+        Err(error) => {
+            report.refusal = Some((uid, Refusal::Failed(error.to_string())));
+            report.failed = Some(error);
+        }
     }
     report
 }

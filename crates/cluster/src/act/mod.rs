@@ -62,6 +62,8 @@ pub struct ActReport {
     pub accepted: BTreeSet<Uid>,
     /// Pods that were not removed, with the reason.
     pub refused: BTreeMap<Uid, Refusal>,
+    /// The first removal that was refused or failed.
+    pub refusal: Option<(Uid, Refusal)>,
     /// Pods whose request had no answer yet when the action ended.
     pub unanswered: BTreeSet<Uid>,
     /// Those requests. They only go on while they are polled.
@@ -86,6 +88,15 @@ impl ActReport {
     /// Merges this report into the outcome of earlier actions. A late answer only concerns its own Pod,
     /// and an action without requests changes nothing.
     pub fn add_to(self, outcome: &mut Outcome) {
+        // A late answer may be older than the refusal of another Pod.
+        let overtaken = self.answered.is_some()
+            && outcome.refusals.as_ref().is_some_and(|it| outcome.refused.contains_key(&it.pod));
+        if !self.accepted.is_empty() && !overtaken {
+            outcome.refusals = None;
+        }
+        if let Some(((pod, refusal), at)) = self.refusal.as_ref().zip(self.acted_at) {
+            outcome.note_refusal(pod, refusal, at);
+        }
         if let Some(uid) = &self.answered {
             outcome.unanswered.remove(uid);
             if !self.accepted.contains(uid) {

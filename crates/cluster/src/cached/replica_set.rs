@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::event::{FAILED_CREATE, one_line};
 use super::meta::Meta;
+use crate::scheduling::Scheduling;
 use crate::watch::{Source, Watched};
 
 /// A ReplicaSet.
@@ -21,6 +22,8 @@ pub struct CachedReplicaSet {
     pub min_ready: u32,
     /// The [`fingerprint`] of its Pod template.
     pub template: String,
+    /// What that template asks of the scheduler.
+    pub scheduling: Scheduling,
     /// `status.observedGeneration`.
     pub observed_generation: i64,
     /// `status.replicas`.
@@ -99,6 +102,7 @@ impl From<Raw> for CachedReplicaSet {
             size: spec.replicas.unwrap_or(1),
             min_ready: spec.min_ready_seconds,
             template: fingerprint(&spec.template),
+            scheduling: Scheduling::of(&spec.template),
             observed_generation: status.observed_generation,
             pods: status.replicas,
             ready: status.ready_replicas,

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::meta::Meta;
 use super::replica_set::fingerprint;
+use crate::scheduling::Scheduling;
 use crate::watch::{Source, Watched};
 
 /// A ControllerRevision.
@@ -18,6 +19,8 @@ pub struct CachedRevision {
     pub revision: i64,
     /// The [`fingerprint`] of its Pod template.
     pub template: String,
+    /// What that template asks of the scheduler.
+    pub scheduling: Scheduling,
 }
 
 #[derive(Default, Deserialize)]
@@ -36,7 +39,12 @@ impl From<Raw> for CachedRevision {
         if let Some(template) = template.as_object_mut() {
             template.remove("$patch");
         }
-        Self { meta: metadata, revision, template: fingerprint(&template) }
+        Self {
+            meta: metadata,
+            revision,
+            template: fingerprint(&template),
+            scheduling: Scheduling::of(&template),
+        }
     }
 }
 

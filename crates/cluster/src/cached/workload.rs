@@ -47,6 +47,8 @@ pub struct WorkloadStatus {
     pub desired_number_scheduled: u32,
     /// Nodes that have one.
     pub current_number_scheduled: u32,
+    /// Nodes that have one and ought not to.
+    pub number_misscheduled: u32,
     /// Nodes whose Pod is of the template.
     pub updated_number_scheduled: u32,
 }

@@ -11,7 +11,9 @@ use engine::front::batch_release::{
     Canaries, Control, Phase, PodMarks, Target, TargetWorkload, World,
 };
 use engine::front::rollout::ConditionKind;
-use engine::world::{Outcome, Settings, Uid};
+use engine::history::ReleaseHistory;
+use engine::reason::Reason;
+use engine::world::{Outcome, Pod, Settings, Uid};
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
@@ -110,15 +112,19 @@ pub fn observe(
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut release).status = Some(written.status.clone());
     }
-    let found = seen.workload.as_ref().map(|workload| find(&stores, seen, workload));
-    let (target, live, pods) = match found {
-        None => (Target::Unsupported, None, Vec::new()),
-        Some(None) => (Target::Missing, None, Vec::new()),
-        Some(Some(Found { live, body, pods })) => (Target::Found(Box::new(body)), Some(live), pods),
+    let history = stores.status_of_owner(seen).map(|it| (&it.history).into()).unwrap_or_default();
+    let found = seen.workload.as_ref().map(|workload| find(&stores, seen, workload, &history));
+    let (target, live, (pods, engine_pods)) = match found {
+        None => (Target::Unsupported, None, Default::default()),
+        Some(None) => (Target::Missing, None, Default::default()),
+        Some(Some(Found { live, body, pods, engine_pods })) => {
+            (Target::Found(Box::new(body)), Some(live), (pods, engine_pods))
+        }
     };
     let labels = live.as_ref().map(|live| &live.object["spec"]["template"]["metadata"]["labels"]);
     let budgets = stores.budgets.in_namespace(&key.namespace);
-    let budgets = budgets.filter(|budget| labels.is_some_and(|labels| budget.selects(labels)));
+    let budgets: Vec<_> =
+        budgets.filter(|budget| labels.is_some_and(|labels| budget.selects(labels))).collect();
     outcome.forget_gone(pods.iter().map(|seen| &seen.pod));
     let marked = pods.iter().filter(|seen| seen.marks != PodMarks::default());
     let deadline = progress_deadline(stores.owner_of(seen), live.as_ref().map(|live| &live.object));
@@ -134,8 +140,9 @@ pub fn observe(
     }
     let status = release.status.as_ref().map(batches::engine_release_status).unwrap_or_default();
     let rules = stores.rules_of(&seen.subject());
+    let finished = status.phase == Some(Phase::Completed);
     let (mut placement, basis) =
-        stores.place(rules, &pods, &status.domains, status.phase == Some(Phase::Completed));
+        stores.place(&seen.subject(), rules, &pods, &budgets, &status.domains, finished);
     placement.last_updated = stores.status_of_owner(seen).and_then(|it| it.last_domain.clone());
     let canaries = canaries(&stores, seen);
     let patch = release.spec.release_plan.patch_pod_template_metadata.as_ref();
@@ -153,8 +160,8 @@ pub fn observe(
         revisions: live.as_ref().map(|live| live.revisions.clone()).unwrap_or_default(),
         marks: marked.map(|seen| (seen.pod.uid.clone(), seen.marks.clone())).collect(),
         costs: pods.iter().filter_map(|seen| Some((seen.pod.uid.clone(), seen.cost?))).collect(),
-        budgets: budgets.map(|seen| seen.budget.clone()).collect(),
-        pods: pods.into_iter().map(|seen| stores.with_warning(&seen.pod)).collect(),
+        budgets: budgets.iter().map(|seen| seen.budget.clone()).collect(),
+        pods: engine_pods,
         outcome,
         unseen: !unseen.is_empty(),
         keep_paused: release_settings.keep_paused,
@@ -163,10 +170,11 @@ pub fn observe(
             .and_then(|status| status.inherited_replicas?.try_into().ok()),
         rules: engine_rules(rules),
         placement,
-        history: stores.status_of_owner(seen).map(|it| (&it.history).into()).unwrap_or_default(),
+        history,
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
-        cancelled: is_cancelled(&stores, seen),
+        cancelled: stage(&stores, seen) == Some(Reason::Cancelling),
+        awaited: matches!(stage(&stores, seen), Some(Reason::Cancelling | Reason::Finalising)),
         routed: stores.status_of_owner(seen).is_some_and(RolloutStatus::has_canary_service),
         settings: *release_settings.settings,
     };
@@ -202,12 +210,14 @@ struct Found<'a> {
     live: LiveWorkload,
     body: TargetWorkload,
     pods: Vec<&'a CachedPod>,
+    engine_pods: Vec<Pod>,
 }
 
 fn find<'a>(
     stores: &'a Stores,
     seen: &Resource<BatchRelease>,
     workload: &WorkloadKey,
+    history: &ReleaseHistory,
 ) -> Option<Found<'a>> {
     let snapshot = Snapshot::of(stores, workload)?;
     let claimed = Ownership {
@@ -221,6 +231,7 @@ fn find<'a>(
     });
     let own = body.stable_revision.filter(|_| !lost);
     body.stable_revision = stable_of_rollout(stores, seen, &snapshot).or(own);
+    let engine_pods = stores.engine_pods(&snapshot, &body.workload.update_revision, history);
     let by_name = |set: &&CachedReplicaSet| (set.meta.name.clone(), (*set).clone());
     let live = LiveWorkload {
         workload: workload.clone(),
@@ -230,14 +241,13 @@ fn find<'a>(
         revisions: snapshot.revisions.iter().map(|it| it.meta.name.clone()).collect(),
         object: snapshot.object,
     };
-    Some(Found { live, body, pods: snapshot.pods })
+    Some(Found { live, body, pods: snapshot.pods, engine_pods })
 }
 
-fn is_cancelled(stores: &Stores, release: &Resource<BatchRelease>) -> bool {
-    let status = stores.owner_of(release).and_then(|rollout| rollout.status.as_ref());
-    status.filter(|status| status.phase == "Progressing").is_some_and(|status| {
-        status.conditions.iter().any(|it| it.type_ == "Progressing" && it.reason == "Cancelling")
-    })
+/// How far the owning Rollout's release is.
+fn stage(stores: &Stores, release: &Resource<BatchRelease>) -> Option<Reason> {
+    let status = stores.status_of_owner(release).filter(|status| status.phase == "Progressing")?;
+    Reason::of(&status.conditions.iter().find(|it| it.type_ == "Progressing")?.reason)
 }
 
 /// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete, or

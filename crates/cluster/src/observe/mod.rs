@@ -3,5 +3,6 @@
 pub mod batch_release;
 pub mod checks;
 pub mod orphans;
+mod pods;
 pub mod rollout;
 pub mod statefulset_rollout;

@@ -7,7 +7,7 @@ use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
 use engine::front::statefulset_rollout::{PercentRollout, Phase, World};
 use engine::rollback::OnFailure;
-use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Pod, Settings, Uid};
+use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Settings, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
@@ -198,8 +198,10 @@ impl Related<'_> {
         mut outcome: Outcome,
     ) -> (World, Basis) {
         let Self { stores, seen, rollout, asked, desired, set, drift } = self;
-        let pods = set.iter().flat_map(|set| &set.pods).map(|seen| stores.with_warning(&seen.pod));
-        let pods: Vec<Pod> = pods.collect();
+        let status = rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default();
+        let pods = set.as_ref().map_or_else(Vec::new, |set| {
+            stores.engine_pods(set, &set.seen.status.update_revision, &status.history)
+        });
         outcome.forget_gone(pods.iter());
         if let Err(message) = &desired {
             // The webhook denies such a rollout. If it got in anyway, report the error in its
@@ -214,12 +216,13 @@ impl Related<'_> {
         let labels =
             set.map_or_else(|| seen.template_labels(), |set| set.seen.spec.template_labels());
         let budgets = stores.budgets.in_namespace(&seen.meta.namespace);
-        let budgets = budgets.filter(|budget| budget.selects(labels));
-        let status = rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default();
+        let budgets: Vec<_> = budgets.filter(|budget| budget.selects(labels)).collect();
+
         let finished = status.phase.is_some_and(Phase::is_final)
             && status.observed_generation == seen.meta.generation;
         let (rules, cached) = (Some(&seen.rules), set.map_or(&[][..], |set| &set.pods));
-        let (placement, basis) = stores.place(rules, cached, &status.domains, finished);
+        let (placement, basis) =
+            stores.place(&seen.subject(), rules, cached, &budgets, &status.domains, finished);
         let world = World {
             status,
             workload: set.map(|set| rolled_out(set, &drift, claim(stores, seen, set.seen))),
@@ -233,7 +236,7 @@ impl Related<'_> {
             namesake: namesake(stores, seen),
             rules: engine_rules(rules),
             placement,
-            budgets: budgets.map(|seen| seen.budget.clone()).collect(),
+            budgets: budgets.iter().map(|seen| seen.budget.clone()).collect(),
             discovery: if asked.services.is_empty() {
                 Discovery::NotAsked
             } else if settings.discovery_max_age.is_none() {

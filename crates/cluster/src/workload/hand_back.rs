@@ -41,6 +41,7 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();
     let snapshot = Snapshot {
+        kind,
         seen: &seen,
         object: object.clone(),
         pods,

@@ -6,11 +6,12 @@ use serde_json::Value;
 use super::canary::{self, copy};
 use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload, event};
 use crate::caches::Stores;
-use crate::kind::RevisionSource;
+use crate::kind::{Kind, RevisionSource};
 use crate::subject::WorkloadKey;
 
 /// A workload and what it owns.
 pub(crate) struct Snapshot<'a> {
+    pub(crate) kind: Kind,
     /// As the watch showed it.
     pub(crate) seen: &'a CachedWorkload,
     /// As a tree.
@@ -50,7 +51,16 @@ impl<'a> Snapshot<'a> {
             event::create_failure(uid, pods.iter().map(|it| &it.pod), stores.events.owned_by(uid))
         });
         let canary = canaries.into_iter().find(|it| copy::is_current(&it.seen.meta, &object));
-        Some(Self { seen, object, pods, sets, revisions, canary, create_failure })
+        Some(Self {
+            kind: workload.kind,
+            seen,
+            object,
+            pods,
+            sets,
+            revisions,
+            canary,
+            create_failure,
+        })
     }
 
     /// The ReplicaSet of that canary Deployment.

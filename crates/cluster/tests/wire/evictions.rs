@@ -106,7 +106,10 @@ async fn an_unobserved_budget_is_a_budget_refusal_with_retry_after() {
 
 #[tokio::test(start_paused = true)]
 async fn a_busy_server_is_not_a_budget_refusal() {
-    let expect = Disruption::Refused { refusal: Refusal::Overloaded, retry_after: Some(7) };
+    let expect = Disruption::Refused {
+        refusal: Refusal::Overloaded("Too many requests, please try again later.".into()),
+        retry_after: Some(7),
+    };
     assert_eq!(evicted(Reply::Busy(7)).await, expect);
     assert_eq!(deleted(Reply::Busy(7)).await, expect);
 }
@@ -114,7 +117,10 @@ async fn a_busy_server_is_not_a_budget_refusal() {
 #[tokio::test(start_paused = true)]
 async fn a_failure_inside_a_success_is_a_failure() {
     let inside = failure(429, "Cannot evict pod");
-    assert_eq!(evicted(Reply::Json(201, inside)).await, refused(Refusal::Overloaded));
+    assert_eq!(
+        evicted(Reply::Json(201, inside)).await,
+        refused(Refusal::Overloaded("Cannot evict pod".into()))
+    );
     let without_code = json!({"kind": "Status", "status": "Failure", "message": "no"});
     let error = evict(Reply::Json(201, without_code)).await.unwrap_err();
     assert!(matches!(error, Error::Unknown { message, .. } if message == "no"));
@@ -158,5 +164,17 @@ async fn a_deletion_is_guarded_by_uid_and_resource_version() {
 async fn a_pod_that_has_changed_since_is_left_alone() {
     for code in [404, 409] {
         assert_eq!(deleted(Reply::failure(code, "changed")).await, refused(Refusal::Gone));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_webhooks_refusal_is_quoted_whatever_its_code() {
+    let denied = "admission webhook \"guard\" denied the request: 1 pod not ready in zone-b";
+    let down = "Internal error occurred: failed calling webhook \"guard\": connection refused";
+    for (code, words) in [(409, denied), (429, denied), (500, denied), (500, down)] {
+        assert_eq!(
+            evicted(Reply::failure(code, words)).await,
+            refused(Refusal::Policy(words.into()))
+        );
     }
 }

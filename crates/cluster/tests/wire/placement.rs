@@ -61,7 +61,7 @@ impl Stage {
             Reply::ok(json!({"metadata": {"resourceVersion": "100"}, "items": items}))
         })
         .await;
-        tokio::spawn(fake.caches.watch_nodes(&fake.api_client.client, 1));
+        tokio::spawn(fake.caches.watch_nodes(&fake.api_client.client, Some("shop"), 1));
         fake.push("statefulsetrollouts", "MODIFIED", annotated(&rules(), 101)).await;
         assert_eq!(fake.woken().last(), Some(&("web".to_owned(), Trigger::Changed)));
         Self { fake, forbidden, watch }
@@ -107,7 +107,7 @@ async fn a_pods_own_label_counts_before_its_nodes_which_outlasts_the_node() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nodes_are_watched_only_while_an_unfinished_rollout_needs_them() {
+async fn in_one_namespace_nodes_are_watched_only_while_an_unfinished_rollout_needs_them() {
     let stage = Stage::new().await;
     let is_open = || stage.watch.lock().unwrap().as_ref().is_some_and(|it| !it.is_closed());
     assert!(stage.fake.log.lines().is_empty());

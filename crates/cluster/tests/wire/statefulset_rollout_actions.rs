@@ -197,7 +197,10 @@ async fn opened_pods_are_evicted_only_once_their_controller_has_seen_the_partiti
 #[tokio::test(start_paused = true)]
 async fn retry_after_from_a_busy_server_is_honoured() {
     let (_, report) = all(&evict(&[3]), vec![Reply::Busy(30)]).await;
-    assert_eq!(report.refused, [(uid(3), Refusal::Overloaded)].into());
+    assert_eq!(
+        report.refused,
+        [(uid(3), Refusal::Overloaded("Too many requests, please try again later.".into()))].into()
+    );
     let acted_at = report.acted_at.unwrap();
     assert_eq!(report.hold_until.unwrap().duration_since(acted_at).as_secs(), 30);
 }
@@ -387,7 +390,7 @@ fn a_report_replaces_refusals_and_adds_to_what_was_accepted() {
     let applied = Applied { uid: "uid-of-set".into(), hash: "h".into(), generation: 1 };
     let mut outcome = Outcome {
         accepted: [uid(1)].into(),
-        refused: [(uid(2), Refusal::Overloaded)].into(),
+        refused: [(uid(2), Refusal::Overloaded("busy".into()))].into(),
         applied: Some(applied.clone()),
         ..Outcome::default()
     };

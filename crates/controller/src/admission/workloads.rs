@@ -32,6 +32,11 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     let mut result = hold(admission, &workload, old, new);
     if result.denied.is_none() {
         rolled_back::review(&mut result, &workload, old, new);
+        if kind.is_on_nodes() && (result.word == Some("held") || marks(old).in_progressing) {
+            let [old, new] = [old, new].map(|it| &it["spec"]["template"]);
+            let unheld = admission.triggers.caches.unheld_change(old, new);
+            result.warnings.extend(unheld.map(|why| format!("{workload}: {why}")));
+        }
         // The API server has noted the writer's fields before it calls us, and stores what we return.
         if let Some(owners) = ownership::returned(old, new) {
             result.change.get_or_insert_default()["metadata"]["managedFields"] = owners;

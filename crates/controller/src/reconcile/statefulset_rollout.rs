@@ -194,7 +194,7 @@ fn topic_event(notice: TopicNotice) -> Event {
     let action = match notice.topic {
         Topic::Phase => "Rollout",
         Topic::Group => "MovePods",
-        Topic::Blocked => "Wait",
+        Topic::Blocked | Topic::Stranded => "Wait",
         Topic::Leaked => "CountLeaks",
         Topic::RolledBack => "RollBack",
         Topic::NotGated => "SkipGate",

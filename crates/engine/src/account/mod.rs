@@ -4,6 +4,7 @@
 //! or being recreated counts as moved if it will return at the update revision.
 
 mod held;
+mod nodes;
 mod place;
 mod row;
 
@@ -14,6 +15,8 @@ use jiff::{SignedDuration, Timestamp};
 use crate::discovery::{self, NotPassing};
 use crate::explain::{ObjectName, PodProblem};
 use crate::inputs::{Facts, Inputs};
+use crate::pace::Pace;
+use crate::stranded::is_stranded;
 use crate::world::{
     CreateFailure, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
 };
@@ -31,6 +34,11 @@ pub struct Account<'a> {
     pub slots: Vec<Slot<'a>>,
     /// How many Pods ought to run the update revision.
     pub target: u32,
+    /// How many more move in the place of stranded ones.
+    pub(crate) stand_ins: u32,
+    /// How many stranded Pods the target can do without now.
+    tolerated_stranded: u32,
+    pub(crate) pace: Pace,
     /// Whether a Pod is made only when all lower ones are ready.
     ordered: bool,
     /// The workload, as explanations name it.
@@ -71,6 +79,10 @@ pub struct Slot<'a> {
     pub leaked: bool,
     /// Whether its Pod runs neither the stable nor the update revision.
     pub superseded: bool,
+    /// Whether it is down because of a Node.
+    pub stranded: bool,
+    /// Whether its Pod is stranded at an old revision, and left alone until the Node is back.
+    pub passed_over: bool,
 }
 
 impl Slot<'_> {
@@ -98,19 +110,25 @@ impl Slot<'_> {
         matches!(self.state, PodState::Old | PodState::OldUnready)
     }
 
-    /// Whether the rollout waits for this Pod: missing, terminating, or moved but not good yet.
+    /// Whether it is movable, and worth moving.
+    pub fn is_candidate(&self) -> bool {
+        self.movable() && !self.passed_over
+    }
+
+    /// Whether the rollout waits for this Pod: missing, terminating, or moved but not good yet. It cannot
+    /// count on a stranded one.
     pub fn awaited(&self) -> bool {
-        !self.movable() && self.state != PodState::Updated
+        !self.movable() && self.state != PodState::Updated && !self.stranded
     }
 
     /// Whether the slot lacks an available Pod, at whatever revision and for whatever reason.
     pub fn down(&self) -> bool {
-        self.awaited() || self.state == PodState::OldUnready
+        !matches!(self.state, PodState::Old | PodState::Updated)
     }
 
     /// Whether the Pod is Ready, which is what disruption budgets count.
     pub fn ready(&self) -> bool {
-        self.pod.is_some_and(|pod| pod.ready_since.is_some() && pod.deletion.is_none())
+        self.pod.is_some_and(Pod::is_up)
     }
 }
 
@@ -144,13 +162,18 @@ impl<'a> Account<'a> {
             slot.leaked = !inputs.limits.all && leaked(inputs, slot, row);
         }
         let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
-        Self {
+        let mut account = Self {
             slots,
             target: inputs.limits.target,
+            stand_ins: 0,
+            tolerated_stranded: 0,
+            pace: Pace::of(inputs),
             ordered,
             workload: inputs.facts.object(),
             create_failure: inputs.facts.workload.create_failure.as_ref(),
-        }
+        };
+        account.allow_for_nodes(inputs, now);
+        account
     }
 
     /// How many slots match.
@@ -168,9 +191,14 @@ impl<'a> Account<'a> {
         self.count(Slot::moved)
     }
 
+    /// How many may be moved in all.
+    pub fn most_moved(&self) -> u32 {
+        self.target.saturating_add(self.stand_ins)
+    }
+
     /// How many more may be moved.
     pub fn left(&self) -> u32 {
-        self.target.saturating_sub(self.moved())
+        self.most_moved().saturating_sub(self.moved())
     }
 
     /// How many exist at the update revision.
@@ -236,8 +264,10 @@ impl<'a> Account<'a> {
         let refused = self.create_failure.filter(|_| missing).map(PodProblem::not_created);
         // An ordered set creates no Pod above one whose probe fails, so a missing Pod is not the cause.
         let failing = || {
-            PodProblem::worst(self.slots.iter().filter_map(Slot::updated))
-                .filter(|it| it.is_error() || it.is_initializing())
+            PodProblem::worst(
+                self.slots.iter().filter(|slot| !slot.stranded).filter_map(Slot::updated),
+            )
+            .filter(|it| it.is_error() || it.is_initializing())
         };
         let stuck_terminating = self.worst()?.overdue;
         refused.or_else(failing).filter(|_| !stuck_terminating).or(Some(worst))
@@ -334,6 +364,8 @@ fn slot<'a>(
         overdue: pod
             .is_some_and(|pod| pod.deletion.is_some_and(|at| now.duration_since(at) >= CLEAN_UP)),
         leaked: false,
+        stranded: pod.is_some_and(|pod| is_stranded(pod, now)),
+        passed_over: false,
         superseded: pod.zip(inputs.limits.stable).is_some_and(|(pod, stable)| {
             pod.revision != stable && pod.revision != workload.update_revision
         }),

@@ -5,9 +5,12 @@ use std::fmt;
 use jiff::Timestamp;
 
 use super::{PodProblem, causes, clause, listed, pods};
+use crate::group::Activity;
+use crate::health::LASTING;
 use crate::mover::replica_sets::Wait;
 use crate::order::{MAX_UNAVAILABLE, UPDATE_BY};
 use crate::reason::Reason;
+use crate::stranded::StrandedPods;
 use crate::world::BudgetLimit;
 
 causes! {
@@ -31,6 +34,22 @@ causes! {
         "{failing} of {updated} updated Pods restarted and must stay ready for {seconds} s; {pod}";
     PodsDown { failing: usize, updated: usize, pod: Box<PodProblem> } => Reason::PodsNotReady,
         "{failing} of {updated} updated Pods are down; {pod}";
+    MayRecover { pod: Box<PodProblem> } => Reason::WaitingForPods,
+        "{pod}; it may recover, so it is replaced only after it has been unready for {} s", LASTING.as_secs();
+
+    // Nodes
+    Stranded { stranded: StrandedPods } => Reason::NodeUnavailable, "{stranded}";
+    DrainsTurn { node: String } => Reason::WaitingForPods,
+        "Node {node} is cordoned, so its drain gets a few seconds to use the budget first";
+
+    // Groups
+    OutOfTurn { group: Box<str>, member: Box<str>, activity: Activity } => Reason::WaitingForTurn,
+        "in group {group} it is the turn of {member}, which {}", activity.words();
+    GroupGathers { group: String } => Reason::WaitingForTurn,
+        "waiting a moment for changes of the earlier members of group {group}";
+    MemberDown { group: Box<str>, member: Box<str>, expected: bool, pod: Option<Box<PodProblem>> } =>
+        if *expected { Reason::WaitingForTurn } else { Reason::GroupMemberDown },
+        "no healthy Pod goes until all Pods of {member} in group {group} are available{}", clause(pod.as_ref());
 
     // Disruption budgets
     BudgetSyncFailed { error: String } => Reason::BudgetNotReady,
@@ -70,6 +89,8 @@ causes! {
         other.as_ref().map_or("whose domain is not known".to_owned(), |other| format!("of {other}"));
     LeaderWaits { leader: String, selector: String, pod: Box<PodProblem> } => Reason::WaitingForPods,
         "Pod {leader} matches {selector} and waits until all others are available; {pod}";
+    LeaderDown { selector: String, pod: Box<PodProblem> } => Reason::MaxUnavailableReached,
+        "{pod}, but it matches {selector} and so goes last";
     DomainLabelMissing { label: String, node: Option<String> } => Reason::DomainLabelMissing,
         "neither {object} nor its Node{} has the label {label}, which {UPDATE_BY} names",
         node.as_ref().map(|node| format!(" {node}")).unwrap_or_default();
@@ -128,6 +149,8 @@ impl Cause {
             | Self::LimitReached { pod, .. }
             | Self::DomainWaits { pod, .. }
             | Self::LeaderWaits { pod, .. }
+            | Self::LeaderDown { pod, .. }
+            | Self::MayRecover { pod }
             | Self::Restarted { pod, .. }
             | Self::PodsDown { pod, .. } => Some(pod),
             Self::BrokenBelowPartition { hold } => hold.cause.pod(),

@@ -41,6 +41,7 @@ enum Symptom {
     Failing { trouble: Trouble, since: Option<Timestamp> },
     Initializing { container: String },
     Exited { container: String, exit_code: i32 },
+    NodeDown(String),
     NotReady,
     Restarted { exit_code: Option<i32> },
     Undiscovered(Option<NotPassing>),
@@ -146,6 +147,9 @@ impl PodProblem {
 
 impl Symptom {
     fn of(pod: &Pod) -> Self {
+        if pod.node_state.is_down() && !pod.is_up() {
+            return Self::NodeDown(crate::stranded::cause(pod));
+        }
         match (pod.trouble.as_ref().or(pod.warning.as_deref()), pod.ready_since, &pod.restart) {
             (Some(trouble), ..) => {
                 Self::Failing { trouble: trouble.clone(), since: pod.unready_since }
@@ -212,6 +216,7 @@ impl fmt::Display for PodProblem {
                 write!(f, "is not ready after container {container} {EXITED} {exit_code}{node}")
             }
             Symptom::NotReady => write!(f, "is not ready{node}"),
+            Symptom::NodeDown(cause) => write!(f, "is not ready: {cause}"),
             Symptom::Restarted { exit_code: Some(code) } => {
                 write!(f, "is ready again after a restart with exit code {code}{node}")
             }

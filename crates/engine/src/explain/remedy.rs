@@ -1,7 +1,9 @@
 //! What a user can do about a cause.
 
 use super::{ObjectName, Pacing};
-use crate::order::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+use crate::order::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+
+const FIX_NODES: &str = "repair, uncordon or replace the Nodes";
 
 /// A way out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +59,12 @@ pub enum Remedy {
     RemoveAnnotation,
     RetrySkipOrAbort,
     WaitOrSkipChecks,
+    FixNodes,
+    FixNodesOrWidenBudget,
+    FixNodesOrRaiseLimit,
+    FixNodesOrRaiseMaxUnavailable,
+    FixPodOrLeaveGroup,
+    RollBackOrAcceptLostNodes,
 }
 
 impl Remedy {
@@ -174,6 +182,14 @@ impl Remedy {
             }
             Self::RemoveUpdateBy => format!("to go on without waiting, {}", remove(UPDATE_BY)),
             Self::RemoveUpdateLast => format!("to go on without waiting, {}", remove(UPDATE_LAST)),
+            Self::FixNodes => FIX_NODES.into(),
+            Self::FixNodesOrWidenBudget => format!("{FIX_NODES}, or let the PodDisruptionBudget allow more"),
+            Self::FixNodesOrRaiseLimit => format!("{FIX_NODES}, or raise the rollout's annotation {MAX_UNAVAILABLE}"),
+            Self::FixNodesOrRaiseMaxUnavailable => format!("{FIX_NODES}, or raise maxUnavailable of the {kind}"),
+            Self::FixPodOrLeaveGroup => format!("fix that member, or {}", remove(GROUP)),
+            Self::RollBackOrAcceptLostNodes => {
+                "roll back with `sluice abort`, or accept the loss with `sluice retry`".into()
+            }
             Self::RemoveOrder => "remove that from the rollout's annotations".into(),
             Self::UseOnDeleteOrRemoveOrder => format!(
                 "remove that from the rollout's annotations, or roll back and give the {kind} the \

@@ -1,13 +1,14 @@
 //! Eviction under `OnDelete`: every evicted Pod is recreated at the update revision.
 //!
-//! Order: unready Pods at an old revision (they use no budget), Pods whose eviction was announced before a
-//! crash, then domain by domain with the leaders last ([`crate::order`]). Within a domain: superseded Pods,
+//! Order: unready Pods at an old revision, Pods whose eviction was announced before a crash, then domain by
+//! domain with the leaders last ([`crate::order`]). Within a domain: superseded Pods, those on cordoned Nodes,
 //! then highest ordinal first. For a DaemonSet: Pods that never started, then by deletion cost, then the
 //! newest. An announced Pod still counts towards the target, since it may be gone before the cache shows that.
 
 use std::cmp::Reverse;
 
-use super::{Move, MoveContext, Unready, batch, is_unready, unready_verdict, victim};
+use super::drain::is_cordoned;
+use super::{Move, MoveContext, Unready, UnreadyPods, batch, is_unready, victim};
 use crate::account::Slot;
 use crate::action::Victim;
 use crate::order::Sequence;
@@ -18,7 +19,7 @@ use crate::world::{PodManagement, PodPhase};
 pub(crate) fn order<'a>(context: &MoveContext<'a>, sequence: &Sequence<'a>) -> Vec<&'a Slot<'a>> {
     let ordered = context.inputs.facts.workload.management == PodManagement::OrderedReady;
     let mut slots: Vec<&Slot<'_>> =
-        context.account.slots.iter().filter(|slot| slot.movable()).collect();
+        context.account.slots.iter().filter(|slot| slot.is_candidate()).collect();
     let (traits, costs) = (context.inputs.facts.traits, context.inputs.facts.costs);
     slots.sort_by_cached_key(|slot| {
         let unready = is_unready(slot);
@@ -33,8 +34,11 @@ pub(crate) fn order<'a>(context: &MoveContext<'a>, sequence: &Sequence<'a>) -> V
         let rank =
             if ordered && unready { i64::from(slot.ordinal) } else { -i64::from(slot.ordinal) };
         let superseded = slot.superseded && !(ordered && unready);
-        let turn = (!unready).then(|| sequence.rank(slot));
-        (Reverse(unready), Reverse(slot.announced), turn, Reverse(superseded), own, rank)
+        let turn = (!(ordered && unready)).then(|| sequence.rank(slot));
+        // A Pod stays Ready for a moment after its Node was declared lost.
+        let doomed = slot.pod.is_some_and(|pod| pod.node_state.is_down());
+        let node = (doomed, Reverse(!unready && is_cordoned(slot)));
+        (Reverse(unready), Reverse(slot.announced), turn, Reverse(superseded), node, own, rank)
     });
     slots
 }
@@ -58,17 +62,16 @@ pub(super) struct Chosen {
     pub(super) hold: Option<super::Hold>,
 }
 
-/// Takes candidates in their order: unready ones cost no room, ready ones one each.
+/// Takes candidates in their order, as far as the pace allows.
 fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
     let sequence = Sequence::new(context);
     let order = order(context, &sequence);
     let mut chosen = Chosen { evict: Vec::new(), delete: Vec::new(), hold: None };
     let one_at_a_time = context.inputs.facts.workload.management == PodManagement::OrderedReady;
-    let most = usize::try_from(context.inputs.limits.unbudgeted).unwrap_or(usize::MAX);
-    let unbudgeted = context.inputs.facts.budgets.is_empty().then_some(most);
+    let mut first_unready = None;
     let mut announced = reserved(&order);
     let (mut left, mut ready_room) = (left, None);
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for slot in order {
         let Some(pod) = slot.pod else { continue };
         if slot.announced {
@@ -80,7 +83,10 @@ fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
             continue;
         }
         if is_unready(slot) {
-            match verdict(pod) {
+            let paced = !unready.is_free(pod);
+            let waits =
+                (paced && unready.has_room()).then(|| sequence.before_unready(slot, first_unready));
+            match waits.flatten().map_or_else(|| unready.judge(pod), Unready::Held) {
                 Unready::Evict => chosen.evict.push(victim(pod)),
                 Unready::Delete => chosen.delete.push(victim(pod)),
                 Unready::Held(hold) => {
@@ -88,18 +94,17 @@ fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
                     continue;
                 }
             }
+            first_unready = first_unready.or(paced.then_some(slot));
             left -= 1;
             continue;
         }
-        if unbudgeted.is_some_and(|most| chosen.evict.len() >= most) {
-            // Without a budget a fixed number of Pods move at a time, and unready ones count towards it.
-            break;
-        }
-        let (room, hold) =
-            ready_room.get_or_insert_with(|| sequence.narrow(context.ready_room(left)));
+        let (room, hold) = ready_room.get_or_insert_with(|| {
+            context.yield_to_drain(slot, sequence.narrow(context.ready_room(left)))
+        });
         if *room == 0 {
-            if chosen.hold.is_none() {
-                chosen.hold = hold.take();
+            // An unready leader is not what the others wait for while Pods are in flight.
+            if chosen.hold.is_none() || context.account.awaited() > 0 {
+                chosen.hold = hold.take().or(chosen.hold);
             }
             break;
         }

@@ -11,17 +11,23 @@ pub mod canary;
 pub mod replica_sets;
 pub mod surge;
 pub mod window;
+mod unready;
+mod drain;
+pub(crate) mod refusal;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::account::{Account, PodState, Slot};
+use self::unready::{Unready, UnreadyPods, is_unready};
+use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
 use crate::budget::{self, Allowance};
-use crate::explain::{Cause, Explain, Hold, ObjectName};
+use crate::explain::{Cause, Explain, Hold};
 use crate::inputs::{Facts, Inputs};
+use crate::order::Placement;
 use crate::reason::Reason;
 use crate::traits::{PartitionScope, ReplacementMode};
-use crate::world::{Outcome, Pod, Refusal, Settings, Strategy, UnhealthyPods};
+use crate::world::{Outcome, Pod, Settings, Strategy};
+use crate::{health, stranded};
 
 /// A mover's decision.
 #[derive(Clone, Debug, PartialEq)]
@@ -108,9 +114,9 @@ pub struct MoveContext<'a> {
 }
 
 impl MoveContext<'_> {
-    /// Evicts failing Pods of other revisions unless they would come back unchanged. That costs no
-    /// availability, and a StatefulSet controller would block on them. A budget's refusal may be permanent
-    /// and is not waited for; other refusals are retried.
+    /// Evicts failing Pods of other revisions unless they would come back unchanged: a StatefulSet
+    /// controller would block on them. A budget's refusal may be permanent and is not waited for; other
+    /// refusals are retried.
     pub fn broken(&self) -> Move {
         let held = &self.inputs.facts.workload.current_revision;
         let changes = |slot: &Slot<'_>| {
@@ -118,14 +124,20 @@ impl MoveContext<'_> {
         };
         let pods = self.account.slots.iter().rev().filter(|slot| is_unready(slot) && changes(slot));
         let pods = pods.filter_map(|slot| slot.pod).filter(|pod| pod.trouble.is_some());
-        let verdict = unready_verdict(self);
-        let pods = pods.filter(|pod| matches!(verdict(pod), Unready::Evict));
+        let (mut unready, mut paced) = (UnreadyPods::new(self), None);
+        let pods = pods.filter(|pod| match unready.judge(pod) {
+            Unready::Held(hold) if hold.reason() == Reason::WaitingForPods => {
+                paced.get_or_insert(hold);
+                false
+            }
+            verdict => matches!(verdict, Unready::Evict),
+        });
         let pods: Vec<Victim> = pods.map(victim).collect();
         let budget = |hold: &Hold| {
             matches!(hold.reason(), Reason::BudgetExhausted | Reason::AmbiguousBudget)
         };
         match self.refusal() {
-            _ if pods.is_empty() => Move::Rest,
+            _ if pods.is_empty() => paced.map_or(Move::Rest, Move::Wait),
             Some(hold) if budget(&hold) => Move::Rest,
             Some(hold) => Move::Wait(hold),
             None => Move::Act(Action::Evict { pods }),
@@ -181,55 +193,21 @@ impl MoveContext<'_> {
         }
         (room.pods.min(left).min(if spaced { 1 } else { u32::MAX }), None)
     }
-
-    /// The last batch's refusal, if it is worth waiting out.
-    fn refusal(&self) -> Option<Hold> {
-        let refused = |pod: &'_ Pod| {
-            let refusal = self.inputs.facts.outcome.refused.get(&pod.uid)?;
-            let trivial = matches!(refusal, Refusal::Gone | Refusal::NotTried);
-            (!trivial && !self.is_deleted_next(pod)).then_some(refusal)
-        };
-        let (name, refusal) =
-            self.pods().find_map(|pod| Some((pod.name.as_str(), refused(pod)?)))?;
-        let (reason, words) = match refusal {
-            Refusal::Budget(words) => (Reason::BudgetExhausted, words.as_str()),
-            Refusal::AmbiguousBudget(words) => (Reason::AmbiguousBudget, words.as_str()),
-            Refusal::Policy(words) => (Reason::EvictionRefused, words.as_str()),
-            Refusal::Overloaded => (Reason::ApiServerBusy, "the API server is busy"),
-            Refusal::Gone | Refusal::NotTried => return None,
-        };
-        let acted = self.inputs.facts.outcome.acted_at?;
-        let pause = pause_after_refusal(self.inputs.facts.settings);
-        let again = acted.checked_add(pause).ok()?;
-        let pod = ObjectName::new("Pod", self.inputs.facts.namespace, name);
-        (again > self.now)
-            .then(|| Cause::EvictionRefused { reason, answer: words.to_owned() }.about(pod))
-    }
-
-    /// Whether the answer to the refusal is a guarded delete, which needs no waiting.
-    fn is_deleted_next(&self, pod: &Pod) -> bool {
-        self.inputs.limits.unhealthy_pods == UnhealthyPods::Replace
-            && pod.ready_since.is_none()
-            && refused_by_budget(self.inputs, pod)
-    }
-
-    fn pods(&self) -> std::slice::Iter<'_, Pod> {
-        self.inputs.facts.pods.iter()
-    }
 }
 
-/// The backoff after a refusal.
-fn pause_after_refusal(settings: &Settings) -> SignedDuration {
-    (settings.interval * 5).max(SignedDuration::from_secs(10))
-}
-
-/// When a refusal of the last batch has been waited out.
-pub(crate) fn refusal_over(outcome: &Outcome, settings: &Settings) -> Option<Timestamp> {
-    let refused = outcome
-        .refused
-        .values()
-        .any(|refusal| !matches!(refusal, Refusal::Gone | Refusal::NotTried));
-    outcome.acted_at.filter(|_| refused)?.checked_add(pause_after_refusal(settings)).ok()
+/// The times at which a mover's waits end without an event.
+pub(crate) fn timers<'a>(
+    pods: &'a [Pod],
+    update: &'a str,
+    placement: &Placement,
+    outcome: &Outcome,
+    settings: &Settings,
+) -> impl Iterator<Item = Timestamp> + use<'a> {
+    let old = pods.iter().filter(move |pod| pod.revision != update);
+    old.filter_map(health::lastingly_down_at)
+        .chain(pods.iter().filter_map(stranded::lasting_at))
+        .chain(drain::ends(placement, pods))
+        .chain(refusal::ends(outcome, settings))
 }
 
 pub(crate) fn victim(pod: &Pod) -> Victim {
@@ -238,36 +216,6 @@ pub(crate) fn victim(pod: &Pod) -> Victim {
         uid: pod.uid.clone(),
         resource_version: pod.resource_version.clone(),
     }
-}
-
-/// What may be done about an unready Pod at an old revision.
-enum Unready {
-    Evict,
-    Delete,
-    Held(Hold),
-}
-
-/// The verdict for each unready Pod. What holds for all of them is worked out once, as there may be thousands.
-fn unready_verdict<'a>(context: &MoveContext<'a>) -> impl Fn(&Pod) -> Unready + use<'a> {
-    let inputs = context.inputs;
-    let broken_update = budget::broken_update(inputs, context.account);
-    move |pod| {
-        // A Pod in no trouble may recover where it is; where others don't come up it would not.
-        if let Some(hold) = broken_update.as_ref().filter(|_| pod.trouble.is_none()) {
-            return Unready::Held(hold.clone());
-        }
-        match (budget::unready_may_go(inputs, pod), inputs.limits.unhealthy_pods) {
-            (Ok(()), UnhealthyPods::Replace) if refused_by_budget(inputs, pod) => Unready::Delete,
-            (Ok(()), _) => Unready::Evict,
-            (Err(_), UnhealthyPods::Replace) => Unready::Delete,
-            (Err(hold), UnhealthyPods::Report) => Unready::Held(hold),
-        }
-    }
-}
-
-fn refused_by_budget(inputs: &Inputs<'_>, pod: &Pod) -> bool {
-    let refusal = inputs.facts.outcome.refused.get(&pod.uid);
-    matches!(refusal, Some(Refusal::Budget(_) | Refusal::AmbiguousBudget(_)))
 }
 
 /// Turns the selected Pods into a move: evictions first, then guarded deletes, else the reason to wait.
@@ -287,17 +235,14 @@ fn batch(
     if !delete.is_empty() {
         return Move::Act(Action::Delete { pods: delete });
     }
+    let waits = account.awaited() + account.stranded() > 0;
     match hold {
-        // Pods of ours that do not come up use up the budget themselves.
-        Some(hold) if hold.reason() == Reason::UnhealthyPodsHoldBudget && account.awaited() > 0 => {
+        // Pods of ours that do not come up use up the budget themselves, and so do stranded ones.
+        Some(hold) if hold.reason() == Reason::UnhealthyPodsHoldBudget && waits => {
             Move::Wait(budget::waiting(account))
         }
         Some(hold) => Move::Wait(hold),
-        None if account.awaited() > 0 => Move::Wait(budget::waiting(account)),
+        None if waits => Move::Wait(budget::waiting(account)),
         None => Move::Rest,
     }
-}
-
-fn is_unready(slot: &Slot<'_>) -> bool {
-    slot.state == PodState::OldUnready && !slot.ready()
 }

@@ -6,7 +6,7 @@
 //! Before the first step the set must be at one revision with `currentRevision == updateRevision`: a held Pod
 //! is recreated at `currentRevision`, which can be months old under OnDelete.
 
-use super::{Move, MoveContext, Unready, batch, is_unready, unready_verdict, victim};
+use super::{Move, MoveContext, Unready, UnreadyPods, batch, is_unready, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
 use crate::budget;
@@ -105,9 +105,10 @@ where
 }
 
 pub(super) fn advance(context: &MoveContext<'_>) -> Move {
-    let opened = context.account.slots.iter().filter(|slot| slot.movable() && slot.open).count();
+    let opened =
+        context.account.slots.iter().filter(|slot| slot.is_candidate() && slot.open).count();
     let left = context.account.left();
-    if context.account.moved() > context.account.target
+    if context.account.moved() > context.account.most_moved()
         && let Some(action) = freeze(context)
     {
         // Somebody made a new revision, or asked for less than what is open.
@@ -120,7 +121,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     if let Some(hold) = context.refusal() {
         return Move::Wait(hold);
     }
-    if context.inputs.limits.own_pace && context.inputs.facts.budgets.is_empty() {
+    let own_pace = context.inputs.limits.own_pace && context.account.stranded() == 0;
+    if own_pace && context.inputs.facts.budgets.is_empty() {
         return at_its_pace(context, left);
     }
     let workload = context.inputs.facts.workload;
@@ -131,9 +133,11 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     }
     let (mut left, mut lowest) = (left, None);
     let mut ready_room = None;
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for slot in context.account.slots.iter().rev() {
-        if slot.moved() && !slot.movable() {
+        // The partition passes a Pod that cannot move on its way to one that can.
+        let stuck = !slot.is_candidate() && (slot.moved() || slot.on_lost_node());
+        if stuck {
             continue;
         }
         let full = (left == 0 && !slot.open)
@@ -147,8 +151,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
             lowest = Some(slot.index);
             continue;
         };
-        if is_unready(slot) {
-            match verdict(pod) {
+        if is_unready(slot) || slot.passed_over {
+            match unready.judge(pod) {
                 Unready::Evict => evict.push(victim(pod)),
                 Unready::Delete => delete.push(victim(pod)),
                 Unready::Held(hold) => {
@@ -157,7 +161,8 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
                 }
             }
         } else {
-            let (room, hold) = ready_room.get_or_insert_with(|| context.ready_room(u32::MAX));
+            let (room, hold) = ready_room
+                .get_or_insert_with(|| context.yield_to_drain(slot, context.ready_room(u32::MAX)));
             if *room == 0 {
                 held = held.or(hold.take());
                 break;
@@ -201,9 +206,9 @@ fn at_its_pace(context: &MoveContext<'_>, left: u32) -> Move {
         slot.open && is_unready(slot) && trouble
     });
     let (mut evict, mut delete, mut held) = superseded_victims(context);
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for pod in broken.filter_map(|slot| slot.pod) {
-        match verdict(pod) {
+        match unready.judge(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),
@@ -225,8 +230,8 @@ fn locked_in<'a>(context: &MoveContext<'a>) -> Option<&'a str> {
     let broken = |pod: &&Pod| pod.trouble.is_some() && pod.revision == *held;
     let slots = context.account.slots.iter().filter(|slot| is_unready(slot) && !slot.open);
     let mut pods = slots.filter_map(|slot| slot.pod).filter(broken);
-    let verdict = unready_verdict(context);
-    pods.find(|pod| !matches!(verdict(pod), Unready::Held(_))).map(|pod| pod.name.as_str())
+    let mut unready = UnreadyPods::new(context);
+    pods.find(|pod| !matches!(unready.judge(pod), Unready::Held(_))).map(|pod| pod.name.as_str())
 }
 
 /// Broken Pods of a template that was superseded, below the partition: they come back at the revision that
@@ -241,12 +246,12 @@ pub(super) fn superseded_victims(
         return (evict, delete, held);
     }
     let below = context.account.slots.iter().filter(|slot| is_unready(slot) && !slot.open);
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for pod in below.rev().filter_map(|slot| slot.pod) {
         if pod.revision == workload.current_revision {
             continue;
         }
-        match verdict(pod) {
+        match unready.judge(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),
@@ -266,7 +271,7 @@ pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
 /// Pod yet are closed, from the lowest up, as would come up beyond the target.
 fn shared(context: &MoveContext<'_>) -> Option<u32> {
     let MoveContext { inputs, account, .. } = *context;
-    let surplus = account.moved().saturating_sub(account.target);
+    let surplus = account.moved().saturating_sub(account.most_moved());
     let coming = account.slots.iter().filter(|slot| slot.open && slot.updated().is_none());
     let surplus = usize::try_from(surplus).unwrap_or(usize::MAX);
     let highest = coming.take(surplus).last().filter(|_| inputs.limits.share)?;

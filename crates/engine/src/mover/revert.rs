@@ -1,9 +1,9 @@
 //! Sends surplus and superseded Pods back to the stable revision, on kinds that a partition holds.
 //!
 //! No workload controller does this by itself. The partition goes up first, so that an evicted Pod is
-//! recreated at the stable revision. Pods that are not ready go at once, the others within the budget.
+//! recreated at the stable revision. Failing Pods go at once, the others within the budget.
 
-use super::{Move, MoveContext, Unready, unready_verdict, victim};
+use super::{Move, MoveContext, Unready, UnreadyPods, victim};
 use crate::account::{PodState, Slot};
 use crate::action::Action;
 use crate::budget;
@@ -23,6 +23,7 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let MoveContext { inputs, account, .. } = *context;
     let workload = inputs.facts.workload;
     let Strategy::RollingUpdate { partition } = workload.strategy else { return Move::Rest };
+    let approved = approved.max(account.most_moved());
     let surplus = account.updated().saturating_sub(approved).max(blocking(context));
     let needed = workload.replicas.saturating_sub(approved);
     if surplus > 0 && partition < needed {
@@ -44,10 +45,10 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let moving = account.left() > 0 && budget::broken_update(inputs, account).is_none();
     let (mut room, mut hold) = if moving { (0, None) } else { revert_allowance(&lenient) };
     let mut pods = Vec::new();
-    let verdict = unready_verdict(&lenient);
+    let mut unready = UnreadyPods::new(&lenient);
     for pod in candidates.into_iter().filter_map(|slot| slot.pod) {
         if pod.ready_since.is_none() {
-            match verdict(pod) {
+            match unready.judge(pod) {
                 Unready::Held(why) => hold = Some(why),
                 Unready::Evict | Unready::Delete => pods.push(victim(pod)),
             }
@@ -99,7 +100,7 @@ fn revert_allowance(context: &MoveContext<'_>) -> (u32, Option<Hold>) {
     let (room, hold) = context.ready_room(u32::MAX);
     let uncounted = inputs.facts.budgets.is_empty() && inputs.limits.max_unavailable.is_none();
     let taken = account.count(|slot| match slot.state {
-        PodState::OldUnready => uncounted || slot.ready(),
+        PodState::OldUnready => (uncounted && !slot.stranded) || slot.ready(),
         PodState::Old => slot.open,
         _ => false,
     });

@@ -2,22 +2,23 @@
 //! `maxUnavailable` and `maxSurge`.
 //!
 //! That controller ignores disruption budgets. If a budget exists, the partition opens in slices of at most
-//! the allowed disruptions, minus the open Pods that have not moved yet. Unready Pods use no budget once they
-//! are next in line. If the order is unknown, ready Pods are assumed to go first.
+//! the allowed disruptions, minus the open Pods that have not moved yet. Unready Pods are opened within the
+//! pace. If the order is unknown, ready Pods are assumed to go first.
 
-use super::{Move, MoveContext, Unready, batch, is_unready, partition, unready_verdict, victim};
+use super::{Move, MoveContext, Unready, UnreadyPods, batch, is_unready, partition, victim};
 use crate::account::{Account, Slot};
 use crate::action::{Action, Victim};
 use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::Inputs;
 use crate::quantity::IntOrPercent;
+use crate::reason::Reason;
 use crate::traits::{KindTraits, PartitionScope, ReplacementOrder};
 use crate::world::{Strategy, Workload};
 
 pub(super) fn advance(context: &MoveContext<'_>) -> Move {
     let account = context.account;
-    if account.moved() > account.target
+    if account.moved() > account.most_moved()
         && let Some(action) = draw_back(context)
     {
         // Somebody scaled it, made a new revision, or asked for less than what is open.
@@ -49,7 +50,10 @@ pub(super) fn advance(context: &MoveContext<'_>) -> Move {
         return batch(evict, delete, None, None, account);
     }
     held = held.or(waited);
-    let (slice, hold) = slice(context);
+    // Given a slice, the controller would take the unready Pods that have to wait, or a ready one beside them.
+    let unready_wait = comes_back_updated(context.inputs)
+        && held.as_ref().is_some_and(|it| it.reason() == Reason::WaitingForPods);
+    let (slice, hold) = if unready_wait { (Vec::new(), None) } else { slice(context) };
     if let Some(last) = slice.last() {
         return Move::Act(open(context.inputs, account, slice.len(), last.index));
     }
@@ -78,13 +82,13 @@ fn unready_victims(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Opti
     // An announced Pod may be gone before the cache shows it.
     sick.sort_by_key(|slot| !slot.announced);
     let mut left = account.left();
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for pod in sick.into_iter().filter_map(|slot| slot.pod) {
         if left == 0 {
             break;
         }
         left -= 1;
-        match verdict(pod) {
+        match unready.judge(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => {
@@ -112,9 +116,9 @@ fn waited_for(context: &MoveContext<'_>) -> (Vec<Victim>, Vec<Victim>, Option<Ho
         let trouble = slot.pod.is_some_and(|pod| pod.trouble.is_some());
         is_unready(slot) && trouble && slot.returns_updated && (any || slot.open)
     });
-    let verdict = unready_verdict(context);
+    let mut unready = UnreadyPods::new(context);
     for pod in slots.filter_map(|slot| slot.pod).take(open) {
-        match verdict(pod) {
+        match unready.judge(pod) {
             Unready::Evict => evict.push(victim(pod)),
             Unready::Delete => delete.push(victim(pod)),
             Unready::Held(hold) => held = held.or(Some(hold)),
@@ -140,13 +144,16 @@ where
     let doubtful = |slot: &&Slot<'_>| slot.announced && !slot.open && slot.returns_updated;
     let doubtful = account.slots.iter().filter(doubtful).count();
     let mut left = account.left().saturating_sub(u32::try_from(doubtful).unwrap_or(u32::MAX));
+    let mut unready =
+        UnreadyPods::new(context).beside(account.count(|slot| slot.open && is_unready(slot)));
+    let unpaced = inputs.facts.budgets.is_empty() && inputs.facts.placement.group.is_none();
     let have_successors = taken(inputs, account) - opened(account).count();
     for slot in closed_ones(inputs.facts.traits, account).into_iter().skip(have_successors) {
         if left == 0 {
             break;
         }
-        if !slot.movable() {
-            // On its way back at the old revision: opened as well, it comes back updated.
+        if !slot.is_candidate() {
+            // On its way back at the old revision, or stranded: opened as well, it comes back updated.
             slice.push(slot);
             left -= 1;
             continue;
@@ -158,11 +165,15 @@ where
             (Some(hold), pod) if pod.is_none_or(|pod| pod.trouble.is_none()) => {
                 return (slice, Some(hold.clone()));
             }
-            (_, Some(_)) => {}
-            (_, None) if inputs.facts.budgets.is_empty() => {}
+            (_, Some(pod)) => {
+                if let Err(hold) = unready.admit(pod) {
+                    return (slice, (opens(account) == 0).then_some(hold));
+                }
+            }
+            (_, None) if unpaced => {}
             (_, None) => {
                 let (room, hold) = room.get_or_insert_with(|| {
-                    let (room, hold) = context.ready_room(u32::MAX);
+                    let (room, hold) = context.yield_to_drain(slot, context.ready_room(u32::MAX));
                     (room.saturating_sub(going(inputs, account)), hold)
                 });
                 if *room == 0 {
@@ -280,7 +291,7 @@ fn draw_back(context: &MoveContext<'_>) -> Option<Action> {
         Strategy::RollingUpdate { partition } => partition,
         Strategy::OnDelete => return None,
     };
-    let partition = workload.replicas.saturating_sub(stay.max(account.target));
+    let partition = workload.replicas.saturating_sub(stay.max(account.most_moved()));
     (partition > stands).then(|| set(partition))
 }
 

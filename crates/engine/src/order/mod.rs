@@ -2,8 +2,8 @@
 //! leaders last.
 //!
 //! A domain is a value of the label that [`UPDATE_BY`] names, such as a zone. A leader is a Pod that
-//! [`UPDATE_LAST`] selects. Both only decide which *ready* Pod goes next. A Pod that is down at another
-//! revision goes first wherever it is, so that no rule traps a rollback.
+//! [`UPDATE_LAST`] selects. Neither holds a crashing Pod of an abandoned revision, so that no rule traps a
+//! rollback.
 //!
 //! `domains` says which domain each Pod counts for, `sequence` sorts the Pods, `turn` says how many of the
 //! first may go now, and `record` keeps what a restart needs. The limit is part of [`crate::budget`].
@@ -15,5 +15,7 @@ mod sequence;
 mod turn;
 
 pub use record::DomainRecord;
-pub use rules::{MAX_UNAVAILABLE, NodeAccess, Placement, UPDATE_BY, UPDATE_LAST, UpdateRules};
+pub use rules::{
+    GROUP, MAX_UNAVAILABLE, NodeAccess, Placement, UPDATE_BY, UPDATE_LAST, UpdateRules,
+};
 pub(crate) use sequence::Sequence;

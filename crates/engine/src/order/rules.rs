@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::explain::{Cause, Explain, Hold, ObjectName, Remedy};
+use crate::group::Group;
 use crate::quantity::IntOrPercent;
 use crate::world::Uid;
 
@@ -12,6 +13,8 @@ pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
 pub const UPDATE_BY: &str = "sluice.dev/update-by";
 /// A label selector for the Pods that go last.
 pub const UPDATE_LAST: &str = "sluice.dev/update-last";
+/// The name under which rollouts of a namespace take turns.
+pub const GROUP: &str = "sluice.dev/group";
 
 /// What the annotations ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -60,7 +63,7 @@ impl UpdateRules {
     }
 }
 
-/// Where the Pods run and which of them lead.
+/// Where the Pods run, which of them lead, and who else disrupts them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Placement {
     /// The value of the label [`UpdateRules::update_by`] on each Pod, or else on its Node. A Pod without one
@@ -72,6 +75,10 @@ pub struct Placement {
     pub last_updated: Option<String>,
     /// Whether `domains` has the labels of Nodes.
     pub nodes: NodeAccess,
+    /// A cordoned Node that has a ready Pod under the workload's budget, and so may be draining.
+    pub draining: Option<String>,
+    /// The rollouts that this one takes turns with.
+    pub group: Option<Group>,
 }
 
 /// Whether the operator knows the labels of Nodes.

@@ -13,12 +13,40 @@ impl<'a> Sequence<'a> {
     pub(crate) fn narrow(&self, (room, hold): (u32, Option<Hold>)) -> (u32, Option<Hold>) {
         match self.turn() {
             Ok(pods) => (room.min(pods), hold),
+            Err(_) if hold.as_ref().is_some_and(|it| it.reason().is_of_group()) => (0, hold),
             // Lifting a rule is no advice while the rollout would wait for the same Pods without it.
             Err(own) if room == 0 && (!own.reason().blocks() || self.update_is_broken()) => {
                 (0, hold)
             }
             Err(own) => (0, Some(own)),
         }
+    }
+
+    /// Why it is not the turn of this unready Pod. `chosen` is one that the same action takes already.
+    ///
+    /// Its domain need not be the one that was begun, whose ready Pods wait for it.
+    pub(crate) fn before_unready(
+        &self,
+        slot: &Slot<'_>,
+        chosen: Option<&Slot<'_>>,
+    ) -> Option<Hold> {
+        let others = || self.account.slots.iter().filter(|it| it.index != slot.index);
+        let going = |it: &Slot<'_>| {
+            it.awaited()
+                || (it.announced && !slot.announced)
+                || chosen.is_some_and(|chosen| chosen.index == it.index)
+        };
+        if let Some(selector) = self.selector.filter(|_| self.is_leader(slot)) {
+            others().find(|it| going(it) || (it.is_candidate() && !self.is_leader(it)))?;
+            let cause =
+                Cause::LeaderDown { selector: selector.to_owned(), pod: PodProblem::of_slot(slot) };
+            return Some(cause.about(self.pod(slot)).remedy(Remedy::RemoveUpdateLast));
+        }
+        self.label?;
+        let domain = self.domain(slot);
+        let elsewhere =
+            others().any(|it| going(it) && (domain.is_none() || self.domain(it) != domain));
+        elsewhere.then(|| budget::waiting(self.account))
     }
 
     fn update_is_broken(&self) -> bool {
@@ -72,6 +100,9 @@ impl<'a> Sequence<'a> {
     /// The hold while any other Pod than this leader is down.
     fn before_leader(&self, leader: &Slot<'_>, selector: &str) -> Option<Hold> {
         let slot = self.worst(|slot| slot.index != leader.index)?;
+        if let Some(hold) = self.account.stranded_hold().filter(|_| slot.stranded) {
+            return Some(hold.remedy(Remedy::RemoveUpdateLast));
+        }
         let cause = Cause::LeaderWaits {
             leader: leader.name.clone(),
             selector: selector.to_owned(),
@@ -83,6 +114,9 @@ impl<'a> Sequence<'a> {
     /// The hold while a Pod is down that does not count for `domain`.
     fn outside(&self, label: &str, domain: &str) -> Option<Hold> {
         let slot = self.worst(|slot| self.domain(slot) != Some(domain))?;
+        if let Some(hold) = self.account.stranded_hold().filter(|_| slot.stranded) {
+            return Some(hold.remedy(Remedy::RemoveUpdateBy));
+        }
         // Our own evictions of ordinals are recorded, so this Pod was lost or fell ill.
         let ordinals = self.inputs.facts.traits.places == PodNaming::Ordinals;
         let found_in = present(self.inputs, slot).filter(|it| ordinals && *it != domain);
@@ -102,11 +136,13 @@ impl<'a> Sequence<'a> {
         Some(cause.about(self.pod(slot)).since(since).remedy(remedy))
     }
 
-    /// Of the slots that are down and match, the one to name: outside the domain that is being finished, then
-    /// in trouble, then not ready.
+    /// Of the slots that are down and match, the one to name: stranded, then outside the domain that is being
+    /// finished, then in trouble, then not ready.
     fn worst(&self, which: impl Fn(&Slot<'_>) -> bool) -> Option<&'a Slot<'a>> {
         let away = self.account.slots.iter().filter(|slot| is_away(slot) && which(slot));
-        away.min_by_key(|slot| (self.is_begun(slot), !in_trouble(slot), slot.ready()))
+        away.min_by_key(|slot| {
+            (!slot.stranded, self.is_begun(slot), !in_trouble(slot), slot.ready())
+        })
     }
 
     fn pod(&self, slot: &Slot<'_>) -> ObjectName {

@@ -5,6 +5,7 @@
 
 mod around;
 mod discovery;
+mod node;
 mod outcome;
 mod workload;
 
@@ -12,7 +13,8 @@ use jiff::SignedDuration;
 
 pub use around::{Budget, BudgetLimit};
 pub use discovery::{Discovery, Listing, ServiceCheck};
-pub use outcome::{Applied, ApplyRefused, Labelling, Outcome, Refusal};
+pub use node::NodeState;
+pub use outcome::{Applied, ApplyRefused, Labelling, Outcome, Refusal, RefusalSeries};
 pub use workload::{
     Claim, CreateFailure, Pod, PodFields, PodManagement, PodPhase, Restart, Strategy, Trouble,
     Workload,

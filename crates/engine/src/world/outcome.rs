@@ -20,6 +20,8 @@ pub struct Outcome {
     pub unanswered: BTreeSet<Uid>,
     /// Pods whose eviction was refused in the last action.
     pub refused: BTreeMap<Uid, Refusal>,
+    /// The evictions that have failed since the last one was accepted.
+    pub refusals: Option<RefusalSeries>,
     /// The last write to the StatefulSet was refused.
     pub apply_refused: Option<ApplyRefused>,
     /// The end of the backoff that the API server requested.
@@ -29,11 +31,42 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Forgets the accepted evictions that `pods`, which are all of the workload, show by now.
+    /// Forgets the evictions of Pods that `pods`, which are all of the workload, show to be gone.
     pub fn forget_gone<'a>(&mut self, pods: impl Iterator<Item = &'a Pod>) {
         let standing = pods.filter(|pod| pod.deletion.is_none()).map(|pod| &pod.uid);
-        self.accepted = standing.filter(|uid| self.accepted.contains(*uid)).cloned().collect();
+        let (accepted, mut refusals) = (std::mem::take(&mut self.accepted), self.refusals.take());
+        for uid in standing {
+            self.accepted.extend(accepted.get(uid).cloned());
+            if let Some(series) = refusals.take_if(|it| it.pod == *uid) {
+                self.refusals = Some(series);
+            }
+        }
     }
+
+    /// Notes that the eviction of `pod` has failed.
+    pub fn note_refusal(&mut self, pod: &Uid, refusal: &Refusal, at: Timestamp) {
+        if matches!(refusal, Refusal::Gone | Refusal::NotTried) {
+            return;
+        }
+        let (since, count) = self.refusals.as_ref().map_or((at, 0), |it| (it.since, it.count));
+        let (pod, last, count) = (pod.clone(), refusal.clone(), count.saturating_add(1));
+        self.refusals = Some(RefusalSeries { pod, last, since, at, count });
+    }
+}
+
+/// Evictions that failed in a row.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusalSeries {
+    /// The Pod of the last one.
+    pub pod: Uid,
+    /// Why the last one failed.
+    pub last: Refusal,
+    /// When the first one failed.
+    pub since: Timestamp,
+    /// When the last one failed.
+    pub at: Timestamp,
+    /// How many have failed.
+    pub count: u32,
 }
 
 /// How the writing of batch labels stands.
@@ -61,8 +94,10 @@ pub struct Applied {
 pub enum Refusal {
     /// The budget has no room (429 with the cause `DisruptionBudget`).
     Budget(String),
-    /// The server is busy (429 without it).
-    Overloaded,
+    /// The server is busy (429 without it), with its message.
+    Overloaded(String),
+    /// The server failed or did not answer, so the eviction may yet take effect.
+    Failed(String),
     /// More than one budget selects the Pod (500).
     AmbiguousBudget(String),
     /// Denied by a webhook or missing permission, with the server's message.

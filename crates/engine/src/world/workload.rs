@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::Uid;
+use super::{NodeState, Uid};
 
 /// A StatefulSet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -127,6 +127,8 @@ pub struct PodFields {
     pub ordinal: u32,
     /// Node, once scheduled.
     pub node: Option<String>,
+    /// How that Node is doing.
+    pub node_state: NodeState,
     /// `status.podIP`, once assigned.
     pub ip: Option<String>,
     /// Label `controller-revision-hash`.
@@ -139,6 +141,8 @@ pub struct PodFields {
     pub ready_since: Option<Timestamp>,
     /// Since when it is not Ready, if its condition says so.
     pub unready_since: Option<Timestamp>,
+    /// Whether its running containers were Ready before that.
+    pub was_ready: bool,
     /// `metadata.creationTimestamp`.
     pub created: Timestamp,
     /// `metadata.deletionTimestamp`: when its grace period ends, once it is being deleted.
@@ -157,6 +161,11 @@ pub struct PodFields {
 }
 
 impl Pod {
+    /// Whether it is Ready and stays.
+    pub fn is_up(&self) -> bool {
+        self.ready_since.is_some() && self.deletion.is_none()
+    }
+
     /// When its grace period ends, if it is being deleted and still has time to shut down.
     pub fn grace_ends(&self, now: Timestamp) -> Option<Timestamp> {
         self.deletion.filter(|end| *end > now)

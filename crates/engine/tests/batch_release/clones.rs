@@ -80,9 +80,11 @@ fn where_priorities_decide_every_slice_may_take_a_ready_one() {
     let decision = check(&full, "2 Upgrading: -");
     names(&decision.status.message, &["web-pdb", "web-3"]);
     check(&with_priorities(clones(10).at(1).budget(2).unready(3)), "2 Upgrading: open 9");
-    // Only unready ones are left.
+    // Only unready ones are left, which go at the budget's pace.
     let left = with_priorities(clones(4).at(2).budget(1).updated(&[0, 1]).unready(2).unready(3));
-    check(&left.strategy(partition(2)), "3 Upgrading: open 0 as 0%");
+    let left = left.strategy(partition(2));
+    check(&left, "3 Upgrading: open 1");
+    check(&left.budget(2), "3 Upgrading: open 0 as 0%");
 }
 
 #[test]

@@ -47,7 +47,11 @@ fn unready_ones_are_evicted_for_their_turn_may_never_come() {
     });
     check(&sick, "2 Upgrading: evict 3");
     // No more of them than the batch has.
-    let three = advanced_daemons(10).unready(3).unready(4).unready(5);
+    let three = advanced_daemons(10)
+        .max_unavailable(crate::fixture::pods(3))
+        .unready(3)
+        .unready(4)
+        .unready(5);
     check(&three, "1 Upgrading: evict 5 4");
     // What the budget refuses is told.
     let refused = advanced_daemons(10).at(1).budget(1).unready(3).unready(4);
@@ -57,10 +61,15 @@ fn unready_ones_are_evicted_for_their_turn_may_never_come() {
 
 #[test]
 fn what_was_announced_keeps_its_place_in_the_batch() {
-    let announced = advanced_daemons(10).unready(2).unready(4).unready(6).status(|status| {
-        status.evicting = vec![uid(2, "v1")];
-        status.last_eviction = Some(ago(5));
-    });
+    let announced = advanced_daemons(10)
+        .max_unavailable(crate::fixture::pods(3))
+        .unready(2)
+        .unready(4)
+        .unready(6)
+        .status(|status| {
+            status.evicting = vec![uid(2, "v1")];
+            status.last_eviction = Some(ago(5));
+        });
     check(&announced, "1 Upgrading: evict 2 6");
     // Ready by now, or gone and not seen going.
     let ready = advanced_daemons(10).status(|status| {

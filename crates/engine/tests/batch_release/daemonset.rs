@@ -43,8 +43,8 @@ fn those_that_never_started_go_first_then_unready_ones_then_cheap_ones_then_the_
 }
 
 #[test]
-fn unready_ones_cost_nothing() {
-    check(&daemons(10).at(1).unready(3).unready(4), "2 Upgrading: evict 4 3");
+fn unready_ones_go_first_within_the_pace() {
+    check(&daemons(10).at(1).unready(3).unready(4), "2 Upgrading: evict 4");
     let two = daemons(10).at(1).max_unavailable(pods(3)).unready(3);
     check(&two, "2 Upgrading: evict 3 9 8");
 }

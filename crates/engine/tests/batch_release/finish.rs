@@ -72,6 +72,7 @@ fn broken_pods_go_before_a_set_is_left_to_its_own_controller() {
     let refused = |refusal| {
         back.clone().with(|world| {
             let pod = world.pods.iter().find(|pod| pod.ordinal == 4).expect("the broken one");
+            world.outcome.note_refusal(&pod.uid, &refusal, ago(2));
             world.outcome.refused.insert(pod.uid.clone(), refusal);
             world.outcome.acted_at = Some(ago(2));
         })

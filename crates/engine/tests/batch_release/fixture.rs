@@ -108,6 +108,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         canaries: engine::front::batch_release::Canaries::default(),
         aborted: false,
         cancelled: false,
+        awaited: false,
         routed: false,
         inherited_replicas: None,
         rules: UpdateRules::default(),
@@ -300,7 +301,8 @@ impl Fixture {
     /// The world, its budget and placement computed from its Pods.
     pub(crate) fn build(&self) -> World {
         let mut world = self.world.clone();
-        world.placement = kubernetes::placed(&world.pods);
+        world.placement =
+            Placement { group: world.placement.group, ..kubernetes::placed(&world.pods) };
         if let (Some(max), Target::Found(body)) = (self.max_unavailable, &world.target) {
             world.budgets.push(budget_over(&world.pods, body.workload.replicas, max));
         }

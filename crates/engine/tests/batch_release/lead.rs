@@ -134,6 +134,8 @@ impl Led {
             release: self.exists().then(|| self.release()),
             other_manager: None,
             label_contested: false,
+            group: None,
+            coverage: Default::default(),
             network: None,
             checks: Default::default(),
             evidence: Default::default(),

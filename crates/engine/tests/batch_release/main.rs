@@ -28,6 +28,7 @@ mod rules;
 mod finish;
 mod degraded;
 mod telling;
+mod nodes;
 mod odd;
 mod walk;
 mod lead;

@@ -80,6 +80,7 @@ fn a_write_that_is_refused_is_told_and_tried_again_later() {
 fn a_refusal_is_waited_out_and_told() {
     let refused = on_delete(10).budget(3).with(|world| {
         world.outcome.acted_at = Some(noon());
+        world.outcome.note_refusal(&uid(9, "v1"), &Refusal::Policy("not now".into()), noon());
         world.outcome.refused.insert(uid(9, "v1"), Refusal::Policy("not now".into()));
     });
     let decision = check(&refused, "1 Upgrading: -");

@@ -41,9 +41,11 @@ impl Kubernetes {
             match answer {
                 Ok(()) => {
                     outcome.accepted.insert(victim.uid.clone());
+                    outcome.refusals = None;
                 }
                 Err(refusal) => {
                     stopped |= matches!(refusal, Refusal::Budget(_) | Refusal::Policy(_));
+                    outcome.note_refusal(&victim.uid, &refusal, self.now);
                     outcome.refused.insert(victim.uid.clone(), refusal);
                 }
             }

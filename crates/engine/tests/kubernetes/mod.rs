@@ -196,6 +196,7 @@ impl Kubernetes {
     /// Not ready any more, until it is replaced or healed.
     pub(crate) fn sicken(&mut self, nth: usize, trouble: Option<Trouble>) {
         if let Some(pod) = self.pods.get_mut(nth) {
+            (pod.unready_since, pod.was_ready) = (Some(self.now), pod.ready_since.is_some());
             (pod.ready_since, pod.trouble) = (None, trouble);
             self.sick.insert(pod.uid.clone());
         }

@@ -22,8 +22,8 @@ fn without_a_budget_one_pod_goes_at_a_time_and_the_reason_says_so() {
 }
 
 #[test]
-fn without_a_budget_pods_that_are_not_ready_go_alone() {
-    check(&world().unready(0).unready(1), "InProgress Evicting: evict 1 0");
+fn without_a_budget_pods_that_are_not_ready_go_one_at_a_time() {
+    check(&world().unready(0).unready(1), "InProgress Evicting: evict 1");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_refusal_of_the_eviction_is_told_and_waited_out() {
         ),
         (Refusal::AmbiguousBudget("more than one".into()), "AmbiguousBudget", "more than one"),
         (Refusal::Policy("admission webhook denied".into()), "EvictionRefused", "webhook denied"),
-        (Refusal::Overloaded, "ApiServerBusy", "busy"),
+        (Refusal::Overloaded("try later".into()), "ApiServerBusy", "busy: try later"),
     ];
     for (refusal, reason, words) in refusals {
         let fixture = world().budget(2).refused(3, refusal);

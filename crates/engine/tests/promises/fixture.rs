@@ -255,6 +255,10 @@ impl Fixture {
     /// Refused in a batch one second ago.
     pub(crate) fn refused(self, ordinal: u32, refusal: Refusal) -> Self {
         self.with(|world| {
+            if matches!(refusal, Refusal::Overloaded(_)) {
+                world.outcome.hold_until = Some(ahead(5));
+            }
+            world.outcome.note_refusal(&uid(ordinal, "v1"), &refusal, ago(5));
             world.outcome.refused.insert(uid(ordinal, "v1"), refusal);
             world.outcome.acted_at = Some(ago(5));
         })

@@ -68,7 +68,10 @@ fn an_eviction_that_was_refused_does_not_start_the_interval() {
     use engine::world::Refusal;
     let refused = |seconds, refusal| {
         let fixture = spaced(seconds).refused(3, refusal);
-        fixture.with(|world| world.outcome.acted_at = Some(ago(seconds)))
+        fixture.with(|world| {
+            world.outcome.acted_at = Some(ago(seconds));
+            world.outcome.refusals.iter_mut().for_each(|it| it.at = ago(seconds));
+        })
     };
     let budget = || Refusal::Budget("no room".into());
     check(&refused(9, budget()), "InProgress BudgetExhausted: -");

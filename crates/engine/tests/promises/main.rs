@@ -12,6 +12,9 @@ mod judge;
 mod model;
 
 mod target;
+mod flapping;
+mod nodes;
+mod turns;
 mod order;
 mod group;
 mod budgets;

@@ -24,7 +24,7 @@ fn report_names_the_budget_its_policy_and_the_remedy() {
 
 #[test]
 fn replace_deletes_with_uid_and_resource_version_and_no_more_than_the_unready_ones() {
-    let decision = check(&replace(deadlock()), "InProgress Evicting: delete 1 0");
+    let decision = check(&replace(deadlock()), "InProgress Evicting: delete 1");
     let victims = decision.action.expect("a delete").victims().to_vec();
     assert!(victims.iter().all(|pod| pod.uid.0.ends_with("@v1") && pod.resource_version == "7"));
 }
@@ -49,7 +49,7 @@ fn a_budget_that_always_allows_unhealthy_pods_lets_them_go() {
         budget.always_allow_unhealthy = true;
         world.budgets = vec![budget];
     });
-    check(&fixture, "InProgress Evicting: evict 1 0");
+    check(&fixture, "InProgress Evicting: evict 1");
 }
 
 #[test]

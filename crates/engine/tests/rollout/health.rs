@@ -32,6 +32,8 @@ pub(crate) fn with_pod(mut world: World, restarts: u32, ready_for: Option<i64>) 
             ..Restart::default()
         }),
         init_container: None,
+        node_state: Default::default(),
+        was_ready: false,
     });
     set(&mut world, |it| it.updated_pods.pods.push(pod));
     world

@@ -183,6 +183,8 @@ impl Cluster {
             }),
             other_manager: None,
             label_contested: false,
+            group: None,
+            coverage: Default::default(),
             network: None,
             checks: self.task.checks.clone(),
             evidence: Evidence { checkpoint: self.checkpoint.clone(), ..Evidence::default() },

@@ -50,6 +50,8 @@ pub enum ReasonCode {
     BudgetNotReady,
     ApiServerBusy,
     LowerPodNotReady,
+    NodeUnavailable,
+    GroupMemberDown,
     WriteRefused,
     OwnedByAnother,
     CannotHold,
@@ -176,7 +178,7 @@ impl ReasonCode {
             | CannotHold | DiscoveryUnreachable | ServiceVanished | ServiceUnmatched | NoOperator
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
-            | Frozen | FreezeEnded | NamespaceUnavailable
+            | Frozen | FreezeEnded | NamespaceUnavailable | NodeUnavailable | GroupMemberDown
             | Checking | CheckFailed | CheckInconclusive | ChecksUnavailable
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
@@ -200,6 +202,8 @@ impl From<Reason> for ReasonCode {
             BudgetNotReady => Self::BudgetNotReady,
             ApiServerBusy => Self::ApiServerBusy,
             LowerPodNotReady => Self::LowerPodNotReady,
+            NodeUnavailable => Self::NodeUnavailable,
+            GroupMemberDown => Self::GroupMemberDown,
             CannotHold => Self::CannotHold,
             WorkloadPaused => Self::WorkloadPaused,
             DiscoveryUnreachable => Self::DiscoveryUnreachable,
@@ -228,7 +232,7 @@ impl From<Reason> for ReasonCode {
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | ThirdVersionHeld
+            | ThirdVersionHeld | NodesLost | WaitingForTurn
             | TrafficForbidden | TrafficTargetNotFound | CannotRoute | Reason::None
             => Self::Other,
         }

@@ -280,16 +280,10 @@ impl Run<'_> {
             .push(format!("loss: {} does not come to its end: {status}", self.image));
     }
 
-    /// A watch that is still open would be renewed within the ten idle minutes.
     async fn expect_rest(&mut self) {
         self.testbed.stop_faults();
         // The last retry after a fault can be a minute away.
         self.advance(Duration::from_secs(90)).await;
-        let watches = |it: &Testbed| it.recorder.recording().kinds.get("watch nodes").copied();
-        let before = watches(&self.testbed);
         self.testbed.expect_idle().await;
-        if watches(&self.testbed) != before || (before.is_some() && !self.script.promises.by_zone) {
-            self.testbed.broken.push("stillness: Nodes are watched without need".to_owned());
-        }
     }
 }

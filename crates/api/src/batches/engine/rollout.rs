@@ -95,8 +95,10 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         conditions: status.conditions.iter().filter_map(condition_in).collect(),
         canary: status.release().map(canary_in),
         inherited_replicas: status.inherited_replicas.map(narrow),
+        stable_nodes: status.stable_nodes.map(narrow),
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
+        group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::to_engine),
         traffic: status.traffic.as_ref().map(Into::into),
@@ -160,8 +162,10 @@ pub fn rollout_status(
         blue_green_status,
         traffic: status.traffic.as_ref().map(Into::into),
         inherited_replicas: status.inherited_replicas.map(i64::from),
+        stable_nodes: status.stable_nodes.map(i64::from),
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
+        group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::from),
         conditions,
@@ -255,7 +259,8 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
 fn held(conditions: &[RolloutCondition]) -> Option<(inner::Reason, String)> {
     let goes_on = condition(conditions, "Progressing", "False")?;
     Some((
-        inner::Reason::of(&goes_on.reason).filter(|reason| reason.blocks())?,
+        inner::Reason::of(&goes_on.reason)
+            .filter(|reason| reason.blocks() || reason.stops_deadline())?,
         goes_on.message.clone(),
     ))
 }

@@ -99,6 +99,11 @@ fn full_status() -> inner::Status {
         last_progress: at("2026-01-01T00:00:00.75Z"),
         progressed: 2,
         domains: crate::domains::example(),
+        group: Some(engine::group::GroupStatus {
+            name: "db".into(),
+            turn: Some("db-a".into()),
+            started_revision: Some("v2".into()),
+        }),
         awaited_at_replicas: 4,
         rollback_generation: 2,
         paused_seconds: 5,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::bedrock::version::image_version;
 use engine::front::batch_release::PodMarks;
-use engine::world::{Pod, PodFields, PodPhase, Restart, Trouble, Uid};
+use engine::world::{NodeState, Pod, PodFields, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
 use serde::Deserialize;
 
@@ -162,6 +162,7 @@ impl From<Raw> for CachedPod {
         let (restart, init_container) = (raw.restart(), raw.init_container());
         let unready = raw.condition("Ready").filter(|it| it.status != "True");
         let unready_since = unready.and_then(|it| it.last_transition_time);
+        let node_state = raw.node_state();
         let Raw { metadata, spec, status } = raw;
         let containers = status.init_container_statuses.iter().chain(&status.container_statuses);
         let started = containers.filter_map(|it| it.state.running.as_ref()?.started_at).max();
@@ -201,6 +202,10 @@ impl From<Raw> for CachedPod {
             deletion: metadata.deletion_timestamp,
             finalizers: metadata.finalizers,
             unready_since,
+            // The condition of a Pod that was never ready is older than its containers.
+            was_ready: status.phase == "Running"
+                && unready_since > started.or(metadata.creation_timestamp),
+            node_state,
             trouble,
             warning: None,
             restart,
@@ -240,6 +245,27 @@ impl Raw {
             },
         };
         Some(since.max(in_place).unwrap_or_default())
+    }
+
+    /// What the Pod itself shows of its Node.
+    fn node_state(&self) -> NodeState {
+        let is = |kind, status: &str| self.condition(kind).filter(|it| it.status == status);
+        // The node lifecycle controller changes nothing else. A kubelet would give a reason.
+        let marked = is("Ready", "False").is_some_and(|it| it.reason.is_empty())
+            && is("ContainersReady", "True").is_some();
+        let due = match self.metadata.deletion_timestamp {
+            Some(_) => {
+                self.metadata.finalizers.is_empty()
+                    && !matches!(self.status.phase.as_str(), "Succeeded" | "Failed")
+            }
+            None => self.condition("Ready").is_none() && self.status.container_statuses.is_empty(),
+        };
+        match self.spec.node_name.as_deref() {
+            None | Some("") => NodeState::Healthy,
+            _ if marked || self.status.reason == "NodeLost" => NodeState::Unreachable,
+            _ if due && self.status.phase != "Failed" => NodeState::Unconfirmed,
+            _ => NodeState::Healthy,
+        }
     }
 
     /// Kruise's record of its last in-place update.

@@ -47,7 +47,7 @@ impl CachedPod {
 
     /// Whether a Service that selects it sends it requests.
     pub(crate) fn is_serving(&self) -> bool {
-        self.pod.ready_since.is_some() && self.pod.deletion.is_none()
+        self.pod.is_up()
     }
 
     /// When a check's warm-up begins. A container can be replaced in place while its Pod stays ready.

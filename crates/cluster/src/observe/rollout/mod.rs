@@ -3,6 +3,7 @@
 pub(crate) mod marks;
 pub(crate) mod network;
 mod stable;
+mod coverage;
 
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ use crate::cached::meta::Meta;
 use crate::cached::{CachedReplicaSet, CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::placement::engine_rules;
 use crate::readings::SlackReceipt;
 use crate::rollback;
 use crate::subject::WorkloadKey;
@@ -113,10 +115,13 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         other_manager: None,
         label_contested: false,
         network: None,
+        group: stores.group(&seen.subject()),
+        coverage: inner::NodeCoverage::default(),
         evidence,
         checks: stores.checks(&rollout.metadata),
         settings: *settings,
     };
+    world.coverage = coverage::read(&stores, seen, &world).unwrap_or_default();
     world.network = network::observe(&stores, seen, &rollout, &world);
     let rollback_source = rollback::source(
         &stores,
@@ -200,17 +205,22 @@ fn workload(
     let body = reader.body(&snapshot, unclaimed(&snapshot.object));
     let (counted, evidence) = stable::read(reader, &snapshot, status);
     let releasing = status.phase == Some(inner::Phase::Progressing);
-    let pods = snapshot.pods.iter().map(|seen| &seen.pod).filter(|pod| {
-        releasing && pod.deletion.is_none() && pod.revision == body.workload.update_revision
-    });
+    let update = &body.workload.update_revision;
+    let judged = releasing || status.condition(inner::ConditionKind::PodsStranded).is_some();
+    let all =
+        if judged { stores.engine_pods(&snapshot, update, &status.history) } else { Vec::new() };
+    let (pods, others): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|pod| pod.deletion.is_none() && pod.revision == *update);
+    let budgets = stores.budgets.in_namespace(&seen.meta.namespace);
+    let budgets = budgets.filter(|it| it.selects(snapshot.seen.spec.template_labels()));
+    let budgets: Vec<_> = budgets.map(|it| it.budget.clone()).collect();
+    let limit = engine_rules(Some(&seen.rules)).limit(body.workload.replicas);
     let updated_pods = inner::UpdatedPods {
-        pods: pods.map(|pod| stores.with_warning(pod)).collect(),
+        old_pods_down: old_pods_down(&others, update),
+        pods,
+        others,
+        pace: engine::pace::pods(&budgets, limit),
         create_failure: snapshot.create_failure.clone(),
-        old_pods_down: releasing
-            && old_pods_down(
-                snapshot.pods.iter().map(|seen| &seen.pod),
-                &body.workload.update_revision,
-            ),
         old_pods_stop_by: engine::health::old_pods_stop_by(
             snapshot.pods.iter().map(|seen| &seen.pod),
             &body.workload.update_revision,
@@ -322,7 +332,7 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
 }
 
 /// Ownership does not affect how a workload is handed back.
-fn unclaimed(object: &Value) -> Ownership {
+pub(crate) fn unclaimed(object: &Value) -> Ownership {
     Ownership { control: Control::Free, in_progressing: marked(object) }
 }
 

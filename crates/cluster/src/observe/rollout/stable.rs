@@ -25,12 +25,20 @@ pub(super) fn read(
         && counted.stable_is_guessed
         && counted.old > 0
         && sole.is_none();
+    // A StatefulSet does not finish an update while a Pod is stranded.
+    let outdated = status.history.is_outdated(&counted.stable);
     if status.condition(ConditionKind::StableRevisionKnown).is_some() {
         counted.stable = recorded.unwrap_or_default().to_owned();
-    } else if recorded.is_none() && counted.stable_is_guessed {
+    } else if recorded.is_none() && (counted.stable_is_guessed || outdated) {
         let finished = status.history.stable().and_then(|it| evidence.pods_of(it));
         let first_sight = sole.filter(|_| status.history.stable().is_none()).map(String::as_str);
-        if let Some(label) = finished.map(|(label, _)| label).or(first_sight) {
+        // A template that selects other Nodes may have cost the stable revision all its Pods.
+        let displaced = status.history.stable().filter(|it| {
+            let [stable, update] = [*it, &counted.update].map(|it| snapshot.scheduling(it));
+            snapshot.kind.is_on_nodes()
+                && stable.zip(update).is_some_and(|(old, new)| new.reselects(old))
+        });
+        if let Some(label) = finished.map(|(label, _)| label).or(displaced).or(first_sight) {
             counted = reader.read(snapshot, Some(label));
         }
     }

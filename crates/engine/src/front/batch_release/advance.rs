@@ -13,7 +13,7 @@ use super::mover::{BatchMove, BatchMover};
 use super::progress::{Progress, Remark};
 use super::status::{BatchState, Status};
 use super::world::{ExtraStatus, Mechanism, TargetWorkload, World};
-use super::{canary, rules, take, verified};
+use super::{canary, nodes, rules, take, verified};
 use crate::explain::{Hold, PodProblem};
 use crate::world::Labelling;
 
@@ -48,7 +48,9 @@ pub(super) fn advance(
         return paused(world, status, &mover, count.updated, wanted);
     }
     let restarts = restarts(world, body, now);
-    let refusal = rules::refusal(world, &seen, body, &mover).filter(|_| count.updated < wanted);
+    let refusal = rules::refusal(world, &seen, body, &mover)
+        .or_else(|| rules::turn(world, &seen, body, &mover, now))
+        .filter(|_| count.updated < wanted);
     // No more Pods get a version that keeps crashing. A surplus is still the mover's to deal with.
     let stops = restarts.is_some() || refusal.is_some();
     let next = if stops && count.updated <= with_surge(body, wanted) {
@@ -64,7 +66,9 @@ pub(super) fn advance(
         BatchMove::Wait(hold) => Some(hold),
         BatchMove::Rest => None,
     };
-    let held = refusal.or(held);
+    let account = mover.account().map(|(_, account)| account);
+    let stranded = || account.is_none().then(|| nodes::hold(world, body, now))?;
+    let held = refusal.or_else(stranded).or(held);
     let labels = labels(world, &seen, body);
     let postponed = due_at(world, &labels.missing).filter(|at| *at > now && count.updated < wanted);
     if !labels.missing.is_empty() && postponed.is_none() {
@@ -81,7 +85,10 @@ pub(super) fn advance(
         }
     }
 
-    let unready = unready(world, &seen, body, count, labels.carried).map(|why| {
+    let unready = unready(world, &seen, body, count, account, labels.carried).map(|why| {
+        let held = held.filter(|it| {
+            !(matches!(why, Shortfall::Labelled { .. }) && it.reason().stops_deadline())
+        });
         waiting(world, &seen, why, held, mover.worst().or_else(|| worst(world, body, now)))
     });
     let unready = restarts.map(Remark::from).or(unready);

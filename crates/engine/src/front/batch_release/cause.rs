@@ -94,6 +94,7 @@ causes! {
     } => held.as_deref().map_or(lacks.reason(), Cause::reason),
         "batch {batch} of {of}: {}{}{}", lacks.text(object),
         clause(held.as_ref().map(|cause| cause.text(object))), clause(pod.as_ref());
+    RefusedBeforeRestart { message: String } => Reason::EvictionRefused, "{message}";
     Paused { updated: u32, target: u32 } => Reason::Paused,
         "the Rollout is paused; {updated} of {target} Pods run the new revision";
     WorkloadPaused { updated: u32, target: u32 } => Reason::WorkloadPaused,

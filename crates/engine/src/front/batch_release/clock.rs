@@ -12,6 +12,7 @@ use super::world::{Target, World};
 use crate::action::Action as PodAction;
 use crate::health::{is_unproven, old_pods_stop_by};
 use crate::reason::Reason;
+use crate::stranded::is_stranded;
 use crate::world::Settings;
 use crate::{budget, mover};
 
@@ -61,6 +62,7 @@ fn awaits(status: &Status, progress: &Progress) -> bool {
     let goes_on = matches!(status.phase, Some(Phase::Progressing | Phase::Finalizing));
     let ready = status.batch_state == Some(BatchState::Ready);
     let paused = progress.remark.is_paused()
+        || progress.remark.reason().stops_deadline()
         || matches!(progress.remark.reason(), Reason::TemplateChanged | Reason::TooFewReplicas);
     goes_on && !paused && !(ready && status.phase == Some(Phase::Progressing))
 }
@@ -73,7 +75,11 @@ pub(super) fn run_clock(status: &mut Status, world: &World, progress: &Progress,
         status.progressed = 0;
         return;
     }
-    let progress = status.updated.saturating_add(status.updated_ready);
+    // A Pod that has lost its Node must not hide the progress of the next.
+    let stranded = world.pods.iter().filter(|pod| is_stranded(pod, now));
+    let hidden = stranded.filter(|pod| pod.revision == status.update_revision);
+    let hidden: u32 = hidden.map(|pod| 1 + u32::from(pod.deletion.is_some())).sum();
+    let progress = status.updated.saturating_add(status.updated_ready).saturating_add(hidden);
     let first = status.last_progress.is_none() || world.status.phase != status.phase;
     if first || progress > status.progressed {
         status.progressed = progress;
@@ -124,6 +130,10 @@ pub(super) fn wake(
     if progress.remark.is_paused() || progress.remark.reason() == Reason::TooFewReplicas {
         return None;
     }
+    let update = match &world.target {
+        Target::Found(body) => &body.workload.update_revision,
+        Target::Missing | Target::Unsupported => "",
+    };
     let ripe = world.pods.iter().filter_map(|pod| {
         let Target::Found(body) = &world.target else { return None };
         let min_ready = body.workload.min_ready;
@@ -133,7 +143,13 @@ pub(super) fn wake(
     ripe.chain(stuck_at(world, status))
         .chain(progress.labels_due)
         .chain(world.outcome.hold_until)
-        .chain(mover::refusal_over(&world.outcome, &world.settings))
+        .chain(mover::timers(
+            &world.pods,
+            update,
+            &world.placement,
+            &world.outcome,
+            &world.settings,
+        ))
         .chain(slow)
         .filter(|at| *at > now)
         .min()

@@ -8,9 +8,10 @@ use super::limits::{planned, target, tolerated};
 use super::min_ready::with_surge;
 use super::status::Status;
 use super::world::{Mechanism, TargetWorkload, World};
-use crate::account::is_available;
+use crate::account::{Account, is_available};
 use crate::explain::{Hold, PodProblem};
 use crate::health::HealthCheck;
+use crate::stranded::is_stranded;
 use crate::traits::PodNaming;
 use crate::world::Pod;
 
@@ -87,13 +88,17 @@ pub(super) fn unready(
     status: &Status,
     body: &TargetWorkload,
     count: Count,
+    account: Option<&Account<'_>>,
     labelled: u32,
 ) -> Option<Shortfall> {
     let release = &world.release;
     let batch = status.current_batch;
     let desired = with_surge(body, target(release, status, body, batch));
-    let tolerated = tolerated(release, body, count.updated);
-    let Count { updated, available, .. } = count;
+    let desired = desired.saturating_sub(account.map_or(0, Account::excused));
+    let stranded =
+        account.map_or(0, |it| it.count(|slot| slot.stranded && slot.updated().is_some()));
+    let (updated, available) = (count.updated.saturating_sub(stranded), count.available);
+    let tolerated = tolerated(release, body, updated);
     let pods = world.pods.iter().filter(|pod| pod.deletion.is_none()).count();
     let forgone = forgone(body, pods, updated, desired);
     let planned = planned(release, body, batch).min(desired - forgone);
@@ -123,7 +128,7 @@ pub(super) fn worst(
 ) -> Option<Box<PodProblem>> {
     let unready = updated(world, body)
         .into_iter()
-        .filter(|pod| !counts(world, body, pod, now))
+        .filter(|pod| !counts(world, body, pod, now) && !is_stranded(pod, now))
         .min_by_key(|pod| (pod.trouble.is_none(), pod.warning.is_none()))
         .map(PodProblem::of);
     // For other kinds, the account knows whether a Pod is missing.

@@ -14,6 +14,7 @@ use super::take::original;
 use super::world::{Control, Target, World};
 use crate::account::may_take_effect;
 use crate::action::{Action as PodAction, Victim};
+use crate::mover::refusal;
 use crate::reason::Reason;
 use crate::world::{Pod, Uid};
 
@@ -56,6 +57,23 @@ pub(super) fn victims(action: Option<&Action>) -> &[Victim] {
     match action {
         Some(Action::Move(action)) => PodAction::victims(action),
         _ => &[],
+    }
+}
+
+/// Keeps reporting the refusal of an eviction that is being tried again.
+pub(super) fn keep_refusal(world: &World, progress: &mut Progress) {
+    let evicts = !victims(progress.action.as_ref()).is_empty();
+    if !matches!(progress.remark.reason(), Reason::Moving | Reason::WaitingForPods) {
+        return;
+    }
+    let stored = world.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    if evicts && world.outcome.acted_at.is_none() && stored == Some(Reason::EvictionRefused) {
+        let message = world.status.message.clone();
+        progress.remark = world.explain(ReleaseCause::RefusedBeforeRestart { message });
+    } else if let Some(hold) =
+        refusal::retried(&world.outcome, &world.release.namespace, &world.pods, evicts)
+    {
+        progress.remark = hold.into();
     }
 }
 

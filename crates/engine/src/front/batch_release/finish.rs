@@ -2,8 +2,8 @@
 //!
 //! Usually one write restores the user's fields and removes our marks, and the workload's controller does the
 //! rest. It would not if the user's strategy is `OnDelete`, so the remaining Pods are moved first. So they
-//! are if the Rollout asks for an order, and so are broken Pods, which would block a StatefulSet controller. A
-//! release that is being deleted does not wait.
+//! are if the Rollout asks for an order or takes turns, and so are broken Pods, which would block a StatefulSet
+//! controller. A release that is being deleted does not wait.
 
 use jiff::Timestamp;
 
@@ -12,6 +12,7 @@ use super::cause::ReleaseCause;
 use super::count::restarts;
 use super::decision::{Action, Original};
 use super::mover::{BatchMove, BatchMover};
+use super::nodes::follow_controller;
 use super::progress::{Progress, Remark};
 use super::rules;
 use super::status::{Phase, Status};
@@ -53,7 +54,8 @@ pub(super) fn finish(
         return Progress::act(world.explain(ReleaseCause::LeavingHeld), action);
     }
     if !ours && !is_held(body) {
-        return completed(status, world.explain(ReleaseCause::HandedBack));
+        return follow_controller(world, status, body, now)
+            .unwrap_or_else(|| completed(status, world.explain(ReleaseCause::HandedBack)));
     }
     // A workload with a Rollout's mark but without our control-info belongs to the Rollout. A write from us
     // would look like an attempt to remove the hold.
@@ -96,6 +98,7 @@ pub(super) fn after_abort(
     let own = Original::Strategy(body.workload.strategy);
     let evicting = first(world, status, body, own, now).filter(|_| !release.deleted);
     evicting
+        .or_else(|| follow_controller(world, status, body, now))
         .unwrap_or_else(|| completed(status, world.explain(ReleaseCause::Aborted { done: true })))
 }
 

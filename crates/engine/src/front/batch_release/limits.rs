@@ -6,7 +6,7 @@ use super::status::{Phase, Status};
 use super::world::{Mechanism, Release, TargetWorkload, World};
 use crate::explain::Remedy;
 use crate::health::{self, Probation};
-use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
+use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies, StrandedLimits};
 use crate::mover::replica_sets::Bounds;
 use crate::quantity::{IntOrPercent, step_size};
 use crate::traits::{KindTraits, PartitionScope, ReplacementMode};
@@ -148,11 +148,18 @@ pub(super) fn inputs<'a>(
         },
         own_pace: traits.replaced == ReplacementMode::OneByOne
             && traits.holds == PartitionScope::Lowest
-            && max_unavailable.is_none(),
+            && max_unavailable.is_none()
+            && world.placement.group.is_none(),
         // Caps our evictions only; the workload's controller limits its own replacements.
         most: world.rules.fallback().or(traits.recreates_updated().then_some(quota.max(1))),
         max_unavailable,
         tolerated: tolerated(&world.release, body, status.updated),
+        stranded: StrandedLimits {
+            failure_threshold: world.release.failure_threshold,
+            max_unavailable: body.max_unavailable,
+            stand_in: true,
+            last_chance: status.phase == Some(Phase::Finalizing),
+        },
         probation: if aborted { Probation::NONE } else { world.release.probation },
         services: &[],
         remedies: REMEDIES,
@@ -162,6 +169,7 @@ pub(super) fn inputs<'a>(
         announced: &status.evicting,
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
+        finished_revision: &status.stable_revision,
         services_seen: &[],
         rolling_back: rolls_back(world, status, body),
         domains: &status.domains,

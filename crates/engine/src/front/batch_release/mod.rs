@@ -18,6 +18,7 @@ mod labels;
 mod progress;
 mod mover;
 mod rules;
+mod nodes;
 mod min_ready;
 mod blue_green;
 mod canary;
@@ -61,6 +62,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     let mut status = begin(world);
     let progress = assess(world, &mut status, now);
     let mut progress = canary::conclude(world, &mut status, progress, now);
+    describe::keep_refusal(world, &mut progress);
     let early = gate(world, &mut progress, now);
     status.domains = rules::record(world, &status, progress.action.as_ref(), now);
     announce(&mut status, world, progress.action.as_ref(), now);

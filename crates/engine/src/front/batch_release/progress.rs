@@ -34,7 +34,7 @@ impl Remark {
             | NoBatches | CannotWriteWorkload | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected => ProgressState::Degraded,
             BatchReady | Completed => ProgressState::Rest,
-            Paused | TemplateChanged => ProgressState::Held,
+            Paused | TemplateChanged | WaitingForTurn => ProgressState::Held,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
             | PodsRestarting | PodsNotReady | WaitingForInterval | PauseRequested | LeakFound
             | HoldLost | ProgressDeadlineExceeded | RolledBack | StatefulSetDeleted
@@ -51,6 +51,7 @@ impl Remark {
             | ThirdVersionHeld | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
             | CheckFailed | CheckInconclusive | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | NodeUnavailable | NodesLost | GroupMemberDown
             | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }
             }

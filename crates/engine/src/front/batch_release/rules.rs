@@ -27,12 +27,25 @@ pub(super) fn refusal(
     world.rules.refusal(world.object(), no_choice).filter(|_| !rolls_back(world, status, body))
 }
 
+/// The group's hold on a batch that is moved by sizes. Movers of single Pods ask for themselves.
+pub(super) fn turn(
+    world: &World,
+    status: &Status,
+    body: &TargetWorkload,
+    mover: &BatchMover<'_>,
+    now: Timestamp,
+) -> Option<Hold> {
+    let group = world.placement.group.as_ref().filter(|_| mover.account().is_none())?;
+    group.hold(world.object(), rolls_back(world, status, body), now)
+}
+
 /// Whether Sluice should evict the remaining Pods itself, since the workload's controller would keep no order.
 /// A deletion does not wait for that.
 pub(super) fn finishes_in_order(world: &World, mover: &BatchMover<'_>) -> bool {
     let evicts = mover.account().is_some_and(|(inputs, _)| Mover::of(inputs) == Mover::Evict);
     let asked = world.rules.has_order() || world.rules.invalid.is_some();
-    evicts && asked && !world.release.immediate
+    let takes_turns = mover.account().is_some() && world.placement.group.is_some();
+    ((evicts && asked) || takes_turns) && !world.release.immediate
 }
 
 /// The record of domains for the status that announces `action`.

@@ -17,6 +17,7 @@ use super::world::{Control, Mechanism, TargetWorkload, World};
 use crate::explain::Cause;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::reason::Reason;
+use crate::stranded::is_stranded;
 use crate::world::Pod;
 
 /// Remembers a scaling, and a failure whose Pods that scaling may remove. Call it before the observed replicas
@@ -101,6 +102,7 @@ fn failing(world: &World, body: &TargetWorkload, now: Timestamp) -> u32 {
         Some(_) => {
             pod.restart.as_ref().is_some_and(|it| it.count > 1) && !counts(world, body, pod, now)
         }
+        None if is_stranded(pod, now) => false,
         None => {
             let waited = now.duration_since(pod.unready_since.unwrap_or(pod.created));
             let late = waited >= world.release.progress_deadline;

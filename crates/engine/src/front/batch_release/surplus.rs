@@ -72,7 +72,9 @@ pub(super) fn revert(
         }
     }
     let paused = world.release.paused || body.stopped;
-    let (mut outlook, action) = match (stable, BatchMover::new(world, status, body, target, now)) {
+    let mover = BatchMover::new(world, status, body, target, now);
+    let stand_ins = mover.account().map_or(0, |(_, account)| account.stand_ins);
+    let (mut outlook, action) = match (stable, mover) {
         (Some(stable), BatchMover::Pods(inputs, account, _)) => {
             let context = MoveContext { inputs: &inputs, account: &account, now };
             by_eviction(world, &context, stable, approved, paused)
@@ -99,7 +101,7 @@ pub(super) fn revert(
         ),
         _ => (Outlook::NoStableRevision, None),
     };
-    let (target, approved) = (with_surge(body, target), with_surge(body, approved));
+    let (target, approved) = (with_surge(body, target) + stand_ins, with_surge(body, approved));
     progress.again |= action.is_some() && controller_may_overwrite(world, now);
     if progress.action.is_none() && !progress.again {
         progress.action = action;

@@ -55,6 +55,8 @@ pub struct World {
     pub aborted: bool,
     /// The Rollout is ending this release because of a rollback, so its remaining batches are not approved.
     pub cancelled: bool,
+    /// The Rollout is ending this release, and then waits until all Pods run the template.
+    pub awaited: bool,
     /// The Rollout has a canary Service, through which the updated Pods may get requests.
     pub routed: bool,
     /// The initial size of the unfinished release that this one superseded. It also inherits that one's

@@ -1,5 +1,6 @@
 //! Why a Rollout is where it is.
 
+use super::LostNodes;
 use crate::explain::{causes, pods};
 use crate::reason::Reason;
 
@@ -125,4 +126,13 @@ causes! {
     LabelRemoved { workload: String } => Reason::LabelRemoved,
         "another writer keeps removing the label rollouts.kruise.io/workload-type from {workload}, so a \
          change can reach more Pods than the first step allows";
+}
+
+causes! {
+    /// The condition `Blocked`, for a DaemonSet's change that no step could hold.
+    pub(super) enum Narrowed about object;
+
+    LostNodes { workload: String, lost: LostNodes } => Reason::NodesLost,
+        "the new template of {workload} has lost {lost} by its nodeSelector, affinity or tolerations, which \
+         steps cannot hold";
 }

@@ -13,6 +13,7 @@ use crate::front::Style;
 use crate::health::{HealthCheck, Probation};
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
+use crate::stranded::is_stranded;
 
 /// Pod events don't wake a Rollout, so a closed gate checks the cache again at this interval.
 pub(super) const RECHECK: SignedDuration = SignedDuration::from_secs(5);
@@ -51,7 +52,9 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool 
     let paused_at = canary.last_update.filter(|_| reached);
     let check = check(cx, workload);
     let hold = check.restarts(probation(&cx.world.rollout, canary), cx.now).or_else(|| {
-        check.outage(|pod| paused_at.is_none_or(|at| pod.created.as_second() >= at.as_second()))
+        check.outage(cx.now, |pod| {
+            paused_at.is_none_or(|at| pod.created.as_second() >= at.as_second())
+        })
     });
     let Some(hold) = hold else { return false };
     cx.wait(Awaited::Health);
@@ -62,7 +65,7 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool 
 
 /// Whether too many updated Pods are not ready, even if they may just be starting.
 pub(super) fn are_down(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
-    check(cx, workload).outage(|_| false).is_some()
+    check(cx, workload).outage(cx.now, |_| false).is_some()
 }
 
 /// Whether an updated Pod is on its way to being ready. `failureThreshold` tolerates it like one that fails, but
@@ -70,7 +73,7 @@ pub(super) fn are_down(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
 pub(super) fn are_starting(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     workload.updated_pods.pods.iter().any(|pod| {
         let waited = cx.now.duration_since(pod.unready_since.unwrap_or(pod.created));
-        let fails = pod.trouble.is_some() || pod.restart.is_some();
+        let fails = pod.trouble.is_some() || pod.restart.is_some() || is_stranded(pod, cx.now);
         pod.ready_since.is_none() && !fails && waited < cx.world.rollout.progress_deadline
     })
 }

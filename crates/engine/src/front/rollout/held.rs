@@ -1,7 +1,7 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::status::{ConditionKind, Phase};
-use super::{Reconcile, blue_green, check, restore, traffic};
+use super::{Reconcile, blue_green, check, lost_nodes, restore, traffic};
 use crate::analysis::Verdict;
 use crate::reason::Reason;
 
@@ -36,7 +36,9 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 
 /// The BatchRelease's hold, but only while the Rollout waits for it and it reflects the current plan.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
-    if let Some(cause) = restore::unknown(cx).or_else(|| traffic::problem(cx)) {
+    if let Some(cause) =
+        restore::unknown(cx).or_else(|| lost_nodes::block(cx)).or_else(|| traffic::problem(cx))
+    {
         return Some(cause);
     }
     if let Some(third) = blue_green::block(cx) {
@@ -58,5 +60,5 @@ fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     cx.waits.as_ref()?;
     let release = cx.release()?;
     let seen = release.plan_seen && release.observed_generation >= release.generation;
-    release.held.clone().filter(|_| seen)
+    release.held.clone().filter(|(reason, _)| seen && reason.blocks())
 }

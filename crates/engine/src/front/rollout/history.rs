@@ -1,7 +1,7 @@
 //! Keeps the [`ReleaseHistory`](crate::history::ReleaseHistory) of a Rollout.
 
 use super::status::{ConditionKind, Phase, Status};
-use super::{Reconcile, World};
+use super::{Reconcile, World, lost_nodes};
 
 /// Records the revision of the template. It has finished when its release succeeded, or when every Pod runs
 /// it outside a release.
@@ -11,6 +11,7 @@ pub(super) fn record(cx: &mut Reconcile<'_>) {
         |status: &Status| status.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
     let (had_succeeded, has_succeeded) = (succeeded(&cx.world.status), succeeded(&cx.status));
     let releasing = cx.status.phase == Some(Phase::Progressing);
+    let parked = lost_nodes::is_parked(cx);
     let World { status: before, evidence, .. } = cx.world;
     let Status { canary: Some(canary), history, .. } = &mut cx.status else { return };
     // A release that another operator began has no record.
@@ -23,7 +24,7 @@ pub(super) fn record(cx: &mut Reconcile<'_>) {
         history.record(&canary.stable_revision, true);
     }
     // By now the template may be that of the next release.
-    if has_succeeded && !had_succeeded {
+    if has_succeeded && !had_succeeded && !parked {
         history.record(&canary.pod_template_hash, true);
     }
     // A Deployment's template has no hash until its ReplicaSet exists.

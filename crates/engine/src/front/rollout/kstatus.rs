@@ -5,7 +5,8 @@
 //! `Reconciling` until the deadline.
 
 use super::status::{Condition, ConditionKind, Phase, Status, StepState};
-use super::{Action, Reconcile, change, check};
+use super::{Action, Reconcile, change, check, release};
+use crate::group::Group;
 use crate::reason::Reason;
 
 const KINDS: [ConditionKind; 2] = [ConditionKind::Reconciling, ConditionKind::Stalled];
@@ -119,7 +120,9 @@ fn releasing(cx: &Reconcile<'_>) -> Option<Verdict> {
     let step_waits = stage.reason == Reason::InRolling && (paused || checked);
     // A step of a superseded release still waits while its BatchRelease is deleted.
     let superseded = cx.workload().is_some_and(|workload| change::changed(cx, workload));
-    let at_rest = step_waits && cx.waits.is_none() && !superseded;
+    let group_waits = release::held_by(cx) == Some(Reason::WaitingForTurn)
+        && cx.world.group.as_ref().is_some_and(Group::is_waiting);
+    let at_rest = (group_waits || (step_waits && cx.waits.is_none())) && !superseded;
     (!at_rest).then(|| Verdict::reconciling(stage.reason, &status.message))
 }
 

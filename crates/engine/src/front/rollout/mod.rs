@@ -17,6 +17,8 @@ mod change;
 mod blue_green;
 mod step;
 mod health;
+mod stranded;
+mod lost_nodes;
 mod check;
 mod release;
 mod traffic;
@@ -38,6 +40,7 @@ pub use crate::reason::Reason;
 pub use batch_message::BatchMessage;
 pub use decision::{Action, Decision};
 pub use health::probation;
+pub use lost_nodes::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use world::{
     Evidence, OwnedRelease, Pause, Policy, ReleasePlan, RolloutSettings, Step, StepRollout,
@@ -48,6 +51,7 @@ use jiff::Timestamp;
 
 use crate::explain::{Explain, Explanation, Hold, ObjectName};
 use crate::front::Notice;
+use crate::group::Group;
 use cause::{Awaited, Stage};
 
 /// Decides about one Rollout.
@@ -80,6 +84,9 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     rollback::decide(&mut cx);
     traffic::write(&mut cx);
     held::note(&mut cx);
+    stranded::note(&mut cx);
+    lost_nodes::record(&mut cx);
+    cx.status.group = world.group.as_ref().map(Group::status);
     cx.status.domain = cx.release().and_then(|release| release.domain.clone());
     if let Some(last) = cx.release().and_then(|release| release.last_domain.clone()) {
         cx.status.last_domain = Some(last);
@@ -190,11 +197,11 @@ impl<'a> Reconcile<'a> {
 
     /// Attaches the Rollout to a cause.
     fn explain<C: Explain>(&self, cause: C) -> Explanation<C> {
-        cause.about(ObjectName::new(
-            "Rollout",
-            &self.world.rollout.namespace,
-            &self.world.rollout.name,
-        ))
+        cause.about(self.object())
+    }
+
+    fn object(&self) -> ObjectName {
+        ObjectName::new("Rollout", &self.world.rollout.namespace, &self.world.rollout.name)
     }
 
     fn workload(&self) -> Option<&'a WorkloadSummary> {

@@ -5,8 +5,8 @@ use super::finalise::{self, FinaliseCause};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
-    Action, Flow, Reconcile, ReleasePhase, change, check, health, release, restore, step, surge,
-    traffic,
+    Action, Flow, Reconcile, ReleasePhase, change, check, health, lost_nodes, release, restore,
+    step, stranded, surge, traffic,
 };
 use crate::reason::Reason;
 
@@ -91,6 +91,9 @@ fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) ->
     if was_paused {
         return cx.go_on(Stage::Rolling);
     }
+    if let Some(flow) = lost_nodes::hold(cx, workload) {
+        return flow;
+    }
     if change::is_plan_pending(cx) {
         return check::finish_old_plan(cx, workload);
     }
@@ -141,9 +144,10 @@ fn end(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, why: FinaliseCause) -
     if succeeded && !change::changed(cx, workload) && health::holds(cx, workload) {
         return Flow::Rest;
     }
-    if !workload.promoted() && !change::changed(cx, workload) {
-        let (updated, replicas) = (workload.updated, workload.replicas);
-        return cx.wait(Awaited::RemainingPods { updated, replicas });
+    if !change::changed(cx, workload)
+        && let Some(flow) = stranded::await_remaining(cx, workload, succeeded)
+    {
+        return flow;
     }
     // The next release takes the pin over.
     if !succeeded

@@ -108,8 +108,12 @@ pub(super) fn hold(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 
 /// Whether the step waits for the workload to be scaled up.
 pub(super) fn lacks_replicas(cx: &Reconcile<'_>) -> bool {
-    let held = cx.release().and_then(|release| release.held.as_ref());
-    held.is_some_and(|(reason, _)| *reason == Reason::TooFewReplicas)
+    held_by(cx) == Some(Reason::TooFewReplicas)
+}
+
+/// Why the BatchRelease waits for someone else.
+pub(super) fn held_by(cx: &Reconcile<'_>) -> Option<Reason> {
+    Some(cx.release()?.held.as_ref()?.0)
 }
 
 /// Copies the BatchRelease's progress into the status.

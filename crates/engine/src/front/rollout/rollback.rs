@@ -1,8 +1,9 @@
-//! `onFailure: RollBack`: aborts a release that is stuck in one of its steps, or has failed a check.
+//! `onFailure: RollBack`: aborts a release that is stuck in one of its steps, has failed a check or has lost
+//! Nodes.
 
 use super::cause::Awaited;
 use super::status::ConditionKind;
-use super::{Action, Reconcile, check, health, stall};
+use super::{Action, Reconcile, check, health, lost_nodes, stall};
 use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
@@ -15,7 +16,7 @@ pub(super) fn decide(cx: &mut Reconcile<'_>) {
         _ => return,
     }
     let failed = check::open(cx).filter(|check| cx.checking && check.has_failed());
-    let failed = failed.map(CheckStatus::summary);
+    let failed = failed.map(CheckStatus::summary).or_else(|| lost_nodes::failure(cx));
     let Some((workload, cause)) = cx.workload().zip(failed.clone().or_else(|| stuck(cx))) else {
         return;
     };

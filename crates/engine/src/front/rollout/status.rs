@@ -7,6 +7,7 @@ use jiff::Timestamp;
 
 use crate::front::batch_release::Change;
 use crate::gate::CheckStatus;
+use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
@@ -33,6 +34,10 @@ pub struct Status {
     pub domain: Option<String>,
     /// `lastDomain`: the one in which a BatchRelease last evicted a ready Pod.
     pub last_domain: Option<String>,
+    /// `group`.
+    pub group: Option<GroupStatus>,
+    /// `stableNodes`: how many Nodes a DaemonSet had before its release, if Nodes cannot be read.
+    pub stable_nodes: Option<u32>,
     /// `check`: the verdict on the step, if the Rollout names a RolloutCheck.
     pub check: Option<CheckStatus>,
     /// `traffic`: what the release has changed about Services and routes.
@@ -153,6 +158,8 @@ names!(
         ChangesHeld,
         /// False during a release that has lost the record of its stable revision, absent otherwise.
         StableRevisionKnown,
+        /// Present while Pods are down because of Nodes, in a release or since one.
+        PodsStranded,
         /// Present from the moment `onFailure: RollBack` takes effect until the next release.
         RolledBack,
         /// For kstatus: present while Pods move.

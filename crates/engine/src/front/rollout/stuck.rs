@@ -21,7 +21,9 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     };
     let goes_on = position(&cx.status) == position(&cx.world.status);
     let before = cx.status.condition(kind).filter(|_| goes_on).cloned();
-    let Some(waits) = cx.waits.clone().filter(|_| !release::lacks_replicas(cx)) else {
+    let excused =
+        cx.unhealthy.is_none() && release::held_by(cx).is_some_and(Reason::stops_deadline);
+    let Some(waits) = cx.waits.clone().filter(|_| !excused && !release::lacks_replicas(cx)) else {
         // Every scaling leaves the workload unobserved for a moment, which must not restart the clock.
         let unobserved = cx.workload().is_some_and(|workload| !workload.is_observed());
         let running = cx.status.phase == Some(Phase::Progressing) && !cx.world.rollout.paused;

@@ -9,6 +9,7 @@ use crate::front::Style;
 use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
 use crate::gate::Checks;
+use crate::group::Group;
 use crate::label;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
@@ -16,6 +17,7 @@ use crate::rollback::OnFailure;
 use crate::traffic::{Network, TrafficSpec};
 use crate::world::{CreateFailure, Pod, Uid};
 
+use super::NodeCoverage;
 use super::status::Status;
 
 /// The input of one decision.
@@ -39,6 +41,10 @@ pub struct World {
     pub evidence: Evidence,
     /// What its annotations ask of checks, and the latest look.
     pub checks: Checks,
+    /// The rollouts that it takes turns with.
+    pub group: Option<Group>,
+    /// Of a DaemonSet: the Nodes that its template has lost.
+    pub coverage: NodeCoverage,
     /// Operator settings.
     pub settings: RolloutSettings,
 }
@@ -151,7 +157,7 @@ pub struct WorkloadSummary {
     pub replicas: u32,
     /// Pods of the update revision.
     pub updated: u32,
-    /// The same Pods in detail, while a release is in progress.
+    /// The same Pods in detail, while a release is in progress or has left stranded Pods.
     pub updated_pods: UpdatedPods,
     /// Pods of other revisions.
     pub old: u32,
@@ -187,6 +193,10 @@ pub struct WorkloadSummary {
 pub struct UpdatedPods {
     /// The Pods at the update revision that are not terminating.
     pub pods: Vec<Pod>,
+    /// The workload's other Pods.
+    pub others: Vec<Pod>,
+    /// How many Pods its budget and the Rollout's limit let be down.
+    pub pace: u32,
     /// The workload's `minReadySeconds`.
     pub min_ready: SignedDuration,
     /// The workload's `maxUnavailable`.

@@ -3,7 +3,7 @@
 use super::cause::PhaseCause;
 use super::report::completed;
 use super::rollback::percent;
-use super::{Assessment, Phase, Status, VersionLeak, World, check, scaled_down};
+use super::{Assessment, Phase, Status, VersionLeak, World, check, scaled_down, turn};
 use crate::account::{Account, Slot};
 use crate::action::Action;
 use crate::budget;
@@ -33,7 +33,7 @@ pub(super) fn advance(
     if let Some(assessment) = scaled_down::hold(world, status, context) {
         return assessment;
     }
-    if before == Phase::Done && account.left() == 0 && !opened(account) {
+    if before == Phase::Done && account.has_moved_all() {
         // The phase is final, but whoever decides about the remaining Pods must learn of crashes.
         let restarts = restarts(context).filter(|_| account.old() > 0);
         let why = restarts.map_or_else(|| completed(account, percent(world)), Into::into);
@@ -65,7 +65,7 @@ pub(super) fn advance(
     if let Some(assessment) = check::hold(world, context) {
         return assessment;
     }
-    if let Some(why) = refusal(context, mover) {
+    if let Some(why) = refusal(context, mover).or_else(|| turn::gather(world, status, context)) {
         return Assessment {
             phase: Phase::InProgress,
             why: why.into(),
@@ -95,7 +95,9 @@ pub(super) fn advance(
         .filter(|it| it.reason().blocks() && held.reason() == Reason::WaitingForPods);
     let held = crash_loop.unwrap_or(held);
     let failing = held.reason().blocks() || held.cause.pod().is_some_and(PodProblem::is_error);
-    let remedy = held.remedy.or(pacing.filter(|_| !failing).map(Remedy::Pace));
+    let remedy = held
+        .remedy
+        .or(pacing.filter(|_| !failing && !held.reason().is_of_group()).map(Remedy::Pace));
     Assessment::new(Phase::InProgress, held.remedy(remedy).into())
 }
 
@@ -120,13 +122,15 @@ fn restarts(context: &MoveContext<'_>) -> Option<Hold> {
     check.restarts(inputs.limits.probation, now)
 }
 
-/// Whether the target's Pods are updated and available.
+/// Whether the target's Pods are updated and available, but for a tolerated number of stranded ones.
 pub(super) fn is_reached(account: &Account<'_>) -> bool {
-    account.left() == 0 && account.awaited() == 0 && !opened(account)
+    account.has_moved_all()
+        && account.awaited() == 0
+        && account.good() + account.excused() >= account.target
 }
 
 pub(super) fn opened(account: &Account<'_>) -> bool {
-    account.slots.iter().any(|slot| slot.open && slot.movable())
+    account.slots.iter().any(|slot| slot.open && slot.is_candidate())
 }
 
 fn frozen(mover: Mover, context: &MoveContext<'_>, why: Explanation<PhaseCause>) -> Assessment {

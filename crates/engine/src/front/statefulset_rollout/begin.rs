@@ -37,8 +37,9 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
         status.phase = Some(Phase::Pending);
         status.reason_code = None;
     }
-    // A revision is not stable before it has passed its checks, even if all Pods run it.
-    let unproven = status.check.as_ref().is_some_and(CheckStatus::holds_step);
+    // A revision is not stable before it has passed its checks and finished, even if all Pods run it.
+    let unproven = status.check.as_ref().is_some_and(CheckStatus::holds_step)
+        || status.history.stable().is_some_and(|it| it != status.update_revision);
     if asked && !unproven && one_revision(world, &status.update_revision) {
         status.stable_revision.clone_from(&status.update_revision);
     }

@@ -4,6 +4,7 @@ use crate::explain::{Cause, Explanation, Hold, Pacing, PodProblem, causes, claus
 use crate::gate::CheckCause;
 use crate::quantity::Percent;
 use crate::reason::Reason;
+use crate::stranded::StrandedPods;
 use crate::world::BudgetLimit;
 
 causes! {
@@ -74,6 +75,8 @@ causes! {
         "the StatefulSet is scaled to 0, nothing to update";
     Reached { updated: u32, replicas: u32, percent: Percent } => Reason::Completed,
         "{updated} of {replicas} Pods run the update revision ({percent})";
+    ReachedWithout { updated: u32, replicas: u32, percent: Percent, stranded: StrandedPods } => Reason::Completed,
+        "{updated} of {replicas} Pods run the update revision ({percent}); {stranded}";
     Exceeded { updated: u32, replicas: u32, target: u32, percent: Percent } => Reason::Completed,
         "{updated} of {replicas} Pods run the update revision, more than the {target} of {percent}; updated \
          Pods are not reverted";

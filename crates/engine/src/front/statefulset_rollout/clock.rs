@@ -25,14 +25,17 @@ pub(super) fn run_clock(
     now: Timestamp,
 ) {
     let Some(MoveContext { inputs, account, .. }) = context else { return };
-    let goes_on = status.phase.is_some_and(Phase::is_final) && !assessment.phase.is_final();
+    let unblocked = status.reason_code == Some(Reason::NodeUnavailable) && account.awaited() > 0;
+    let goes_on =
+        (unblocked || status.phase.is_some_and(Phase::is_final)) && !assessment.phase.is_final();
     if goes_on || status.last_progress.is_none() {
         // As when a scaled set is to move more Pods: its clock starts here.
         status.last_progress = Some(now);
         status.progressed = 0;
         status.paused_seconds = 0;
     }
-    let progress = account.moved().saturating_add(account.good());
+    // A Pod that has lost its Node must not hide the progress of the next.
+    let progress = account.moved() + account.good() + account.count(|it| it.stranded && it.moved());
     if progress > status.progressed {
         status.progressed = progress;
         status.last_progress = Some(now);
@@ -46,7 +49,9 @@ pub(super) fn run_clock(
     );
     // Nor must an outage elsewhere end a rollback, which would leave the bad Pods running.
     let outage = inputs.recorded.rolling_back && assessment.why.reason() == Reason::OtherDomainDown;
-    let waits = account.awaited() > 0
+    // A slow refusal makes its Pod look evicted.
+    let refused = assessment.why.reason() == Reason::EvictionRefused;
+    let waits = account.count(|slot| slot.awaited() && !(refused && slot.ready())) > 0
         && account.grace_ends(now).is_none()
         && assessment.phase == Phase::InProgress
         && !(held || outage);
@@ -150,7 +155,8 @@ pub(super) fn wake(
     });
     let recovered = recovered.filter(|at| *at > now).min();
     if assessment.phase.is_final() && assessment.why.reason() != Reason::OwnedByAnother {
-        return recovered;
+        let stranded = world.pods.iter().filter_map(crate::stranded::lasting_at);
+        return stranded.filter(|at| *at > now).chain(recovered).min();
     }
     let idle = account.is_none_or(|account| account.awaited() == 0);
     if assessment.phase == Phase::Paused && idle {
@@ -170,7 +176,14 @@ pub(super) fn wake(
         .chain(account.and_then(|account| account.grace_ends(now)))
         .chain(deadline_at(world, status))
         .chain(world.outcome.hold_until)
-        .chain(mover::refusal_over(&world.outcome, &world.settings))
+        .chain(mover::timers(
+            &world.pods,
+            &status.update_revision,
+            &world.placement,
+            &world.outcome,
+            &world.settings,
+        ))
+        .chain(super::turn::gathered_at(world, status))
         .chain(slow)
         .filter(|at| *at > now)
         .min()

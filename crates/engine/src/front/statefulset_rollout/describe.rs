@@ -75,10 +75,11 @@ pub(super) fn describe_world(
         return;
     }
     if status.stable_revision.is_empty() || status.update_revision != workload.update_revision {
-        status.stable_revision = account
-            .stable(&workload.update_revision, &status.update_revision)
-            .unwrap_or(&workload.update_revision)
-            .to_owned();
+        let update = &workload.update_revision;
+        let running = account.stable(update, &status.update_revision);
+        // Most Pods may have leaked to a revision that never finished.
+        let finished = status.history.stable().filter(|it| it != update && running.is_some());
+        status.stable_revision = finished.or(running).unwrap_or(update).to_owned();
     }
     if status.update_revision != workload.update_revision {
         status.awaited_at_replicas = 0;

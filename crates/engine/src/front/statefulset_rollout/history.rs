@@ -1,11 +1,15 @@
 //! Keeps the [`ReleaseHistory`](crate::history::ReleaseHistory) of a StatefulsetRollout.
 
-use super::{Phase, Status, World, restore};
+use super::{Phase, Status, World, restore, rollback};
+use crate::account::Account;
 
-/// Records the update revision. It has finished when the rollout is done and every Pod runs it.
-pub(super) fn record(status: &mut Status, world: &World) {
+/// Records the update revision. It has finished when the rollout is done at 100 percent. Leaks may put all Pods
+/// on it sooner, which approves nothing.
+pub(super) fn record(status: &mut Status, world: &World, account: Option<&Account<'_>>) {
     let mostly_ready = |revision: &str| {
-        let pods = || world.pods.iter().filter(|pod| pod.revision == revision);
+        let pods = || {
+            world.pods.iter().filter(|pod| pod.revision == revision && !pod.node_state.is_down())
+        };
         2 * pods().filter(|pod| pod.ready_since.is_some()).count() > pods().count()
     };
     let (before, update) = (&status.stable_revision, &status.update_revision);
@@ -16,8 +20,13 @@ pub(super) fn record(status: &mut Status, world: &World) {
     if status.history.is_empty() && credible && mostly_ready(before) {
         status.history.record(before, true);
     }
+    // A set's first revision replaces none.
+    let first = status.history.stable().is_none() && before == update;
+    let stranded =
+        account.map_or(0, |it| it.count(|slot| slot.stranded && slot.updated().is_none()));
     let finished = status.phase == Some(Phase::Done)
-        && status.updated_replicas >= status.replicas
+        && (first || rollback::percent(world).is_all())
+        && status.updated_replicas + stranded >= status.replicas
         && mostly_ready(update);
     status.history.record(update, finished);
     if finished && status.history.attempted != *update {

@@ -6,6 +6,7 @@
 use jiff::Timestamp;
 
 use super::{Condition, ConditionKind, Phase, Status, World};
+use crate::group::Group;
 use crate::reason::Reason;
 
 /// The one that applies to a status whose other conditions are set.
@@ -13,11 +14,15 @@ pub(super) fn condition(world: &World, status: &Status, now: Timestamp) -> Optio
     let reason = status.reason_code?;
     // These tools may roll back on `Stalled`, so a block that can clear by itself gets until the deadline.
     let overdue = status.condition(ConditionKind::Blocked).is_some_and(|blocked| {
-        // Missing data never rolls back.
-        let counts = blocked.holds && blocked.reason != Reason::CheckInconclusive;
+        // Missing data never rolls back, and neither does the trouble of Nodes or of other rollouts.
+        let counts = blocked.holds
+            && blocked.reason != Reason::CheckInconclusive
+            && !blocked.reason.stops_deadline();
         counts && now.duration_since(blocked.since) >= world.rollout.progress_deadline
     });
+    let group_waits = world.placement.group.as_ref().is_some_and(Group::is_waiting);
     let kind = match status.phase? {
+        _ if reason == Reason::WaitingForTurn && group_waits => return None,
         Phase::Failed => ConditionKind::Stalled,
         // Its updated Pods crash, and no deadline runs any more.
         Phase::Done if reason.blocks() => ConditionKind::Stalled,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{VersionLeak, World};
+use super::{Phase, VersionLeak, World};
 use crate::explain::Remedy;
 use crate::health::Probation;
-use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies};
+use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies, StrandedLimits};
 use crate::traits::KindTraits;
 use crate::world::{Uid, Workload};
 
@@ -51,6 +51,10 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         most: world.rules.fallback(),
         max_unavailable,
         tolerated: 0,
+        stranded: StrandedLimits {
+            stand_in: status.phase != Some(Phase::Done),
+            ..StrandedLimits::default()
+        },
         probation: Probation::DEFAULT,
         services: &rollout.services,
         remedies: REMEDIES,
@@ -60,6 +64,7 @@ pub fn inputs<'a>(world: &'a World, workload: &'a Workload) -> Inputs<'a> {
         announced: &status.evicting,
         last_eviction: status.last_eviction,
         stable_revision: &status.stable_revision,
+        finished_revision: status.history.stable().unwrap_or(&status.stable_revision),
         services_seen: &status.consul_services,
         rolling_back: status.history.is_rollback(&workload.update_revision)
             || super::rollback::marked(world)

@@ -13,6 +13,7 @@ mod begin;
 mod spec;
 mod advance;
 mod check;
+mod turn;
 mod clock;
 mod describe;
 mod history;
@@ -37,7 +38,7 @@ use crate::action::Action;
 use crate::budget;
 use crate::explain::Explanation;
 use crate::gate::CheckStatus;
-use crate::mover::{MoveContext, Mover};
+use crate::mover::{MoveContext, Mover, refusal};
 use crate::order::DomainRecord;
 use crate::reason::Reason;
 use crate::world::Claim;
@@ -98,7 +99,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     restore::recall(&mut status, world, now);
     describe_world(&mut status, world, account.as_ref(), now);
     let mut assessment = assess(world, &status, context.as_ref(), now);
-    if let Some(why) = tried_again(world, &assessment) {
+    if let Some(why) = tried_again(world, &assessment).or_else(|| refused(world, &assessment)) {
         assessment.why = why;
     }
     run_clock(&mut status, context.as_ref(), &assessment, now);
@@ -118,6 +119,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     }
     let victims = assessment.action.as_ref().map(Action::victims).unwrap_or_default();
     status.domains = context.map(|it| DomainRecord::after(&it, victims)).unwrap_or_default();
+    turn::record(&mut status, world, !victims.is_empty());
     announce(&mut status, world, assessment.action.as_ref(), now);
     status.paused = assessment.phase == Phase::Paused;
     let given_up = assessment.phase == Phase::Failed;
@@ -125,7 +127,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.phase = Some(assessment.phase);
     status.reason = assessment.why.to_string();
     status.reason_code = Some(assessment.why.reason());
-    history::record(&mut status, world);
+    history::record(&mut status, world, account.as_ref());
     let roll_back =
         rollback::is_due(world, &status) && assessment.action.is_none() && early.is_none();
     let rolled_back = rollback::follow(world, &mut status, now);
@@ -202,4 +204,18 @@ fn given_up(world: &World, context: Option<&MoveContext<'_>>) -> Option<Action> 
     let ours = workload.claim == Claim::Ours && !workload.terminating;
     let known = workload.observed_generation >= workload.generation;
     Mover::of(context.inputs).freeze(context).filter(|_| ours && known)
+}
+
+/// The refusal of the eviction that is being tried again.
+fn refused(world: &World, assessment: &Assessment) -> Option<Explanation<PhaseCause>> {
+    let evicts = assessment.action.as_ref().is_some_and(|it| !it.victims().is_empty());
+    let reason = Reason::EvictionRefused;
+    if evicts && world.outcome.acted_at.is_none() && world.status.reason_code == Some(reason) {
+        // After a restart only the status knows of it.
+        return Some(
+            world.explain(PhaseCause::Stored { reason, message: world.status.reason.clone() }),
+        );
+    }
+    let hold = refusal::retried(&world.outcome, &world.rollout.namespace, &world.pods, evicts);
+    hold.filter(|_| assessment.phase == Phase::InProgress).map(Into::into)
 }

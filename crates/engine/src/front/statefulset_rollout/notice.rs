@@ -36,6 +36,8 @@ pub enum Topic {
     Blocked,
     /// Which Pods leaked.
     Leaked,
+    /// Which Pods are down because of Nodes.
+    Stranded,
     /// What the rollout names that has no effect.
     NotGated,
     /// An automatic rollback.
@@ -84,6 +86,7 @@ pub fn levels(status: &Status) -> Vec<TopicNotice> {
     for (kind, topic) in [
         (ConditionKind::Blocked, Topic::Blocked),
         (ConditionKind::Leaked, Topic::Leaked),
+        (ConditionKind::PodsStranded, Topic::Stranded),
         (ConditionKind::NotGated, Topic::NotGated),
         (ConditionKind::RolledBack, Topic::RolledBack),
     ] {
@@ -117,7 +120,7 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
         }
         Topic::Blocked => old.reason_code == new.reason_code,
         Topic::NotGated => ungated(old) == ungated(new),
-        Topic::RolledBack | Topic::Check => true,
+        Topic::Stranded | Topic::RolledBack | Topic::Check => true,
     };
     let already_sent = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)

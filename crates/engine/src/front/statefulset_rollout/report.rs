@@ -9,6 +9,7 @@ use super::{Condition, ConditionKind, Phase, Status, World, ungated};
 use crate::account::{Account, PodRow, PodState, Slot};
 use crate::explain::{Explain, Explanation, pods};
 use crate::reason::Reason;
+use crate::stranded::StrandedPods;
 use crate::world::Uid;
 
 /// The rows of `status.Pods`, from the account and what the rows said before.
@@ -104,6 +105,9 @@ pub(super) fn conditions(
         }
     };
     push(ConditionKind::Leaked, leaked > 0, word, message);
+    if let Some(stranded) = StrandedPods::lasting(&world.pods, now) {
+        push(ConditionKind::PodsStranded, true, Reason::NodeUnavailable, stranded.to_string());
+    }
     if let Some((reason, message)) = ungated::why(world, status) {
         push(ConditionKind::NotGated, true, reason, message);
     }
@@ -118,6 +122,9 @@ pub(super) fn completed(
     let (updated, target, replicas) = (account.moved(), account.target, account.replicas());
     let cause = if replicas == 0 {
         PhaseCause::Empty
+    } else if let Some(stranded) = account.stranded_pods() {
+        let updated = account.count(|slot| slot.moved() && !slot.stranded);
+        PhaseCause::ReachedWithout { updated, replicas, percent, stranded }
     } else if updated > target {
         PhaseCause::Exceeded { updated, replicas, target, percent }
     } else {

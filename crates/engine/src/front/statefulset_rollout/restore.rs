@@ -62,9 +62,11 @@ pub(super) fn hold_stable(
     let MoveContext { inputs, account, .. } = *context;
     let revision = status.history.stable().unwrap_or(&status.stable_revision).to_owned();
     let mut old = account.slots.iter().filter(|slot| slot.movable()).filter_map(|slot| slot.pod);
+    // A StatefulSet does not finish an update while a Pod is stranded.
+    let workload = inputs.facts.workload;
     let due = inputs.limits.held
         && !inputs.limits.all
-        && has_forgotten(inputs.facts.workload)
+        && (has_forgotten(workload) || status.history.is_outdated(&workload.current_revision))
         && world.revisions.contains(&revision)
         && old.any(|pod| pod.revision == revision);
     due.then(|| {

@@ -6,6 +6,7 @@ use super::Build;
 use crate::account::{PodRow, announces_more};
 use crate::front::batch_release::Change;
 use crate::gate::CheckStatus;
+use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::order::DomainRecord;
@@ -98,6 +99,8 @@ pub struct Status {
     pub evicting: Vec<Uid>,
     /// `domain` and `domainRecord`.
     pub domains: DomainRecord,
+    /// `group`.
+    pub group: Option<GroupStatus>,
     /// `lastEvictionTime`.
     pub last_eviction: Option<Timestamp>,
     /// `lastProgressTime`.
@@ -206,6 +209,8 @@ names!(
         Blocked,
         /// Whether Pods run a revision that no step released.
         Leaked,
+        /// Present while Pods are down because of Nodes.
+        PodsStranded,
         /// Present if a service, channel or callback that the rollout names has no effect.
         NotGated,
         /// Present from the moment `onFailure: RollBack` takes effect until the next rollout.

@@ -69,6 +69,7 @@ impl Cluster {
             canaries: engine::front::batch_release::Canaries::default(),
             aborted: false,
             cancelled: false,
+            awaited: false,
             routed: false,
             inherited_replicas: None,
             rules,

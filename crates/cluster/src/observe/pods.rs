@@ -1,0 +1,118 @@
+//! A workload's Pods for the engine, with the state of their Nodes and the Events that explain them.
+
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+
+use api::batches::names::POD_TEMPLATE_HASH;
+use engine::history::ReleaseHistory;
+use engine::label::is_of_revision;
+use engine::world::{NodeState, Pod, PodPhase};
+
+use crate::cached::event::add_warnings;
+use crate::caches::Stores;
+use crate::kind::Kind;
+use crate::scheduling::{Scheduling, stays_on};
+use crate::workload::Snapshot;
+
+/// What the scheduler says of Nodes, as opposed to a missing volume claim.
+const ABOUT_NODES: [&str; 4] = ["node(s)", "Insufficient", "Too many pods", "no nodes available"];
+
+/// The reasons with which a kubelet ends the Pods of a Node that shuts down.
+const SHUTDOWN: [&str; 2] = ["Terminated", "NodeShutdown"];
+
+impl Stores {
+    /// The Pods of a workload whose template has the revision `update`.
+    pub(crate) fn engine_pods(
+        &self,
+        snapshot: &Snapshot<'_>,
+        update: &str,
+        history: &ReleaseHistory,
+    ) -> Vec<Pod> {
+        let proven = LazyCell::new(|| {
+            let ready =
+                snapshot.pods.iter().filter(|it| it.pod.is_up() && it.pod.revision != update);
+            let ready = ready.map(|it| it.pod.revision.as_str());
+            ready.chain(history.finished.iter().map(String::as_str)).collect::<BTreeSet<_>>()
+        });
+        let pods = snapshot.pods.iter().map(|seen| {
+            let mut pod = self.on_its_node(&seen.pod);
+            let mut events = self.events.owned_by(&seen.pod.uid.0).peekable();
+            if events.peek().is_some() {
+                add_warnings(&mut pod, events);
+            }
+            let fares_alike = |refusal: &str, other: &str| {
+                let [own, other] = [&seen.pod.revision, other].map(|it| snapshot.scheduling(it));
+                own.zip(other).is_some_and(|(own, other)| own.fares_like(other, refusal))
+            };
+            // A new template may be the fault, or for an old Pod the fix.
+            let blameless =
+                refusal(&seen.pod).is_some_and(|refusal| match pod.revision == update {
+                    true => proven.iter().any(|other| fares_alike(refusal, other)),
+                    false => fares_alike(refusal, update),
+                });
+            if blameless {
+                pod.node_state = NodeState::NoneFits;
+            }
+            pod
+        });
+        without_written_off(snapshot, pods.collect())
+    }
+
+    /// The Pod with the state of its Node, which knows better than the Pod.
+    pub(crate) fn on_its_node(&self, seen: &Pod) -> Pod {
+        let mut pod = seen.clone();
+        let Some(node) = seen.node.as_deref().and_then(|name| self.nodes.get(name)) else {
+            return pod;
+        };
+        if pod.node_state != node.state {
+            pod.node_state = node.state;
+        }
+        // It could not recover before its Node did.
+        if pod.unready_since.is_some() && pod.unready_since < node.ready_since {
+            pod.unready_since = node.ready_since;
+        }
+        pod
+    }
+}
+
+impl Snapshot<'_> {
+    /// What a revision asks of the scheduler, if that revision still exists.
+    pub(crate) fn scheduling(&self, revision: &str) -> Option<&Scheduling> {
+        let named = self.revisions.iter().find(|it| is_of_revision(&it.meta.name, revision));
+        named.map(|it| &it.scheduling).or_else(|| {
+            let mut sets = self.sets.iter().copied().chain(self.canary_set());
+            let set = sets.find(|set| {
+                set.meta.labels.get(POD_TEMPLATE_HASH).is_some_and(|it| it == revision)
+            });
+            set.map(|set| &set.scheduling)
+        })
+    }
+}
+
+/// Why the scheduler finds no Node for the Pod.
+fn refusal(pod: &Pod) -> Option<&str> {
+    let trouble = pod.trouble.as_ref().filter(|it| it.reason == "Unschedulable")?;
+    ABOUT_NODES.iter().any(|words| trouble.message.contains(words)).then_some(&trouble.message)
+}
+
+/// Leaves out the Pods of dead Nodes that the workload's controller has replaced, or no longer wants.
+fn without_written_off(snapshot: &Snapshot<'_>, mut pods: Vec<Pod>) -> Vec<Pod> {
+    let lost = |pod: &Pod| pod.node_state.is_down() && !pod.is_up();
+    match snapshot.kind {
+        Kind::StatefulSet | Kind::AdvancedStatefulSet => {}
+        Kind::Deployment | Kind::CloneSet => pods.retain(|pod| {
+            let shut_down = pod.phase == PodPhase::Finished
+                && pod.trouble.as_ref().is_some_and(|it| SHUTDOWN.contains(&it.reason.as_str()));
+            !(shut_down || (lost(pod) && pod.deletion.is_some()))
+        }),
+        Kind::DaemonSet | Kind::AdvancedDaemonSet if pods.iter().any(lost) => {
+            let template = &snapshot.spec()["template"];
+            // Until the Node is tainted, the DaemonSet counts it in any case.
+            let wanted = snapshot.seen.status.desired_number_scheduled as usize;
+            let counted = pods.len() <= wanted && snapshot.seen.status.number_misscheduled == 0;
+            pods.retain(|pod| !lost(pod) || counted || stays_on(template, pod.node_state));
+        }
+        Kind::DaemonSet | Kind::AdvancedDaemonSet => {}
+    }
+    pods
+}
