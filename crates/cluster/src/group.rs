@@ -97,8 +97,7 @@ impl Stores {
 
     /// `None` if it is idle.
     fn percent_activity(&self, seen: &Resource<StatefulsetRollout>) -> Option<Activity> {
-        let written = self.written.statefulset_rollouts.newer_than(&seen.meta).map(|it| &it.status);
-        let status = engine_status(written.or(seen.object.as_ref().ok()?.status.as_ref())?);
+        let status = engine_status(self.latest_status(seen)?);
         let (phase, update) = (status.phase?, &status.update_revision);
         let started =
             status.group.as_ref().and_then(|it| it.started_revision.as_ref()) == Some(update);

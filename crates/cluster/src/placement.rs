@@ -117,8 +117,10 @@ impl Stores {
         record: &DomainRecord,
         finished: bool,
     ) -> (Placement, Basis) {
-        let (group, draining) = (self.group(subject), self.draining(pods, budgets));
-        let mut placement = Placement { group, draining, ..Placement::default() };
+        let mut placement = Placement { group: self.group(subject), ..Placement::default() };
+        if let [budget] = budgets {
+            self.note_nodes_under(budget, pods, &mut placement);
+        }
         let mut basis = Basis {
             changes: self.placement_changes.count,
             domain: record.last.clone(),
@@ -141,20 +143,28 @@ impl Stores {
         (placement, basis)
     }
 
-    /// A cordoned Node with a ready Pod under the budget, which may cover other workloads too.
-    fn draining(&self, pods: &[&CachedPod], budgets: &[&CachedBudget]) -> Option<String> {
-        let [budget] = budgets else { return None };
-        let is_drained = |it: &&CachedPod| {
+    /// Finds the cordoned and dead Nodes under a budget, which may cover other workloads too.
+    fn note_nodes_under(
+        &self,
+        budget: &CachedBudget,
+        pods: &[&CachedPod],
+        placement: &mut Placement,
+    ) {
+        let state = |it: &CachedPod| {
             let node = it.pod.node.as_deref().and_then(|name| self.nodes.get(name));
-            it.pod.is_up() && node.is_some_and(|node| node.state == NodeState::Cordoned)
+            node.map_or(it.pod.node_state, |node| node.state)
         };
+        let drained = |it: &&CachedPod| it.pod.is_up() && state(it) == NodeState::Cordoned;
         let found = if budget.budget.expected as usize > pods.len() {
-            let mut drained = self.pods.in_namespace(&budget.meta.namespace).filter(is_drained);
-            drained.find(|it| budget.selects(&it.labels.iter().collect()))
+            let all = || self.pods.in_namespace(&budget.meta.namespace);
+            let covered = |it: &&CachedPod| budget.selects(&it.labels.iter().collect());
+            let lost = all().filter(|it| !it.pod.is_up() && state(it).is_down()).filter(covered);
+            placement.lost_under_budget = lost.map(|it| self.on_its_node(&it.pod)).collect();
+            all().filter(drained).find(covered)
         } else {
-            pods.iter().copied().find(is_drained)
+            pods.iter().copied().find(drained)
         };
-        found?.pod.node.clone()
+        placement.draining = found.and_then(|it| it.pod.node.clone());
     }
 
     fn domain<'a>(&'a self, pod: &'a CachedPod, key: &str) -> Option<&'a str> {

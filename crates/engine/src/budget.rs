@@ -8,6 +8,7 @@ use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remed
 use crate::inputs::{Facts, Inputs};
 use crate::mover::Mover;
 use crate::quantity::IntOrPercent;
+use crate::stranded::StrandedPods;
 use crate::traits::ReplacementOrder;
 use crate::world::{Budget, BudgetLimit, Outcome, Pod, PodManagement, PodPhase};
 
@@ -159,6 +160,8 @@ fn under_budget(facts: &Facts<'_>, budget: &Budget, account: &Account<'_>) -> Al
     let hold = (pods == 0).then(|| {
         if account.awaited() + account.stranded() > 0 {
             waiting(account)
+        } else if let Some(stranded) = StrandedPods::new(&facts.placement.lost_under_budget) {
+            stranded.hold(facts.object(), Remedy::FixNodesOrWidenBudget)
         } else {
             let since = account.slots.iter().filter_map(|slot| slot.pod?.unready_since).max();
             exhausted(facts.traits.name, budget, account).about(object(facts, budget)).since(since)

@@ -55,9 +55,9 @@ impl Caches {
     pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> (Step, bool) {
         let stores = self.lock();
         let workload = Snapshot::of(&stores, workload);
-        let pods = workload.as_ref().map(|it| watched_pods(it, watch)).unwrap_or_default();
+        let pods = workload.as_ref().map(|it| watched_pods(&stores, it, watch)).unwrap_or_default();
         let step = Step { started_at: watch.started_at, reached_at: watch.reached_at, pods };
-        (step, workload.as_ref().is_none_or(is_short))
+        (step, workload.as_ref().is_none_or(|it| is_short(&stores, it)))
     }
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
@@ -66,16 +66,19 @@ impl Caches {
     }
 }
 
-fn watched_pods(workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
+/// A Pod without a working Node has no data, and that is not its revision's fault.
+fn watched_pods(stores: &Stores, workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
     let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none());
+    let staying = staying.filter(|seen| !stores.on_its_node(&seen.pod).is_lost());
     staying.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since())).collect()
 }
 
-fn is_short(workload: &Snapshot<'_>) -> bool {
+fn is_short(stores: &Stores, workload: &Snapshot<'_>) -> bool {
     let daemons = u64::from(workload.seen.status.desired_number_scheduled);
     let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
     let sets = workload.sets.iter().copied().chain(workload.canary_set());
-    lacks_pods(replicas, sets, workload.pods.iter().map(|seen| &seen.pod))
+    let pods: Vec<_> = workload.pods.iter().map(|seen| stores.on_its_node(&seen.pod)).collect();
+    lacks_pods(replicas, sets, &pods)
 }
 
 /// Whether a workload's controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.
@@ -85,7 +88,8 @@ pub fn lacks_pods<'a>(
     pods: impl IntoIterator<Item = &'a world::Pod>,
 ) -> bool {
     let of_sets = sets.into_iter().map(|set| u64::from(set.size)).sum();
-    let staying = pods.into_iter().filter(|pod| pod.deletion.is_none()).count();
+    // A Pod on a dead Node may never finish terminating.
+    let staying = pods.into_iter().filter(|pod| pod.deletion.is_none() || pod.is_lost()).count();
     u64::try_from(staying).is_ok_and(|staying| staying < replicas.max(of_sets))
 }
 

@@ -55,7 +55,16 @@ impl Stores {
             }
             pod
         });
-        without_written_off(snapshot, pods.collect())
+        let mut pods: Vec<Pod> = pods.collect();
+        match snapshot.kind {
+            Kind::StatefulSet | Kind::AdvancedStatefulSet => {}
+            Kind::Deployment | Kind::CloneSet => pods.retain(|pod| !is_replaced(pod)),
+            Kind::DaemonSet | Kind::AdvancedDaemonSet => {
+                let unproven = !history.finished.iter().any(|it| it == update);
+                sort_out_daemons(snapshot, &mut pods, unproven.then_some(update));
+            }
+        }
+        pods
     }
 
     /// The Pod with the state of its Node, which knows better than the Pod.
@@ -95,24 +104,31 @@ fn refusal(pod: &Pod) -> Option<&str> {
     ABOUT_NODES.iter().any(|words| trouble.message.contains(words)).then_some(&trouble.message)
 }
 
-/// Leaves out the Pods of dead Nodes that the workload's controller has replaced, or no longer wants.
-fn without_written_off(snapshot: &Snapshot<'_>, mut pods: Vec<Pod>) -> Vec<Pod> {
-    let lost = |pod: &Pod| pod.node_state.is_down() && !pod.is_up();
-    match snapshot.kind {
-        Kind::StatefulSet | Kind::AdvancedStatefulSet => {}
-        Kind::Deployment | Kind::CloneSet => pods.retain(|pod| {
-            let shut_down = pod.phase == PodPhase::Finished
-                && pod.trouble.as_ref().is_some_and(|it| SHUTDOWN.contains(&it.reason.as_str()));
-            !(shut_down || (lost(pod) && pod.deletion.is_some()))
-        }),
-        Kind::DaemonSet | Kind::AdvancedDaemonSet if pods.iter().any(lost) => {
-            let template = &snapshot.spec()["template"];
-            // Until the Node is tainted, the DaemonSet counts it in any case.
-            let wanted = snapshot.seen.status.desired_number_scheduled as usize;
-            let counted = pods.len() <= wanted && snapshot.seen.status.number_misscheduled == 0;
-            pods.retain(|pod| !lost(pod) || counted || stays_on(template, pod.node_state));
+/// Whether a Pod went down with its Node, and a controller that is free to use others has replaced it.
+fn is_replaced(pod: &Pod) -> bool {
+    let shut_down = pod.phase == PodPhase::Finished
+        && pod.trouble.as_ref().is_some_and(|it| SHUTDOWN.contains(&it.reason.as_str()));
+    shut_down || (pod.is_lost() && pod.deletion.is_some())
+}
+
+/// Leaves out the Pods of dead Nodes that the DaemonSet no longer counts.
+///
+/// But a network or storage agent can take its own Node down. Until most Pods of an `unproven` revision are up,
+/// those on dead Nodes go on counting, and one that crashes there is its own fault.
+fn sort_out_daemons(snapshot: &Snapshot<'_>, pods: &mut Vec<Pod>, unproven: Option<&str>) {
+    let new = || pods.iter().filter(|pod| Some(pod.revision.as_str()) == unproven);
+    let (lost, up) =
+        (new().filter(|pod| pod.is_lost()).count(), new().filter(|pod| pod.is_up()).count());
+    let suspect = unproven.filter(|_| lost >= up);
+    let (status, template) = (&snapshot.seen.status, &snapshot.spec()["template"]);
+    // Until the Node is tainted, the DaemonSet counts it in any case.
+    let counted =
+        pods.len() <= status.desired_number_scheduled as usize && status.number_misscheduled == 0;
+    pods.retain_mut(|pod| {
+        let suspect = Some(pod.revision.as_str()) == suspect;
+        if suspect && pod.node_state == NodeState::NotReady && pod.trouble.is_some() {
+            pod.node_state = NodeState::Healthy;
         }
-        Kind::DaemonSet | Kind::AdvancedDaemonSet => {}
-    }
-    pods
+        !pod.is_lost() || suspect || counted || stays_on(template, pod.node_state)
+    });
 }

@@ -41,14 +41,19 @@ impl Account<'_> {
 
         let never_ran = |slot: &Slot<'_>| {
             let update = &inputs.facts.workload.update_revision;
-            slot.pod.is_some_and(|pod| pod.revision != *update || pod.phase == PodPhase::Pending)
+            slot.pod.is_some_and(|pod| {
+                pod.revision != *update
+                    || (pod.phase == PodPhase::Pending && pod.init_container.is_none())
+            })
         };
         let void =
             self.count(|slot| tied && slot.moved() && slot.on_lost_node() && never_ran(slot));
-        let with_stand_in = self.count(|slot| limits.stand_in && slot.moved() && lasting(slot)) + 1;
+        // Only one, in case it is the revision that takes Nodes down.
+        let all_stranded = self.count(|slot| slot.moved() && lasting(slot)) >= self.target + void;
+        let stand_in = u32::from(limits.stand_in && all_stranded);
         if self.target > 0 {
             let most = inputs.facts.workload.replicas.max(self.target);
-            self.stand_ins = (self.target + void).max(with_stand_in).min(most) - self.target;
+            self.stand_ins = (self.target + void + stand_in).min(most) - self.target;
         }
     }
 

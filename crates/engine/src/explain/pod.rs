@@ -147,7 +147,7 @@ impl PodProblem {
 
 impl Symptom {
     fn of(pod: &Pod) -> Self {
-        if pod.node_state.is_down() && !pod.is_up() {
+        if pod.is_lost() {
             return Self::NodeDown(crate::stranded::cause(pod));
         }
         match (pod.trouble.as_ref().or(pod.warning.as_deref()), pod.ready_since, &pod.restart) {

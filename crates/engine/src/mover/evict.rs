@@ -21,6 +21,8 @@ pub(crate) fn order<'a>(context: &MoveContext<'a>, sequence: &Sequence<'a>) -> V
     let mut slots: Vec<&Slot<'_>> =
         context.account.slots.iter().filter(|slot| slot.is_candidate()).collect();
     let (traits, costs) = (context.inputs.facts.traits, context.inputs.facts.costs);
+    // Once a Pod has found no other Node, those of cordoned ones are the last that could come back.
+    let may_leave = !context.account.slots.iter().any(|it| it.stranded && !it.on_lost_node());
     slots.sort_by_cached_key(|slot| {
         let unready = is_unready(slot);
         // Generated names imply no order: take the lowest deletion cost first, then the newest.
@@ -37,7 +39,7 @@ pub(crate) fn order<'a>(context: &MoveContext<'a>, sequence: &Sequence<'a>) -> V
         let turn = (!(ordered && unready)).then(|| sequence.rank(slot));
         // A Pod stays Ready for a moment after its Node was declared lost.
         let doomed = slot.pod.is_some_and(|pod| pod.node_state.is_down());
-        let node = (doomed, Reverse(!unready && is_cordoned(slot)));
+        let node = (doomed, !unready && is_cordoned(slot) != may_leave);
         (Reverse(unready), Reverse(slot.announced), turn, Reverse(superseded), node, own, rank)
     });
     slots

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::explain::{Cause, Explain, Hold, ObjectName, Remedy};
 use crate::group::Group;
 use crate::quantity::IntOrPercent;
-use crate::world::Uid;
+use crate::world::{Pod, Uid};
 
 /// How many Pods of a StatefulSet may be down at once: a number or a percentage.
 pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
@@ -77,6 +77,8 @@ pub struct Placement {
     pub nodes: NodeAccess,
     /// A cordoned Node that has a ready Pod under the workload's budget, and so may be draining.
     pub draining: Option<String>,
+    /// The Pods on dead Nodes under a budget that covers other workloads too.
+    pub lost_under_budget: Vec<Pod>,
     /// The rollouts that this one takes turns with.
     pub group: Option<Group>,
 }

@@ -166,6 +166,11 @@ impl Pod {
         self.ready_since.is_some() && self.deletion.is_none()
     }
 
+    /// Whether it went down with its Node.
+    pub fn is_lost(&self) -> bool {
+        self.node_state.is_down() && !self.is_up()
+    }
+
     /// When its grace period ends, if it is being deleted and still has time to shut down.
     pub fn grace_ends(&self, now: Timestamp) -> Option<Timestamp> {
         self.deletion.filter(|end| *end > now)

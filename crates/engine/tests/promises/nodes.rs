@@ -40,6 +40,7 @@ fn a_stranded_canary_gets_a_stand_in_only_if_the_step_has_no_other_pod() {
     check(&canary, "InProgress Evicting: evict 2");
     check(&canary.clone().pod(3, |pod| pod.created = ago(5)), "InProgress NodeUnavailable: -");
     check(&canary.clone().phase(Phase::Done), "Done Completed: -");
+    check(&canary.clone().budget(4).without_node(2), "InProgress NodeUnavailable: -");
     check(&canary.percent(50).updated(2), "Done Completed: -");
 }
 
@@ -118,4 +119,19 @@ fn a_refusal_stays_in_the_status_while_the_eviction_is_tried_again() {
     check(&restarted, "InProgress EvictionRefused: evict 3");
     check(&refused(Refusal::Failed("etcd".into()), 4), "InProgress Evicting: evict 3");
     check(&refused(Refusal::Failed("etcd".into()), 5), "InProgress EvictionRefused: evict 3");
+}
+
+#[test]
+fn cordoned_nodes_come_last_once_a_pod_has_found_no_other() {
+    check(&world().budget(2).without_node(3).cordoned(2), "InProgress Evicting: evict 1");
+}
+
+#[test]
+fn a_dead_node_under_another_workload_of_the_budget_is_named() {
+    let other = world().replicas(8).budget(1).dead_node(7).build();
+    let shared = world().with(|world| {
+        world.budgets = other.budgets;
+        world.placement.lost_under_budget = vec![other.pods[7].clone()];
+    });
+    names(&check(&shared, "InProgress NodeUnavailable: -").status.reason, &["Node n7"]);
 }

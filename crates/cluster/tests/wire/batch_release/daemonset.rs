@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn of_daemonset(strategy: Value, annotations: Value) -> Objects {
+pub(super) fn of_daemonset(strategy: Value, annotations: Value) -> Objects {
     let status = json!({"desiredNumberScheduled": 3});
     let mut live = workload(50, json!({"updateStrategy": strategy}), status);
     live["metadata"]["annotations"] = annotations;

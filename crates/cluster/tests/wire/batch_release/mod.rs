@@ -7,6 +7,7 @@ mod all_kinds;
 mod daemonset;
 mod deployment;
 mod kruise;
+mod nodes;
 mod statefulset;
 
 use std::collections::VecDeque;

@@ -54,6 +54,8 @@ mod tests {
             release: None,
             other_manager: None,
             label_contested: false,
+            group: None,
+            coverage: Default::default(),
             network: None,
             evidence: Evidence::default(),
             checks: crate::gate::Checks::default(),
