@@ -3,7 +3,6 @@
 use api::checks::CHECK_ANNOTATION;
 use api::update_rules::{UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::Front;
-use verbs::facts::kind::is_on_nodes;
 
 use crate::pods::{StartUp, is_broken, signed};
 use crate::report::{Release, Time};
@@ -81,7 +80,7 @@ fn start_up(start_up: &StartUp, is_given: bool, shut_down: Time) -> String {
 fn size(rehearsal: &Rehearsal) -> Option<String> {
     if rehearsal.live.is_some() || rehearsal.options.replicas.is_some() {
         None
-    } else if is_on_nodes(rehearsal.subject.kind) {
+    } else if rehearsal.subject.kind.is_on_nodes() {
         Some(format!("There are {} Nodes (--replicas).", rehearsal.replicas))
     } else {
         let is_missing = rehearsal.workload()["spec"]["replicas"].is_null();
@@ -107,7 +106,23 @@ fn rules(rehearsal: &Rehearsal) -> Vec<String> {
     let Rehearsal { rollout, live, subject, options, .. } = rehearsal;
     let rules = UpdateRules::read(rollout).unwrap_or_default();
     let mut all = Vec::new();
-    if rules.update_by.is_some() && live.as_ref().is_none_or(|it| it.nodes.is_none()) {
+    if let Some(name) = &rules.group {
+        all.push(match (rehearsal.peers.is_empty(), live) {
+            (true, _) => format!(
+                "No other member of group {name} was found, so it never waits for its turn."
+            ),
+            (false, None) => format!(
+                "All members of group {name} are changed at once; only this one's Pods are shown."
+            ),
+            (false, Some(_)) => format!(
+                "The other members of group {name} are played too; only this one's Pods are shown."
+            ),
+        });
+    }
+    let selector = &rehearsal.workload()["spec"]["template"]["spec"]["nodeSelector"];
+    if rules.update_by.is_some_and(|it| selector.get(it).is_none())
+        && live.as_ref().is_none_or(|it| it.nodes.is_none())
+    {
         all.push(format!("The Pods are spread evenly over three domains of {UPDATE_BY}."));
     }
     if rules.update_last.is_some() {

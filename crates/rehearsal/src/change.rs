@@ -9,7 +9,6 @@ use cluster::{Front, rollback};
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
 use simcluster::object::{self, CONTROLLER_REVISIONS, PODS, REPLICASETS};
-use verbs::facts::kind::is_on_nodes;
 use verbs::facts::workload::replicas;
 
 use crate::harness::send;
@@ -27,8 +26,20 @@ pub(crate) struct Change {
 }
 
 impl Stage<'_> {
-    /// Starts the recording, and makes the change.
+    /// Starts the recording, and makes the change of each member.
     pub(crate) async fn change(&mut self) -> Result<Change, Error> {
+        let (own, change) = (self.rehearsal, self.change_member(true).await?);
+        for peer in &own.peers {
+            self.rehearsal = peer;
+            self.change_member(change.release == Release::MadeUp).await?;
+        }
+        self.rehearsal = own;
+        self.lead();
+        Ok(change)
+    }
+
+    /// `makes_up` gives it a new image if it has nothing else to release.
+    async fn change_member(&mut self, makes_up: bool) -> Result<Change, Error> {
         let Rehearsal { subject, files, options, .. } = self.rehearsal;
         let gone = || Error::Embedded(format!("{} is gone", subject.workload_title()));
         let workload = Value::from(&*self.workload().ok_or_else(gone)?);
@@ -39,10 +50,14 @@ impl Stage<'_> {
         };
         let (release, template) = match written.filter(|it| differ(it, running)) {
             Some(template) => (Release::Files, template),
-            None if self.status()?.is_idle => (Release::MadeUp, with_tag(running, "next")),
+            None if makes_up && self.status()?.is_idle => {
+                (Release::MadeUp, with_tag(running, "next"))
+            }
             None => (Release::Running, running.clone()),
         };
-        self.record(&workload, &template)?;
+        if self.recording.is_none() {
+            self.record(&workload, &template)?;
+        }
         for manifest in &files.companions {
             self.apply_companion(manifest).await?;
         }
@@ -61,7 +76,7 @@ impl Stage<'_> {
             let own = owner.object.pointer(&path).or(stored.pointer(&path)).unwrap_or(running);
             *slot(&mut owner.object, &path) = with_tag(&own.clone(), "next");
         }
-        if options.replicas.is_some() && !is_on_nodes(subject.kind) {
+        if options.replicas.is_some() && !subject.kind.is_on_nodes() {
             slot(&mut owner.object, spec)["replicas"] = self.rehearsal.replicas.into();
         }
         if subject.front == Front::StatefulsetRollout {
@@ -74,7 +89,6 @@ impl Stage<'_> {
         if release != Release::Running || files.template_owner(subject).is_some() {
             self.apply(&owner, &[&path]).await?;
         }
-        self.lead();
         Ok(Change { release, template })
     }
 

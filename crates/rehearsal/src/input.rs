@@ -2,7 +2,6 @@
 
 use cluster::Front;
 use serde_json::Value;
-use verbs::facts::kind::is_on_nodes;
 use verbs::facts::{stored, workload};
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
@@ -27,11 +26,17 @@ pub struct Rehearsal {
     pub(crate) replicas: u32,
     pub(crate) start_up: StartUp,
     pub(crate) options: Options,
+    /// The other members of its group, which are played beside it.
+    pub(crate) peers: Vec<Rehearsal>,
 }
 
 impl Rehearsal {
-    /// The release of a rollout's manifests, from an earlier version that runs on all Pods.
-    pub fn of_files(rollout: &Manifest, all: &[Manifest], options: Options) -> Result<Self, Error> {
+    /// [`Self::of_files`] without its group.
+    pub(crate) fn alone_of_files(
+        rollout: &Manifest,
+        all: &[Manifest],
+        options: Options,
+    ) -> Result<Self, Error> {
         let front = rollout.front().ok_or_else(|| rollout.error("it is no rollout"))?;
         let subject = Subject::of(front, &rollout.object).map_err(|why| rollout.error(why))?;
         let files = Files::sort(&subject, all, None);
@@ -51,11 +56,20 @@ impl Rehearsal {
             other => other,
         })?;
         let (rollout, start_up) = (rollout.object.clone(), StartUp::new(&options, None));
-        Ok(Self { subject, rollout, files, live: None, replicas, start_up, options })
+        Ok(Self {
+            subject,
+            rollout,
+            files,
+            live: None,
+            replicas,
+            start_up,
+            options,
+            peers: Vec::new(),
+        })
     }
 
-    /// A live rollout, with the manifests applied to it. It writes nothing to the cluster.
-    pub async fn of_cluster(
+    /// [`Self::of_cluster`] without its group.
+    pub(crate) async fn alone_of_cluster(
         session: &Session,
         name: &RolloutName,
         all: &[Manifest],
@@ -84,16 +98,7 @@ impl Rehearsal {
             ))
         })?;
         let files = Files::sort(&subject, all, Some([&rollout, &workload]));
-        let applied = files.rollout.iter().chain(&files.workload).chain(&files.companions);
-        let applied: Vec<&Value> = applied.map(|it| &it.object).collect();
-        if applied.is_empty() && !all.is_empty() {
-            return Err(Error::Option(format!(
-                "the files have neither {}, nor its {}, nor a budget in its namespace; check their \
-                 names and namespaces",
-                subject.title(),
-                subject.workload_title()
-            )));
-        }
+        let applied: Vec<&Value> = files.applied().map(|it| &it.object).collect();
         let now = workload::replicas(subject.kind, &workload);
         let asked = files.template_owner(&subject).map(|it| workload_of(&it.object));
         let asked = asked.filter(|it| it["spec"]["replicas"].is_number());
@@ -103,7 +108,16 @@ impl Rehearsal {
         let live = Snapshot::take(session, &subject, stored, workload, &applied).await?;
         let start_up = StartUp::new(&options, Some(&live));
         let rollout = files.rollout.as_ref().map_or(rollout, |it| it.object.clone());
-        Ok(Self { subject, rollout, files, live: Some(live), replicas, start_up, options })
+        Ok(Self {
+            subject,
+            rollout,
+            files,
+            live: Some(live),
+            replicas,
+            start_up,
+            options,
+            peers: Vec::new(),
+        })
     }
 
     /// The workload as the files or else the cluster have it.
@@ -116,7 +130,9 @@ impl Rehearsal {
     pub(crate) fn most_pods(&self) -> usize {
         let own = self.options.scales().fold(self.replicas, u32::max) as usize;
         let neighbours = self.files.neighbours.iter().map(|it| size(&it.object) as usize);
-        (own + neighbours.sum::<usize>()).max(self.live.iter().flat_map(Snapshot::pods).count())
+        let peers = self.peers.iter().map(|it| it.replicas as usize);
+        (own + neighbours.chain(peers).sum::<usize>())
+            .max(self.live.iter().flat_map(Snapshot::pods).count())
     }
 }
 
@@ -136,7 +152,7 @@ fn is_new_rollout(manifest: &Manifest, name: &RolloutName, namespace: &str) -> b
 /// The Pods that a workload's manifest asks for.
 fn size(manifest: &Value) -> u32 {
     match workload_kind(manifest) {
-        Some(kind) if !is_on_nodes(kind) => workload::replicas(kind, manifest),
+        Some(kind) if !kind.is_on_nodes() => workload::replicas(kind, manifest),
         _ => ASSUMED_NODES,
     }
 }
@@ -147,7 +163,7 @@ fn check_size(
     neighbours: u64,
     options: &Options,
 ) -> Result<(), Error> {
-    if is_on_nodes(subject.kind) && options.scales().next().is_some() {
+    if subject.kind.is_on_nodes() && options.scales().next().is_some() {
         let workload = subject.workload_title();
         return Err(Error::Option(format!("{workload} has a Pod on each Node; leave --scale out")));
     }

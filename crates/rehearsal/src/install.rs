@@ -3,7 +3,6 @@
 use cluster::Front;
 use simcluster::behaviour::View;
 use simcluster::object::Collection;
-use verbs::facts::kind::is_on_nodes;
 
 use crate::change::{has_image, with_tag};
 use crate::manifests::Manifest;
@@ -11,8 +10,36 @@ use crate::stage::{GATHER, REST, Stage};
 use crate::{Error, Rehearsal};
 
 impl Stage<'_> {
+    /// Brings up the workloads that need no operator.
+    pub(crate) async fn install_workloads(&mut self) -> Result<(), Error> {
+        let own = self.rehearsal;
+        for member in own.members().into_iter().filter(|it| it.subject.front == Front::Rollout) {
+            self.rehearsal = member;
+            self.install().await?;
+        }
+        self.rehearsal = own;
+        Ok(())
+    }
+
+    /// Adds the rollouts that are missing. A StatefulsetRollout brings its workload along.
+    pub(crate) async fn install_rollouts(&mut self) -> Result<(), Error> {
+        let own = self.rehearsal;
+        for member in own.members() {
+            self.rehearsal = member;
+            if self.workload().is_none() {
+                self.lead();
+                self.install().await?;
+            }
+            if self.rollout().is_none() {
+                self.add_rollout().await?;
+            }
+        }
+        self.rehearsal = own;
+        Ok(())
+    }
+
     /// Runs an earlier version of the files on all Pods.
-    pub(crate) async fn install(&mut self) -> Result<(), Error> {
+    async fn install(&mut self) -> Result<(), Error> {
         let Rehearsal { subject, files, replicas, options, .. } = self.rehearsal;
         let Some(owner) = files.template_owner(subject) else { return Ok(()) };
         // A StatefulsetRollout's template would only be refused once the operator writes it.
@@ -22,7 +49,7 @@ impl Stage<'_> {
             earlier.pointer_mut(subject.spec()).filter(|it| has_image(&it["template"]))
         {
             spec["template"] = with_tag(&spec["template"], "previous");
-            if options.replicas.is_some() && !is_on_nodes(subject.kind) {
+            if options.replicas.is_some() && !subject.kind.is_on_nodes() {
                 spec["replicas"] = (*replicas).into();
             }
             // A paused Deployment makes no first Pods.
@@ -44,7 +71,7 @@ impl Stage<'_> {
     }
 
     async fn await_pods(&mut self, owner: &Manifest) -> Result<(), Error> {
-        let ready = match is_on_nodes(self.rehearsal.subject.kind) {
+        let ready = match self.rehearsal.subject.kind.is_on_nodes() {
             true => "numberReady",
             false => "readyReplicas",
         };
@@ -73,7 +100,7 @@ impl Stage<'_> {
         warning["message"].as_str().map(str::to_owned)
     }
 
-    pub(crate) async fn add_rollout(&mut self) -> Result<(), Error> {
+    async fn add_rollout(&mut self) -> Result<(), Error> {
         let Some(manifest) = &self.rehearsal.files.rollout else { return Ok(()) };
         self.lead();
         self.apply(manifest, &[]).await?;

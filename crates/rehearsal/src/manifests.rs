@@ -179,6 +179,11 @@ impl Files {
         files
     }
 
+    /// What the change applies.
+    pub(crate) fn applied(&self) -> impl Iterator<Item = &Manifest> {
+        self.rollout.iter().chain(&self.workload).chain(&self.companions)
+    }
+
     /// The object that has the Pod template.
     pub(crate) fn template_owner(&self, subject: &Subject) -> Option<&Manifest> {
         if subject.front == Front::Rollout { self.workload.as_ref() } else { self.rollout.as_ref() }

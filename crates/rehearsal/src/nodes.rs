@@ -6,7 +6,6 @@ use api::update_rules::UpdateRules;
 use serde_json::{Value, json};
 use simcluster::behaviour::affinity::asks_for;
 use simcluster::behaviour::node::LOST;
-use verbs::facts::kind::is_on_nodes;
 
 use crate::Rehearsal;
 use crate::manifests::text;
@@ -19,20 +18,19 @@ const SPARE: usize = 10;
 
 pub(crate) fn of(rehearsal: &Rehearsal) -> Vec<Value> {
     let workload = rehearsal.workload();
-    let on_each = is_on_nodes(rehearsal.subject.kind);
+    let on_each = rehearsal.subject.kind.is_on_nodes();
     let Some(live) = &rehearsal.live else {
-        let replicas = rehearsal.replicas as usize;
-        let count =
-            if on_each { replicas } else { replicas.div_ceil(30).clamp(1, 10) * ZONES.len() };
-        let labels = wanted_labels(rehearsal, &workload);
-        return made_up(rehearsal, (0..count).map(|it| format!("node-{it}")), &labels);
+        return with_places(rehearsal, Vec::new());
     };
     let hosts: BTreeSet<&str> =
         live.pods().filter_map(|it| it["spec"]["nodeName"].as_str()).collect();
     let Some(nodes) = &live.nodes else {
         let spare = (0..if on_each { 0 } else { ZONES.len() }).map(|it| format!("spare-node-{it}"));
         let names = hosts.iter().map(|it| (*it).to_owned()).chain(spare);
-        return made_up(rehearsal, names, &wanted_labels(rehearsal, &workload));
+        return with_places(
+            rehearsal,
+            made_up(rehearsal, names, &wanted_labels(rehearsal, &workload)),
+        );
     };
     let (mut kept, others): (Vec<&Value>, Vec<&Value>) =
         nodes.iter().partition(|it| on_each || hosts.contains(text(&it["metadata"]["name"])));
@@ -42,6 +40,30 @@ pub(crate) fn of(rehearsal: &Rehearsal) -> Vec<Value> {
     spare.sort_by_key(|it| it["spec"]["unschedulable"] == true || it["spec"]["taints"].is_array());
     kept.extend(spare.into_iter().take(SPARE));
     kept.into_iter().cloned().collect()
+}
+
+/// Adds Nodes for each workload that finds none, as when each asks for a zone of its own. Every member of a
+/// group gets the same ones.
+fn with_places(rehearsal: &Rehearsal, mut nodes: Vec<Value>) -> Vec<Value> {
+    let mut members = rehearsal.members();
+    members.sort_by_key(|it| !it.subject.kind.is_on_nodes());
+    let prefix = if rehearsal.live.is_some() { "added-node" } else { "node" };
+    for member in members {
+        let (on_each, replicas) = (member.subject.kind.is_on_nodes(), member.replicas as usize);
+        let neighbours = member.files.neighbours.iter().filter(|_| !on_each).map(|it| &it.object);
+        for workload in [&member.workload()].into_iter().chain(neighbours) {
+            let spec = workload["spec"]["template"]["spec"].clone().into();
+            let fitting = nodes.iter().filter(|it| asks_for(&spec, &(*it).clone().into())).count();
+            let count = match (on_each, fitting) {
+                (true, _) if rehearsal.live.is_none() => replicas.saturating_sub(fitting),
+                (false, 0) => replicas.div_ceil(30).clamp(1, 10) * ZONES.len(),
+                _ => 0,
+            };
+            let names = (nodes.len()..).take(count).map(|it| format!("{prefix}-{it}"));
+            nodes.extend(made_up(rehearsal, names, &wanted_labels(member, workload)));
+        }
+    }
+    nodes
 }
 
 /// What scheduling and domains need of a live Node.
@@ -73,9 +95,13 @@ fn made_up(
     names: impl Iterator<Item = String>,
     wanted: &Value,
 ) -> Vec<Value> {
-    let domain = UpdateRules::read(&rehearsal.rollout).ok().and_then(|it| it.update_by);
+    let domain = |member: &Rehearsal| UpdateRules::read(&member.rollout).ok()?.update_by;
+    let domains: Vec<String> = rehearsal.members().into_iter().filter_map(domain).collect();
     let node = |(name, zone): (String, &&str)| {
-        let mut labels = json!({ZONE: zone, domain.as_deref().unwrap_or(ZONE): zone});
+        let mut labels = json!({ZONE: zone});
+        for domain in &domains {
+            labels[domain] = (*zone).into();
+        }
         labels[HOSTNAME] = name.as_str().into();
         for (key, value) in wanted.as_object().into_iter().flatten() {
             labels[key] = value.clone();

@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 
-use cluster::Front;
 use engine::quantity::Percent;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -12,13 +11,15 @@ use simcluster::object::{self, Key, NODES, Object, PODS};
 use verbs::Session;
 use verbs::change::RolloutVerb;
 use verbs::diagnosis::NextStep;
-use verbs::name::{NamedKind, RolloutName};
+use verbs::name::RolloutName;
 use verbs::view::RolloutView;
 use verbs::wait::WaitState;
 
 use crate::change::{Change, differ};
+use crate::group::rollout_name;
 use crate::harness::send;
 use crate::manifests::path_of;
+use crate::peers::Peer;
 use crate::pods::signed;
 use crate::report::{EventKind, Outcome, Report, Time, WaitKind};
 use crate::stage::{Stage, message};
@@ -87,6 +88,7 @@ impl Run<'_> {
         let rest = self.stage.rehearsal.start_up.longest()
             + signed(options.shut_down)
             + self.stage.min_ready();
+        let mut peers = Vec::from_iter(self.stage.rehearsal.peers.iter().map(Peer::new));
         loop {
             let now = self.stage.now();
             while let Some(due) =
@@ -127,7 +129,11 @@ impl Run<'_> {
                 let why = "a pause ends after the 45 days that a rehearsal plays; pause.duration is in seconds";
                 return Err(Error::Option(why.to_owned()));
             }
-            let due = [approval, incident, status.timer].into_iter().flatten();
+            let mut due = vec![approval, incident, status.timer];
+            for peer in &mut peers {
+                due.push(peer.tend(&mut self.stage, &self.session).await?);
+            }
+            let due = due.into_iter().flatten();
             let quiet = due.clone().fold(changed.after(self.began), Timestamp::max);
             let give_up = (quiet + rest + patience.min(LONGEST)).min(self.began + LONGEST);
             if now >= give_up {
@@ -166,11 +172,7 @@ impl Run<'_> {
 
     fn name(&self) -> RolloutName {
         let subject = &self.stage.rehearsal.subject;
-        let kind = match subject.front {
-            Front::StatefulsetRollout => NamedKind::StatefulsetRollout,
-            Front::Rollout | Front::BatchRelease => NamedKind::Rollout,
-        };
-        RolloutName { kind: Some(kind), name: subject.name.clone() }
+        rollout_name(subject.front, &subject.name)
     }
 
     /// A refusal means that the step has moved on meanwhile; the next look tries again.
@@ -258,7 +260,7 @@ impl Run<'_> {
         let has_failed = lives.any(|it| it.new && it.ready.is_none() && it.stopping.is_none());
         let has_way_back =
             diagnosis.next.iter().any(|it| it.command == undo || it.command.contains(" abort "));
-        if status.is_idle && has_failed && !has_way_back {
+        if status.is_idle && status.stranded.is_none() && has_failed && !has_way_back {
             diagnosis.next.push(NextStep { why: "roll back".to_owned(), command: undo });
         }
         let (WaitState::Reached(said)

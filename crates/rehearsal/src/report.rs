@@ -27,6 +27,11 @@ pub struct Report {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_available: Option<Limit>,
     pub budgets: Vec<Budget>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<Group>,
+    /// The Pods that it ends without, because their Nodes are down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stranded: Option<String>,
     /// Why it does not finish.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
@@ -59,6 +64,14 @@ impl Report {
     pub fn span(&self) -> Time {
         self.timeline.iter().map(|it| it.at).fold(self.seconds, Time::max)
     }
+}
+
+/// The rollouts that were played together.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Group {
+    pub name: String,
+    /// In the order of their names.
+    pub members: Vec<String>,
 }
 
 /// What is released.
@@ -177,6 +190,8 @@ pub struct Wait {
 pub enum WaitKind {
     Approval,
     Pause,
+    /// It is the turn of another member of its group.
+    Turn,
     /// A limit has no room until Pods are ready.
     Pace,
     Block,

@@ -1,5 +1,6 @@
 //! Copies a live rollout with everything that decides its course. It only gets and lists.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::kind::RevisionSource;
@@ -53,6 +54,17 @@ impl Snapshot {
         };
         let (taken, commands) = (session.now(), session.commands.clone());
         Ok(Self { taken, objects: copy.finish(), nodes, workload, commands })
+    }
+
+    /// Takes over the objects of another member's snapshot.
+    pub(crate) fn absorb(&mut self, other: &mut Self) {
+        let objects = &mut self.objects;
+        objects.append(&mut other.objects);
+        // A workload that was copied as a neighbour has lost the reference to its rollout.
+        objects.sort_by_cached_key(|it| {
+            (text(&it["metadata"]["uid"]).to_owned(), Reverse(owners(it).count()))
+        });
+        objects.dedup_by(|a, b| a["metadata"]["uid"] == b["metadata"]["uid"]);
     }
 
     pub(crate) fn pods(&self) -> impl Iterator<Item = &Value> {

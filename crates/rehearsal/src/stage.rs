@@ -32,6 +32,7 @@ const LONGEST_REST: SignedDuration = SignedDuration::from_secs(2);
 pub(crate) const REST: SignedDuration = SignedDuration::from_mins(1);
 
 pub(crate) struct Stage<'a> {
+    /// The rollout that the methods act on. It is a peer only while that is set up, changed or read.
     pub(crate) rehearsal: &'a Rehearsal,
     pub(crate) harness: Harness,
     pub(crate) client: Client,
@@ -53,7 +54,8 @@ impl<'a> Stage<'a> {
         let fates = Arc::new(fates);
         let scripts = Arc::clone(&fates);
         let start = live.as_ref().map_or_else(|| EPOCH.parse().unwrap_or_default(), |it| it.taken);
-        let objects = rehearsal.files.neighbours.iter().map(|it| &it.object);
+        let members = rehearsal.members();
+        let objects = members.iter().flat_map(|it| &it.files.neighbours).map(|it| &it.object);
         let mut kinds =
             objects.chain(live.iter().flat_map(|it| &it.objects)).filter_map(workload_kind);
         let is_kruise = |kind: cluster::Kind| kind.facts().source.definition.is_some();
@@ -62,7 +64,7 @@ impl<'a> Stage<'a> {
         let own_seed = if live.is_some() { !seed } else { seed };
         let harness = Harness::starting_at(start, own_seed, |it| {
             it.scripts = Some(Arc::new(move |pod| scripts.script(pod)));
-            it.kruise = is_kruise(subject.kind) || kinds.any(is_kruise);
+            it.kruise = members.iter().any(|it| is_kruise(it.subject.kind)) || kinds.any(is_kruise);
             (it.nodes, it.publisher) = (0, false);
             it.thrift = thrift;
             // All Pods may change at one instant, and nobody is to miss that.
@@ -75,7 +77,7 @@ impl<'a> Stage<'a> {
             Err(error) if !has_code(&error, 409) => return Err(Error::Option(message(&error))),
             _ => {}
         }
-        if has_routing(&rehearsal.rollout)
+        if members.iter().any(|it| has_routing(&it.rollout))
             || live.iter().flat_map(|it| &it.objects).any(has_routing)
         {
             serve_routes(&client, &subject.namespace).await?;
@@ -92,20 +94,14 @@ impl<'a> Stage<'a> {
             looked: (0, None),
         };
         stage.restore(nodes::of(rehearsal).into_iter().map(Into::into).collect())?;
-        stage.restore(classes(rehearsal))?;
+        stage.restore(members.iter().copied().flat_map(classes).collect())?;
         if let Some(live) = live {
             stage.copy(live)?;
-        } else if subject.front == Front::Rollout {
-            stage.install().await?;
+        } else {
+            stage.install_workloads().await?;
         }
         stage.start_operator(seed).await?;
-        if stage.workload().is_none() {
-            stage.lead();
-            stage.install().await?;
-        }
-        if stage.rollout().is_none() {
-            stage.add_rollout().await?;
-        }
+        stage.install_rollouts().await?;
         Ok(stage)
     }
 

@@ -4,6 +4,7 @@
 use api::batches::Rollout;
 use api::batches::traffic::Share;
 use api::bedrock::StatefulsetRollout;
+use api::group::GroupStatus;
 use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::front::{rollout, statefulset_rollout};
 use engine::reason::Reason;
@@ -36,6 +37,9 @@ pub(crate) struct Status {
     /// A StatefulsetRollout's `percent`.
     pub(crate) percent: Option<u8>,
     pub(crate) domain: Option<String>,
+    pub(crate) updated: i64,
+    /// The Pods that are down because of Nodes, in words.
+    pub(crate) stranded: Option<String>,
     /// The new version's share of the traffic.
     pub(crate) traffic: Option<Share>,
     pub(crate) hold: Option<Hold>,
@@ -65,6 +69,16 @@ impl Hold {
         Self { kind: WaitKind::Approval, reason, message }
     }
 
+    /// `None` unless it is another member's turn.
+    fn turn(group: Option<&GroupStatus>, own: &str) -> Option<Self> {
+        let message = format!("waits while it is the turn of {}", group?.turn_of_another(own)?);
+        Some(Self {
+            kind: WaitKind::Turn,
+            reason: Reason::WaitingForTurn.name().to_owned(),
+            message,
+        })
+    }
+
     fn pause(message: String) -> Self {
         Self { kind: WaitKind::Pause, reason: "Pause".to_owned(), message }
     }
@@ -72,7 +86,8 @@ impl Hold {
 
 impl From<&Blocked> for Hold {
     fn from(blocked: &Blocked) -> Self {
-        let is_pace = blocked.known_reason().is_some_and(Reason::is_transient);
+        let is_pace =
+            blocked.known_reason().is_some_and(|it| it.is_transient() && !it.stops_deadline());
         Self {
             kind: if is_pace { WaitKind::Pace } else { WaitKind::Block },
             reason: name_of(blocked.reason.as_ref()).to_owned(),
@@ -100,14 +115,18 @@ impl Status {
                 reason: status.reason().map_or("", Reason::name).to_owned(),
                 message: status.message.clone(),
             }),
+            Some(Phase::InProgress) => Hold::turn(status.group.as_ref(), &all.name),
             _ => None,
         };
         let seconds = |field: &str, default| {
             SignedDuration::from_secs(raw["spec"][field].as_i64().unwrap_or(default))
         };
         Ok(Self {
+            updated: all.updated_replicas,
+            stranded: status.stranded().map(|it| it.message),
             is_seen: status.phase.is_some(),
-            is_idle: all.updated_replicas >= all.replicas,
+            is_idle: !all.is_partial
+                && (all.updated_replicas >= all.replicas || all.phase == Phase::Done),
             step: Some(format!("{}%", all.percent)),
             percent: all.percent.try_into().ok(),
             traffic: None,
@@ -139,6 +158,7 @@ impl Status {
                 Some(Hold::pause(format!("pauses after step {step}")))
             }
             (_, RolloutState::Paused(_)) => Some(Hold::pause("is paused".to_owned())),
+            (_, RolloutState::Updating(_)) => Hold::turn(status.group.as_ref(), &all.name),
             _ => None,
         };
         let size = usize::try_from(all.step - 1).ok().and_then(|index| {
@@ -149,6 +169,8 @@ impl Status {
         let why = status.conditions.if_true(rollout::ConditionKind::RolledBack);
         Ok(Self {
             verdict: check(Goal::Done),
+            updated: all.updated_replicas,
+            stranded: status.stranded().map(|it| it.message),
             is_seen: status.phase.is_some(),
             is_idle: status.known_phase() != Some(rollout::Phase::Progressing)
                 && all.state != RolloutState::Held,

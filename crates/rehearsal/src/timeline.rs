@@ -56,7 +56,8 @@ impl Timeline {
 
     /// When the last thing happened that is not a Pod's change.
     pub(crate) fn changed(&self) -> Time {
-        let is_planned = |it: &&Wait| matches!(it.kind, WaitKind::Approval | WaitKind::Pause);
+        let is_planned =
+            |it: &&Wait| matches!(it.kind, WaitKind::Approval | WaitKind::Pause | WaitKind::Turn);
         let waited = self.waits.iter().rfind(is_planned).and_then(|it| it.until);
         waited.max(self.notes.last().map(|(at, ..)| *at)).unwrap_or_default()
     }
@@ -86,7 +87,10 @@ impl Timeline {
             self.note(at, EventKind::Step, format!("{step} begins{after}"));
             self.step.clone_from(&status.step);
         }
-        if let Some(domain) = status.domain.as_ref().filter(|_| status.domain != self.domain) {
+        let has_turn = status.hold.as_ref().is_none_or(|it| it.kind != WaitKind::Turn);
+        if let Some(domain) =
+            status.domain.as_ref().filter(|_| has_turn && status.domain != self.domain)
+        {
             self.note(at, EventKind::Domain, format!("it is the turn of {domain}"));
             self.domain.clone_from(&status.domain);
         }
@@ -101,8 +105,9 @@ impl Timeline {
     fn hold(&mut self, at: Time, hold: Option<&Hold>) {
         let Some(Hold { kind, reason, message }) = hold.cloned() else { return self.end_wait(at) };
         let goes_on = |last: &&mut Wait| {
-            let is_same =
-                last.reason == reason && (kind != WaitKind::Approval || last.message == message);
+            let is_same = last.reason == reason
+                && (!matches!(kind, WaitKind::Approval | WaitKind::Turn)
+                    || last.message == message);
             is_same && last.until.is_none_or(|it| kind == WaitKind::Pace && at - it < BRIEF)
         };
         if let Some(last) = self.waits.last_mut().filter(goes_on) {
@@ -159,6 +164,8 @@ impl Timeline {
             },
             min_available,
             budgets: budgets(&stage, samples),
+            group: rehearsal.group(),
+            stranded: stage.status()?.stranded.filter(|_| outcome != Outcome::NeverFinishes),
             cause,
             next,
             runs: None,
@@ -221,8 +228,10 @@ fn wait_row(wait: &Wait) -> Option<(Time, EventKind, String)> {
         (WaitKind::Block, Some(lasted)) => {
             (EventKind::Block, format!("blocked for {lasted}: {reason}"))
         }
-        (WaitKind::Approval | WaitKind::Pause, None) => (EventKind::Wait, message.clone()),
-        (WaitKind::Approval | WaitKind::Pause, Some(lasted)) => {
+        (WaitKind::Approval | WaitKind::Pause | WaitKind::Turn, None) => {
+            (EventKind::Wait, message.clone())
+        }
+        (WaitKind::Approval | WaitKind::Pause | WaitKind::Turn, Some(lasted)) => {
             (EventKind::Wait, format!("{message} ({lasted})"))
         }
     };

@@ -5,11 +5,12 @@ use api::batches::{BatchRelease, Rollout};
 use api::bedrock::StatefulsetRollout;
 use api::progress::{BatchReleaseProgress, RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::PodProblem;
-use engine::front::{batch_release, statefulset_rollout};
+use engine::front::{batch_release, rollout, statefulset_rollout};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use serde::Serialize;
 
+use crate::group;
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
@@ -63,6 +64,11 @@ impl RolloutActivity {
 
     pub(crate) fn of_steps(all: &StepsSummary, rollout: &Rollout) -> TimedActivity {
         let status = RolloutProgress::of(rollout);
+        // The others only wait for their turn, so this is the one that shows a group at a standstill.
+        if all.state == RolloutState::Healthy && group::kept_after_rollback(&status).is_some() {
+            let stalled = status.conditions.if_true(rollout::ConditionKind::Stalled);
+            return (Self::Stuck, stalled.and_then(|it| it.since));
+        }
         Self::by_steps(all).timed(&Signs {
             changed: status.canary.as_ref().and_then(|it| it.since),
             blocked_since: status.blocked().or(status.stuck()).and_then(|it| it.since),
@@ -99,17 +105,21 @@ impl RolloutActivity {
 
     fn by_percent(all: &PercentSummary, rollout: &StatefulsetRollout) -> Self {
         use statefulset_rollout::Phase;
+        // Stranded Pods keep nobody from approving.
+        let excused = if all.is_partial { all.stranded() } else { 0 };
         match all.phase.known() {
             _ if !all.current => Self::Moving,
             _ if all.blocked.is_some() => Self::Stuck,
             Some(Phase::Failed) => Self::Stuck,
-            Some(Phase::Done) if all.ready_replicas < all.replicas || all.has_broken_pods => {
+            Some(Phase::Done)
+                if all.ready_replicas + excused < all.replicas || all.has_broken_pods =>
+            {
                 Self::Unready
             }
             _ if rollout.spec.pause_requested() => Self::Paused,
             // Nobody asked for this pause: the operator found a leak.
             Some(Phase::Paused) => Self::Stuck,
-            Some(Phase::Done) if all.updated_replicas < all.replicas => Self::Approval,
+            Some(Phase::Done) if all.is_partial => Self::Approval,
             Some(Phase::Done) => Self::Idle,
             Some(Phase::Pending | Phase::InProgress) | None => Self::Moving,
         }

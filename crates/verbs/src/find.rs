@@ -1,6 +1,7 @@
 //! Resolves a name to a rollout: by kind and name, by name alone, or by the workload that it manages.
 
 use api::batches::{Rollout, WorkloadRef};
+use api::progress::{RolloutProgress, StatefulsetRolloutProgress, Stranded};
 use cluster::Front;
 use futures::join;
 use serde_json::Value;
@@ -68,6 +69,17 @@ impl FoundRollout {
     /// Its resourceVersion.
     pub fn version(&self) -> &str {
         self.raw["metadata"]["resourceVersion"].as_str().unwrap_or_default()
+    }
+
+    /// The Pods that its status calls down because of Nodes.
+    pub(crate) fn stranded(&self) -> Option<Stranded> {
+        match self.front {
+            Front::StatefulsetRollout => {
+                StatefulsetRolloutProgress::read(&self.raw).ok()?.stranded()
+            }
+            Front::Rollout => RolloutProgress::read(&self.raw).ok()?.stranded(),
+            Front::BatchRelease => None,
+        }
     }
 
     /// Reads the rollout again.

@@ -6,8 +6,8 @@
 //! | to | use |
 //! | --- | --- |
 //! | resolve `web` or `deployment/web` | [`name`], [`find`] |
-//! | read rollouts | [`list`], [`view`], [`history`] |
-//! | find the cause and the way out | [`diagnosis`], [`commands`] |
+//! | read rollouts | [`list`], [`view`], [`history`], [`group`] |
+//! | find the cause and the way out | [`diagnosis`], [`caveat`], [`commands`] |
 //! | read the step that its checks judge | [`watched`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
@@ -17,12 +17,14 @@
 //! BatchRelease that no Rollout owns.
 
 pub mod activity;
+pub mod caveat;
 pub mod change;
 pub mod commands;
 pub mod diagnosis;
 pub mod error;
 pub mod facts;
 pub mod find;
+pub mod group;
 pub mod history;
 pub mod list;
 pub mod name;

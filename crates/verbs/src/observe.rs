@@ -140,6 +140,7 @@ async fn check_steps(
             && pod.ready_since.is_none()
             && pod.trouble.is_none()
             && pod.restart.is_none()
+            && !pod.node_state.is_down()
             && workload.read_at.duration_since(pod.unready_since.unwrap_or(pod.created)) < deadline
     };
     Ok(if workload.pods.iter().any(is_starting) { strict } else { tolerant })

@@ -1,7 +1,9 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use api::progress::{BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress};
+use api::progress::{
+    BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded,
+};
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
 use engine::front::{batch_release, rollout, statefulset_rollout};
@@ -11,6 +13,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::commands::Commands;
+use crate::find::FoundRollout;
 use crate::view::age::age;
 use crate::view::name_of;
 use crate::{Session, VerbError};
@@ -18,11 +21,14 @@ use crate::{Session, VerbError};
 /// Where `sluice install` puts the operator.
 const DEFAULT_NAMESPACE: &str = "sluice-system";
 
+/// The reason of the warning about Pods that are down because of Nodes.
+pub const PODS_STRANDED: &str = "PodsStranded";
+
 /// A problem to show beside a rollout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Warning {
-    /// `OperatorSilent`, or the reason of the condition.
+    /// `OperatorSilent`, `PodsStranded`, the name of a [caveat](crate::caveat), or the reason of the condition.
     pub reason: String,
     /// Details and remedy.
     pub message: String,
@@ -35,6 +41,10 @@ pub struct Warning {
 }
 
 impl Warning {
+    pub(crate) fn new(reason: &str, message: String) -> Self {
+        Self { reason: reason.to_owned(), message, silent_since: None, command: None }
+    }
+
     /// The warning, with its command on a second line.
     pub fn text(&self, now: Timestamp) -> String {
         match &self.command {
@@ -56,12 +66,7 @@ impl Warning {
 
 impl<K> From<&Condition<K>> for Warning {
     fn from(condition: &Condition<K>) -> Self {
-        Self {
-            reason: name_of(condition.reason.as_ref()).to_owned(),
-            message: condition.message.clone(),
-            silent_since: None,
-            command: None,
-        }
+        Self::new(name_of(condition.reason.as_ref()), condition.message.clone())
     }
 }
 
@@ -74,7 +79,23 @@ pub(crate) fn of_rollout(status: &RolloutProgress) -> Vec<Warning> {
             (Some(ChangesHeld), Some(false)) | (Some(RolledBack), Some(true))
         )
     });
-    warnings.map(Warning::from).collect()
+    warnings.map(Warning::from).chain(stranded(status.stranded(), status.blocked())).collect()
+}
+
+/// The warnings among the conditions of a StatefulsetRollout.
+pub(crate) fn of_percent(status: &StatefulsetRolloutProgress) -> Vec<Warning> {
+    ungated(status).into_iter().chain(stranded(status.stranded(), status.blocked())).collect()
+}
+
+/// The warning about stranded Pods, unless a block names them.
+fn stranded<K>(pods: Option<Stranded>, blocked: Option<&Condition<K>>) -> Option<Warning> {
+    let pods = pods.filter(|pods| !blocked.is_some_and(|it| it.message.contains(&pods.message)))?;
+    Some(Warning::new(PODS_STRANDED, pods.message))
+}
+
+/// The same for a rollout of any resource.
+pub(crate) fn stranded_of(found: &FoundRollout) -> Option<Warning> {
+    stranded::<()>(found.stranded(), None)
 }
 
 /// The warnings among the conditions of a BatchRelease.
@@ -86,7 +107,7 @@ pub(crate) fn of_release(status: &BatchReleaseProgress) -> Vec<Warning> {
 
 /// The warning for a StatefulsetRollout's condition `NotGated`, if a service gates nothing. Admission warns of
 /// an integration that the operator lacks.
-pub(crate) fn ungated(status: &StatefulsetRolloutProgress) -> Option<Warning> {
+fn ungated(status: &StatefulsetRolloutProgress) -> Option<Warning> {
     let condition = status.conditions.get(statefulset_rollout::ConditionKind::NotGated)?;
     (condition.known_reason() != Some(Reason::NotConfigured)).then(|| condition.into())
 }

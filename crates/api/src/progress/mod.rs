@@ -12,12 +12,15 @@ mod condition;
 mod reported;
 mod rollout;
 mod statefulset_rollout;
+mod stranded;
+mod turn;
 
 pub use batch_release::BatchReleaseProgress;
 pub use condition::{Condition, Conditions};
 pub use reported::Reported;
 pub use rollout::{CanaryProgress, RolloutProgress};
 pub use statefulset_rollout::{PodCounts, PodProgress, StatefulsetRolloutProgress};
+pub use stranded::Stranded;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -7,8 +7,9 @@ use engine::traffic::{Split, TrafficStatus};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{Condition, Conditions, Reported, non_empty, positive, status_of};
+use super::{Condition, Conditions, Reported, Stranded, non_empty, positive, status_of};
 use crate::batches::{CanaryStatus, Rollout, RolloutStatus};
+use crate::group::GroupStatus;
 use crate::narrow;
 
 /// What the status of a Rollout says.
@@ -21,6 +22,8 @@ pub struct RolloutProgress {
     pub conditions: Conditions<ConditionKind>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
+    /// Whose turn it is, under `sluice.dev/group`.
+    pub group: Option<GroupStatus>,
     /// The verdict on the current or last step, if it has checks.
     pub check: Option<CheckStatus>,
     /// The current or last release.
@@ -82,6 +85,11 @@ impl RolloutProgress {
         self.canary.as_ref()?.state.as_ref()?.known()
     }
 
+    /// The Pods that the condition `PodsStranded` names, or else a block by Nodes.
+    pub fn stranded(&self) -> Option<Stranded> {
+        Stranded::read(self.conditions.if_true(ConditionKind::PodsStranded).or(self.blocked())?)
+    }
+
     /// The condition `Blocked`, if it is true.
     pub fn blocked(&self) -> Option<&Condition<ConditionKind>> {
         self.conditions.if_true(ConditionKind::Blocked)
@@ -101,6 +109,7 @@ impl From<&RolloutStatus> for RolloutProgress {
             message: status.message.clone(),
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
+            group: status.group.clone(),
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             canary: status.release().map(CanaryProgress::from),
             split: status.traffic.as_ref().and_then(|it| TrafficStatus::from(it).routing.split),

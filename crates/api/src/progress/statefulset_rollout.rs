@@ -3,13 +3,15 @@
 use engine::account::PodState;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::gate::CheckStatus;
+use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{Condition, Conditions, Reported, non_empty, positive, status_of};
+use super::{Condition, Conditions, Reported, Stranded, non_empty, positive, status_of};
 use crate::bedrock::convert::row_in;
 use crate::bedrock::{PodEntry, RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
+use crate::group::GroupStatus;
 use crate::narrow;
 
 /// What the status of a StatefulsetRollout says.
@@ -27,10 +29,14 @@ pub struct StatefulsetRolloutProgress {
     pub conditions: Conditions<ConditionKind>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
+    /// Whose turn it is, under `sluice.dev/group`.
+    pub group: Option<GroupStatus>,
     /// The verdict on the current or last step, if it has checks.
     pub check: Option<CheckStatus>,
     pub paused: bool,
     pub update_revision: Option<String>,
+    /// Whether another revision is still the stable one, however many Pods run the update revision.
+    pub unfinished: bool,
     /// The version that is rolled out.
     pub version: Option<String>,
     pub last_progress: Option<Timestamp>,
@@ -91,6 +97,11 @@ impl StatefulsetRolloutProgress {
         self.conditions.get(ConditionKind::Progressing)?.known_reason()
     }
 
+    /// The Pods that the condition `PodsStranded` names, or else a block by Nodes.
+    pub fn stranded(&self) -> Option<Stranded> {
+        Stranded::read(self.conditions.if_true(ConditionKind::PodsStranded).or(self.blocked())?)
+    }
+
     /// The condition `Blocked`, if it is true.
     pub fn blocked(&self) -> Option<&Condition<ConditionKind>> {
         self.conditions.if_true(ConditionKind::Blocked)
@@ -132,9 +143,13 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
             message: status.reason.clone(),
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
+            group: status.group.clone(),
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             paused: status.paused,
             update_revision: non_empty(&status.update_revision),
+            unfinished: ReleaseHistory::from(&status.history)
+                .stable()
+                .is_some_and(|stable| stable != status.update_revision),
             version: non_empty(&status.build_metadata.version),
             last_progress: status.last_progress_time,
             last_updated: status.last_updated,

@@ -1,5 +1,6 @@
 //! Checks a rollout's annotations: their names, their values, and whether the workload can follow them.
 
+use engine::front::rollout::ACCEPT_LOST_NODES;
 use serde_json::Value;
 
 use super::{ANNOTATIONS, InvalidRule, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
@@ -113,13 +114,15 @@ fn ordered_ready(statefulset: &Value) -> Option<String> {
 
 /// Without this warning, a typo would release all zones at once, or unchecked.
 fn misspelt(key: &str) -> Option<Finding> {
-    if known().any(|name| name == key) {
+    // That one may be on the DaemonSet too, so it is never misplaced.
+    let names = || known().chain([ACCEPT_LOST_NODES]);
+    if names().any(|name| name == key) {
         return None;
     }
     let lower = key.to_lowercase();
     let (prefix, name) = lower.split_once('/').unwrap_or(("", &lower));
     let is_ours = prefix.contains("sluice") || strsim::osa_distance(prefix, "sluice.dev") <= 2;
-    let meant = known().find(|known| {
+    let meant = names().find(|known| {
         let edits = strsim::osa_distance(name, known.trim_start_matches("sluice.dev/"));
         (is_ours && edits <= 2) || (prefix.is_empty() && edits == 0)
     })?;

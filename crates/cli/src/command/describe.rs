@@ -106,7 +106,8 @@ async fn by_percent(
     now: Timestamp,
 ) -> Result<Description, Failure> {
     let mut facts = PercentFacts::fetch(session, found.raw.clone()).await?;
-    let view = diagnosis::percent(session, found, &mut facts).await;
+    let mut view = diagnosis::percent(session, found, &mut facts).await;
+    view.summary.warnings.extend(verbs::caveat::of_percent(session, &facts).await);
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("statefulset");
@@ -138,7 +139,8 @@ async fn by_steps(
     now: Timestamp,
 ) -> Result<Description, Failure> {
     let mut facts = StepsFacts::fetch(session, found.raw.clone()).await?;
-    let view = diagnosis::steps(session, found, &mut facts).await;
+    let mut view = diagnosis::steps(session, found, &mut facts).await;
+    view.summary.warnings.extend(verbs::caveat::of_steps(session, &facts).await);
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(strategy) = spec.as_object_mut() {
         for settings in strategy.values_mut().filter_map(Value::as_object_mut) {

@@ -9,10 +9,11 @@ use super::change;
 use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Retry after failed checks, or a StatefulsetRollout after any failure or a leak
+/// Retry after failed checks or lost Nodes, or a StatefulsetRollout after a failure or leak
 ///
 /// A step whose checks failed is watched for a whole duration again. Otherwise a StatefulsetRollout gets a
-/// new rolloutIdentity.
+/// new rolloutIdentity. A Rollout that is blocked by NodesLost accepts the loss for this revision. A member of a
+/// group that was rolled back automatically gives up its turn.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RetryArgs {
     #[command(flatten)]

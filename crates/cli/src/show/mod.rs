@@ -47,3 +47,8 @@ pub(crate) fn warning(warning: &Warning, now: Timestamp) -> String {
 pub(crate) fn counted(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
+
+/// The order of turns in a group.
+pub(crate) fn turns(group: &str, members: &[String]) -> String {
+    format!("group {group} updates one member at a time: {}", members.join(", then "))
+}

@@ -107,6 +107,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Phase", toned(tone, state)),
         ("Step", step.into()),
         ("Traffic", traffic.unwrap_or_default().into()),
+        ("Group", all.group.as_ref().map(|it| it.words(&all.name)).unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),

@@ -130,6 +130,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Phase", toned(tone, state)),
         ("Reason", if repeated { "" } else { &all.reason }.into()),
         ("Percent", format!("{}%", all.percent).into()),
+        ("Group", all.group.as_ref().map(|it| it.words(&all.name)).unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         gate::line(all.check.as_ref(), Front::StatefulsetRollout, now),
         ("Pods", counts(all).into()),

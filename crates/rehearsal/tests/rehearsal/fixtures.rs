@@ -55,6 +55,14 @@ pub(crate) fn by_percent() -> Vec<Value> {
     ]
 }
 
+/// The same objects as a member of the group `all`.
+pub(crate) fn member(objects: &[Value], name: &str) -> Vec<Value> {
+    let text = json!(objects).to_string().replace("web", name);
+    let mut objects: Vec<Value> = serde_json::from_str(&text).expect("it is still JSON");
+    objects[0]["metadata"]["annotations"] = json!({"sluice.dev/group": "all"});
+    objects
+}
+
 /// The first is on line 1, the second on line 2, and so on.
 pub(crate) fn manifests(objects: &[Value]) -> Vec<Manifest> {
     let manifest = |(line, it): (u32, &Value)| {

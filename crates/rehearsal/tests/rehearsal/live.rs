@@ -172,3 +172,14 @@ fn a_broken_pod_of_another_workload_keeps_using_up_a_shared_budget() {
     let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
     assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 7));
 }
+
+#[test]
+fn the_live_members_of_a_group_are_played_together() {
+    for objects in [by_steps("StatefulSet"), by_percent()] {
+        let objects = ["web", "api"].map(|name| member(&objects, name)).concat();
+        let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
+        assert_eq!(report.outcome, Outcome::Finishes, "{:?}", report.cause);
+        assert!(events(&report, EventKind::Wait)[0].contains("turn of api"));
+        assert!(report.seconds.seconds() > 8.0 * 30.0, "{}", report.seconds);
+    }
+}

@@ -355,6 +355,7 @@ fn observe(
                 observed.updated_ready = pods::updated_ready(live, now);
                 observed.slack_url = rollout.slack_url.as_deref().map(str::to_owned);
                 observed.domain = live.rollout.and_then(AnyRollout::domain).map(str::to_owned);
+                observed.notes = rollout.notes();
                 let new_pods = live.pods().filter(|pod| live.is_updated(pod));
                 observed.restarts =
                     total(new_pods.filter_map(|pod| Some(pod.restart.as_ref()?.count)));

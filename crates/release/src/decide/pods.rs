@@ -155,6 +155,8 @@ pub(super) fn trouble(
 ) -> Option<StateReason> {
     let patience = Patience::of(live);
     let relevant = live.pods().filter(|pod| live.is_updated(pod) || pod.deletion.is_some());
+    let stranded = live.rollout.and_then(|it| it.common().stranded.as_ref());
+    let relevant = relevant.filter(|pod| !stranded.is_some_and(|it| it.includes(pod, now.into())));
     let faults: Vec<_> =
         relevant.filter_map(|pod| Some((pod, fault(pod, patience, now)?))).collect();
     describe(scope, live, &faults, reported, now)

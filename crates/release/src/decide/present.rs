@@ -153,7 +153,9 @@ impl Workload<'_> {
         let readiness = self.live.workload?.readiness;
         let since = readiness.unready_for(self.timings.notice_after(), self.now)?;
         let label = self.readiness();
-        let message = format!("{} has {label}", self.name);
+        let stranded = self.live.rollout.and_then(|it| it.common().stranded.as_ref());
+        let why = stranded.map(|it| format!(". {}", it.message)).unwrap_or_default();
+        let message = format!("{} has {label}{why}", self.name);
         Some(StateReason {
             label,
             ..self.scope().trouble(ReasonCode::Degraded, since, &message, &[])

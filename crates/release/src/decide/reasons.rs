@@ -152,6 +152,13 @@ impl ReasonScope {
                 pair("waits for the API server", "It goes on by itself.")
             }
             LowerPodNotReady => (format!("{pod} isn't ready"), format!("Fix {pod}.")),
+            NodeUnavailable => pair(
+                "waits for Nodes",
+                "It goes on by itself once they are back; the version is not at fault.",
+            ),
+            GroupMemberDown => {
+                pair("waits for its group", "It goes on by itself once that member is up.")
+            }
             WriteRefused => {
                 pair("write refused", "Grant the missing right, or change the policy that refuses.")
             }
@@ -227,7 +234,7 @@ impl ReasonScope {
         use ReasonCode::*;
         let object = format!("{}/{}", kind.plural(), self.name);
         let arguments = match (code, pods) {
-            (ClusterSilent | PodStuck, _) => vec!["get", "nodes"],
+            (ClusterSilent | PodStuck | NodeUnavailable, _) => vec!["get", "nodes"],
             (NamespaceUnavailable, _) => vec!["get", "rolebindings"],
             (AmbiguousBudget, _) => vec!["get", "pdb"],
             (WorkloadDeleted, _) => vec!["get", "events"],

@@ -40,11 +40,16 @@ impl<'a> Standing<'a> {
         use rollout::Phase::{Disabled, Disabling, Healthy, Initial, Progressing, Terminating};
         // A Deployment that is new or rolling back is moved by its own controller.
         let unheld = deployment.filter(|it| it.metadata.is_current && !it.is_held);
-        let problem = rollout.stuck.as_ref().or(unheld.and_then(|it| it.stalled.as_ref()));
+        let stranded = rollout.common.stranded.as_ref().map_or(0, |it| it.count);
+        let rolled_out = unheld.is_some_and(|it| it.is_rolled_out(stranded));
+        // The Deployment's own deadline also runs for Pods that lack a Node.
+        let excused = stranded > 0 && (rolled_out || rollout.phase == Some(Progressing));
+        let stalled = unheld.and_then(|it| it.stalled.as_ref()).filter(|_| !excused);
+        let problem = rollout.stuck.as_ref().or(stalled);
         let far_enough =
             |wanted| rollout.common.percent.is_some_and(|it| (wanted..100).contains(&it));
         let reached = match rollout.phase {
-            Some(Healthy) => unheld.is_some_and(LiveWorkload::is_rolled_out),
+            Some(Healthy) => rolled_out,
             Some(Progressing) => {
                 rollout.step_state == Some(StepState::StepPaused)
                     && wanted.is_none_or(far_enough)

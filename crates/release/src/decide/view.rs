@@ -351,6 +351,7 @@ fn target(
         ready_replicas: observed.ready,
         leaked_replicas: observed.leaked,
         restarts: observed.restarts,
+        notes: if target.outcome.is_none() { observed.notes.clone() } else { Vec::new() },
         domain: observed.domain.clone().filter(|_| target.outcome.is_none()),
         check: observed.check.clone(),
         missing: missing

@@ -1,6 +1,9 @@
 //! Sluice's own resources. [`api::progress`] reads their statuses.
 
-use api::progress::{Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress};
+use api::group::GroupStatus;
+use api::progress::{
+    Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress, Stranded,
+};
 use bedrock::ATTEMPT_ANNOTATION;
 use engine::Named;
 use engine::account::PodState;
@@ -30,10 +33,23 @@ pub struct RolloutCommon {
     /// When an operator last changed the status, by the API server's clock.
     pub reported: Option<Moment>,
     pub blocked: Option<LiveCondition>,
+    pub stranded: Option<Box<Stranded>>,
+    pub group: Option<Box<GroupStatus>>,
     pub slack_url: Option<Box<str>>,
     /// The revision that finished last: a ControllerRevision's name, or a ReplicaSet's hash.
     pub stable_revision: Option<Box<str>>,
     pub check: Option<Box<CheckStatus>>,
+}
+
+impl RolloutCommon {
+    /// Whose turn it waits for, and the Pods that it does without.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        let own = &self.metadata.name;
+        let group = self.group.as_ref().filter(|it| it.turn_of_another(own).is_some());
+        let stranded = self.stranded.as_ref().filter(|_| self.blocked.is_none());
+        let turn = group.map(|it| format!("group {}", it.words(own)));
+        turn.into_iter().chain(stranded.map(|it| it.message.clone())).collect()
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -153,6 +169,8 @@ impl LiveObject for LiveStatefulsetRollout {
                 has_phase: progress.phase.is_some(),
                 reported: reported(object),
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
+                stranded: progress.stranded().map(Box::new),
+                group: progress.group.clone().map(Box::new),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
                 check: progress.check.clone().map(Box::new),
@@ -191,6 +209,8 @@ impl LiveObject for LiveRollout {
                 has_phase: progress.phase.is_some(),
                 reported: reported(object),
                 blocked: unreadable.or_else(|| progress.blocked().map(problem)),
+                stranded: progress.stranded().map(Box::new),
+                group: progress.group.clone().map(Box::new),
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
                 check: progress.check.clone().map(Box::new),

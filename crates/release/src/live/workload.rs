@@ -83,9 +83,10 @@ pub struct LiveWorkload {
 }
 
 impl LiveWorkload {
-    /// Whether it has exactly the desired Pods, all updated and ready.
-    pub(crate) fn is_rolled_out(&self) -> bool {
-        [self.total, self.set.updated, self.set.ready].map(Some) == [self.set.replicas; 3]
+    /// Whether it has exactly the desired Pods, all updated and ready, but for `stranded` of them.
+    pub(crate) fn is_rolled_out(&self, stranded: u32) -> bool {
+        let counts = [self.total, self.set.updated, self.set.ready];
+        self.set.replicas.is_some_and(|all| counts.iter().all(|it| it.abs_diff(all) <= stranded))
     }
 }
 

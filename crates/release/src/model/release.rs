@@ -161,6 +161,9 @@ pub struct TargetView {
     /// The domain that is being updated, such as a zone, if the stage has `update_by`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
+    /// Whose turn it waits for in a group, and which Pods are down because of Nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
     /// The kinds of its objects that somebody has deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<String>,

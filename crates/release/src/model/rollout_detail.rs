@@ -20,6 +20,9 @@ pub struct RolloutDetail {
     /// The requests that the routes send to the new Pods now, in the words of a step's `traffic`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
+    /// Its `sluice.dev/group` and whose turn it is there, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     /// Why Pods are down, if `message` does not say so.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,

@@ -125,6 +125,8 @@ pub struct TargetProgress {
     pub rolled_back_for: Option<String>,
     pub slack_url: Option<String>,
     pub domain: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<CheckView>,
 }

@@ -44,8 +44,9 @@ pub fn summary(release: &ReleaseView) -> String {
         let when = if target.outdated { " at its end" } else { "" };
         let domain =
             target.domain.as_ref().map(|it| format!("; updating {it}")).unwrap_or_default();
+        let notes: String = target.notes.iter().flat_map(|it| ["; ", it]).collect();
         lines.push(format!(
-            "  {}: {}; {} of {} Pods updated, {} ready{when}{domain}",
+            "  {}: {}; {} of {} Pods updated, {} ready{when}{domain}{notes}",
             target.cluster,
             target.reason.label,
             target.updated_replicas,

@@ -151,6 +151,7 @@ impl Rollouts {
             from: None,
             style: None,
             traffic: None,
+            group: None,
             cause: None,
             warnings: Vec::new(),
             notes: Vec::new(),

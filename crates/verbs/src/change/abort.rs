@@ -5,6 +5,7 @@ use std::time::Duration;
 use api::batches::names::ROLLBACK_IN_BATCH;
 use cluster::workload::{is_blue_green, lowered_min_ready, raised_sets};
 use cluster::{Front, Key, WorkloadKey, autoscaler};
+use engine::front::statefulset_rollout::Phase;
 use engine::history::{NoUndo, ReleaseHistory};
 use serde_json::Value;
 
@@ -16,7 +17,8 @@ use crate::facts::steps::{StepsFacts, plan};
 use crate::facts::workload::{WorkloadFacts, is_marked};
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
-use crate::{RefusalReason, Session, VerbError, patch};
+use crate::view::percent::PercentSummary;
+use crate::{RefusalReason, Session, VerbError, group, patch};
 
 const ALREADY: &str = "is already rolling back to the stable revision";
 
@@ -88,7 +90,11 @@ pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<E
     let Some(workload) = &facts.workload else { return no_workload(found) };
     let Some(to) = facts.stable() else { return no_stable(found, workload) };
     if facts.current() == Some(to) {
-        if workload.pods.iter().all(|pod| pod.revision == to.hash) {
+        // A release may have ended without its stranded Pods.
+        let stranded =
+            found.stranded().filter(|_| PercentSummary::of(&facts.rollout).phase == Phase::Done);
+        let is_left = |pod| stranded.as_ref().is_some_and(|it| it.includes(pod, workload.read_at));
+        if workload.pods.iter().all(|pod| pod.revision == to.hash || is_left(pod)) {
             return no_release(
                 found,
                 &facts.history(),
@@ -100,7 +106,8 @@ pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<E
             return Ok(Edit::none(ALREADY));
         }
     }
-    let (paused, mut message) = (facts.rollout.spec.pause_requested(), going_back(workload, to));
+    let (paused, mut message) =
+        (facts.rollout.spec.pause_requested(), going_back(found, workload, to));
     if paused {
         message.push_str(&format!(
             ". It stays paused for the next version, until:\n  {}",
@@ -134,7 +141,7 @@ pub(super) fn by_steps(
     let current = workload.revision_of(workload.template());
     let before = before.filter(|it| current != Some(it) || state == RolloutState::RollingBack);
     let Some(to) = facts.stable().or(before) else { return no_stable(found, workload) };
-    let mut message = going_back(workload, to);
+    let mut message = going_back(found, workload, to);
     if direct {
         let request = patch::abort(workload, &to.template)?;
         message.push_str(&format!(
@@ -210,9 +217,17 @@ pub(crate) fn delete_unready(
     needed.then(|| found.kubectl(&[&["delete", "pod"], names.as_slice()].concat()))
 }
 
-fn going_back(workload: &WorkloadFacts, to: &Revision) -> String {
+fn going_back(found: &FoundRollout, workload: &WorkloadFacts, to: &Revision) -> String {
     let (moving, all) = moves(workload, to);
-    format!("goes back to {} at once; {moving} of {all} Pods are replaced", describe(to))
+    let turn = group::status(&found.raw).filter(|it| it.turn_of_another(&found.name).is_none());
+    let then = turn.map_or(String::new(), |it| {
+        format!(
+            ". Later members of group {} with a pending change get the turn next, \
+             so abort those that have the same version",
+            it.name
+        )
+    });
+    format!("goes back to {} at once; {moving} of {all} Pods are replaced{then}", describe(to))
 }
 
 fn no_release(

@@ -27,7 +27,7 @@ use serde_json::{Value, json};
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
-use crate::warning::{Warning, operator_silence};
+use crate::warning::{Warning, operator_silence, stranded_of};
 use crate::{Session, VerbError};
 
 /// Attempts before a conflict is reported.
@@ -53,7 +53,7 @@ pub enum RolloutVerb {
     /// Recreates every Pod, paced like a release.
     Restart,
     /// Clears a failure of the checks. Without one, starts a StatefulsetRollout again, under an identity made
-    /// from the random `seed`.
+    /// from the random `seed`. A Rollout accepts lost Nodes, or gives up its turn after a rollback.
     Retry { seed: u64 },
 }
 
@@ -72,7 +72,7 @@ pub struct VerbResult {
     pub generation: i64,
     /// A sentence.
     pub message: String,
-    /// Why the change may not take effect.
+    /// Why the change may not take effect, or not on all Pods.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
@@ -110,7 +110,9 @@ pub async fn apply(
         RolloutVerb::Abort => even_without_operator(silence.is_some(), run).await,
         _ => run(silence.is_some()).await,
     };
-    Ok(VerbResult { warnings: Vec::from_iter(silence), ..result? })
+    let mut result = result?;
+    result.warnings.extend(silence);
+    Ok(result)
 }
 
 async fn attempt(
@@ -146,6 +148,7 @@ async fn attempt(
         change.message.push_str(&abort::finish(session, &found, operator_down).await);
     }
     Ok(VerbResult {
+        warnings: Vec::from_iter(stranded_of(&found).filter(|_| action == "approve")),
         kind: found.front.kind(),
         namespace: found.namespace,
         name: found.name,
@@ -153,7 +156,6 @@ async fn attempt(
         changed: !change.writes.is_empty(),
         generation: written["metadata"]["generation"].as_i64().unwrap_or(0),
         message: change.message,
-        warnings: Vec::new(),
     })
 }
 

@@ -140,7 +140,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
         (Action::Approve, RolloutSummary::Percent(it)) => {
             // Old Pods that are down may be why the new version is wanted.
             let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
-            let waits = has_arrived && it.blocked.is_none() && it.updated_replicas < it.replicas;
+            let waits = has_arrived && it.blocked.is_none() && it.is_partial;
             if !waits || i64::from(press.percent.get()) <= it.percent {
                 return refuse("does not wait for that percentage");
             }
@@ -181,6 +181,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             checks::retry(found, failed)
         }
         (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
+        (Action::Retry, RolloutSummary::Steps(_)) => retry::decide(found, press.seed)?,
         (Action::Retry, _) => {
             reworded(retry::decide(found, press.seed)?, "starts again with the same template")
         }

@@ -55,17 +55,18 @@ impl Evidence {
         let refused = replica_failure(&workload.raw["status"]["conditions"]).or_else(|| {
             event::create_failure(&workload.uid, &workload.pods, &events).filter(|_| missing)
         });
+        // The status names the Pods that are down because of Nodes, and they say nothing of a version.
+        let stranded = found.stranded();
+        let mut pods = workload.pods.clone();
+        pods.retain(|pod| !stranded.as_ref().is_some_and(|it| it.includes(pod, now)));
         let problems = [
-            PodProblem::worst(workload.pods.iter().filter(|pod| pod.revision == workload.update)),
+            PodProblem::worst(pods.iter().filter(|pod| pod.revision == workload.update)),
             refused.as_ref().map(PodProblem::not_created),
-            PodProblem::worst(&workload.pods),
+            PodProblem::worst(&pods),
             PodProblem::recovering(&workload.pods, now),
         ];
         let update_fails = refused.is_some()
-            || workload
-                .pods
-                .iter()
-                .any(|pod| pod.revision == workload.update && pod.trouble.is_some());
+            || pods.iter().any(|pod| pod.revision == workload.update && pod.trouble.is_some());
         let problem = problems.into_iter().flatten().min_by_key(|it| !it.is_error());
         let pod =
             problem.as_ref().and_then(|it| workload.pods.iter().find(|pod| pod.name == it.name()));
@@ -142,7 +143,7 @@ fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str
 
 #[cfg(test)]
 mod tests {
-    use engine::world::{Pod, PodFields, PodPhase, Trouble};
+    use engine::world::{NodeState, Pod, PodFields, PodPhase, Trouble};
 
     use super::*;
 
@@ -168,6 +169,8 @@ mod tests {
             warning: None,
             restart: None,
             init_container: None,
+            node_state: NodeState::default(),
+            was_ready: false,
         });
         let evidence = Evidence {
             problem: PodProblem::worst([&pod]),

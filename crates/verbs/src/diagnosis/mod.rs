@@ -2,9 +2,10 @@
 //! to the workload, and the commands that lead out.
 
 mod evidence;
+mod fleet;
 mod next;
 
-use api::progress::StatefulsetRolloutProgress;
+use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::Remedy;
 use engine::front::statefulset_rollout::ConditionKind;
 use engine::reason::Reason;
@@ -23,7 +24,9 @@ use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentView;
 use crate::view::steps::StepsView;
 use crate::warning::operator_silence;
-use crate::{Session, patch};
+use crate::{Session, group, patch};
+
+const GIVE_UP_TURN: &str = "stay at the stable revision, and let the others release their changes";
 
 /// The cause and the ways out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -77,14 +80,20 @@ pub async fn percent(
             next.advance("accept the new version on those Pods and continue", "retry");
         }
         None if reason == Some(Reason::Completed)
-            && all.updated_replicas < all.replicas
-            && all.percent < 100
+            && all.is_partial
             && evidence.problem.is_none() =>
         {
             let command = format!("{} --percent 100", found.command("approve"));
-            next.push("update all remaining Pods (a lower percentage works too)", command);
+            let why = match all.updated_replicas < all.replicas {
+                true => "update all remaining Pods (a lower percentage works too)",
+                false => "make the version that all Pods run the stable one",
+            };
+            next.push(why, command);
         }
         Some(Remedy::Recreate) => next.advance("create the StatefulSet again", "retry"),
+        None if reason == Some(Reason::RolledBack) && all.group.is_some() => {
+            next.advance(GIVE_UP_TURN, "retry");
+        }
         None if reason == Some(Reason::RolledBack) => {
             next.advance("clear the failure and stay at the stable revision", "retry");
         }
@@ -113,9 +122,10 @@ pub async fn percent(
     }
     if let Some(workload) = &facts.workload {
         next.unblock(reason, workload);
+        next.outside(&found.argument(), reason, &all.reason, workload);
         let (history, current) = (facts.history(), facts.current());
         if current != facts.stable() {
-            next.abort(workload, &history, current, evidence.update_fails || is_failure(reason));
+            next.abort(workload, &history, current, is_failure(reason, &evidence));
         } else if evidence.has_error() {
             next.undo(workload, &history, current);
         }
@@ -183,10 +193,15 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
         next.unblock(reason, workload);
+        next.outside(&rollout, reason, &reported, workload);
         let (history, current) = (facts.history(), workload.revision_of(workload.template()));
         if all.state.is_in_progress() {
-            next.abort(workload, &history, current, evidence.update_fails || is_failure(reason));
-            notes.extend(evidence::scaling(workload, facts.release.as_ref()));
+            next.abort(workload, &history, current, is_failure(reason, &evidence));
+            if reason == Some(Reason::NodesLost) {
+                next.advance("accept the loss of those Nodes, if it is meant", "retry");
+            } else {
+                notes.extend(evidence::scaling(workload, facts.release.as_ref()));
+            }
             notes.extend(evidence::author(workload));
         } else if let Some(stable) = current.filter(|_| all.aborted) {
             let on_delete = workload.raw["spec"]["updateStrategy"]["type"] == "OnDelete";
@@ -202,6 +217,9 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         next.lift(&rollout, &reported, workload);
     }
     next.checks(all.check.as_ref());
+    if group::kept_after_rollback(&RolloutProgress::of(&facts.rollout)).is_some() {
+        next.advance(GIVE_UP_TURN, "retry");
+    }
     if all.paused && all.blocked.is_some() {
         next.advance("resume", "resume");
     }
@@ -237,15 +255,17 @@ pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummar
     all
 }
 
-/// Whether the reason blames the new version, so that its remedy includes a rollback.
-fn is_failure(reason: Option<Reason>) -> bool {
-    matches!(
-        reason.and_then(Reason::remedy),
-        Some(
-            Remedy::RollBackOrRetry
-                | Remedy::ReadCrashLog
-                | Remedy::DescribePod
-                | Remedy::RetrySkipOrAbort
+/// Whether the Pods or the reason blame the new version, so that the remedy includes a rollback.
+fn is_failure(reason: Option<Reason>, evidence: &Evidence) -> bool {
+    (evidence.update_fails && reason != Some(Reason::NodeUnavailable))
+        || matches!(
+            reason.and_then(Reason::remedy),
+            Some(
+                Remedy::RollBackOrRetry
+                    | Remedy::ReadCrashLog
+                    | Remedy::DescribePod
+                    | Remedy::RetrySkipOrAbort
+                    | Remedy::RollBackOrAcceptLostNodes
+            )
         )
-    )
 }

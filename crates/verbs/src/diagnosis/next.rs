@@ -2,7 +2,7 @@
 
 use api::batches::{Rollout, traffic};
 use api::checks::impossible_name;
-use api::update_rules::{ANNOTATIONS, UPDATE_BY, UPDATE_LAST, UpdateRules};
+use api::update_rules::{ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
 use engine::explain::Remedy;
@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 
 use super::NextStep;
 use super::evidence::Evidence;
+use super::fleet::{down, offers};
 use crate::change::rollback::describe;
 use crate::facts::kind;
 use crate::facts::revision::Revision;
@@ -29,7 +30,7 @@ use crate::warning::Warning;
 
 /// Collects the commands for one rollout, in the order of the calls.
 pub(super) struct NextSteps<'a> {
-    found: &'a FoundRollout,
+    pub(super) found: &'a FoundRollout,
     operator_down: bool,
     steps: Vec<NextStep>,
     /// A rollback that is possible, but probably not what the user needs.
@@ -80,7 +81,7 @@ impl<'a> NextSteps<'a> {
         match (reason.and_then(Reason::remedy), budget) {
             (Some(Remedy::RaiseMaxUnavailable), Some((name, budget))) => {
                 // A DaemonSet's budget only works with minAvailable as a number.
-                let absolute = kind::is_on_nodes(workload.kind)
+                let absolute = workload.kind.is_on_nodes()
                     || matches!(budget.limit, BudgetLimit::MinAvailable(IntOrPercent::Int(_)));
                 let spec = match (absolute, budget.limit) {
                     (true, _) => {
@@ -128,7 +129,7 @@ impl<'a> NextSteps<'a> {
                 }
             }
             (Some(Remedy::ScaleUpOrRollBack), _)
-                if self.found.front == Front::Rollout && !kind::is_on_nodes(workload.kind) =>
+                if self.found.front == Front::Rollout && !workload.kind.is_on_nodes() =>
             {
                 let name = format!("{}/{}", kind::word(workload.kind), workload.name);
                 self.kubectl("make room for a canary", &["scale", &name, "--replicas", "2"]);
@@ -222,8 +223,13 @@ impl<'a> NextSteps<'a> {
     pub(super) fn lift(&mut self, object: &str, message: &str, workload: &WorkloadFacts) {
         let rollout = &self.found.raw;
         let invalid = UpdateRules::read(rollout).err().unwrap_or_default();
-        let is_set = |name: &&str| rollout["metadata"]["annotations"][name].is_string();
-        for name in ANNOTATIONS.into_iter().filter(is_set).filter(|name| message.contains(name)) {
+        // Without the annotation, one stranded Pod uses up the pace.
+        let applies = |name: &&str| {
+            rollout["metadata"]["annotations"][name].is_string()
+                || (*name == MAX_UNAVAILABLE
+                    && offers(message, Remedy::FixNodesOrRaiseLimit, workload))
+        };
+        for name in ANNOTATIONS.into_iter().filter(applies).filter(|name| message.contains(name)) {
             let remove = ["annotate", object, &format!("{name}-")];
             match name {
                 _ if invalid.iter().any(|it| it.annotation == name) => {
@@ -231,10 +237,10 @@ impl<'a> NextSteps<'a> {
                 }
                 UPDATE_BY => self.kubectl("go on in all domains at once", &remove),
                 UPDATE_LAST => self.kubectl("go on without keeping the leader for last", &remove),
+                // `Self::turn` has that.
+                GROUP => {}
                 _ => {
-                    let up = workload.pods.iter().filter(|pod| pod.ready_since.is_some()).count();
-                    let down = (workload.replicas() as usize).saturating_sub(up);
-                    let raise = format!("{name}={}", down + 1);
+                    let raise = format!("{name}={}", down(workload) + 1);
                     self.kubectl(
                         "let one more Pod be down",
                         &["annotate", object, &raise, "--overwrite"],

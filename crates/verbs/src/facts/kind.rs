@@ -36,11 +36,6 @@ pub fn namesake(kind: Kind) -> Option<Kind> {
     Kind::ALL.into_iter().find(|other| *other != kind && other.name() == kind.name())
 }
 
-/// Whether it has a Pod on each Node, and no number of replicas.
-pub fn is_on_nodes(kind: Kind) -> bool {
-    matches!(kind, Kind::DaemonSet | Kind::AdvancedDaemonSet)
-}
-
 /// Path of an object that was read, in the version that it was read in.
 pub fn path_of(kind: Kind, object: &Value) -> String {
     let source = &kind.facts().source;

@@ -213,7 +213,7 @@ fn canary_sets(
 
 /// Pods that a workload asks for.
 pub fn replicas(kind: Kind, raw: &Value) -> u32 {
-    let number = match kind::is_on_nodes(kind) {
+    let number = match kind.is_on_nodes() {
         true => raw["status"]["desiredNumberScheduled"].as_u64().unwrap_or(0),
         false => raw["spec"]["replicas"].as_u64().unwrap_or(1),
     };

@@ -29,7 +29,7 @@ use crate::facts::steps::StepsFacts;
 use crate::facts::{PercentFacts, decoded};
 use crate::find::FoundRollout;
 use crate::warning::Warning;
-use crate::{Session, VerbError, diagnosis};
+use crate::{Session, VerbError, caveat, diagnosis};
 
 /// The summary of a rollout of any resource.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -68,6 +68,15 @@ impl RolloutSummary {
         }
     }
 
+    /// Its group and whose turn it is there.
+    pub fn group_words(&self) -> Option<String> {
+        match self {
+            Self::Percent(it) => Some(it.group.as_ref()?.words(&it.name)),
+            Self::Steps(it) => Some(it.group.as_ref()?.words(&it.name)),
+            Self::Batch(_) => None,
+        }
+    }
+
     /// The checks of the current or last step.
     pub fn check(&self) -> Option<&CheckView> {
         match self {
@@ -103,11 +112,15 @@ impl RolloutView {
         Ok(match found.front {
             Front::StatefulsetRollout => {
                 let mut facts = PercentFacts::fetch(session, raw).await?;
-                Self::Percent(Box::new(diagnosis::percent(session, found, &mut facts).await))
+                let mut view = diagnosis::percent(session, found, &mut facts).await;
+                view.summary.warnings.extend(caveat::of_percent(session, &facts).await);
+                Self::Percent(Box::new(view))
             }
             Front::Rollout => {
                 let mut facts = StepsFacts::fetch(session, raw).await?;
-                Self::Steps(Box::new(diagnosis::steps(session, found, &mut facts).await))
+                let mut view = diagnosis::steps(session, found, &mut facts).await;
+                view.summary.warnings.extend(caveat::of_steps(session, &facts).await);
+                Self::Steps(Box::new(view))
             }
             Front::BatchRelease => {
                 let release: BatchRelease = decoded(&raw, "batchrelease")?;
@@ -169,6 +182,11 @@ fn serialize_name<T: Named, S: Serializer>(
     to: S,
 ) -> Result<S::Ok, S::Error> {
     to.serialize_str(name_of(value.as_ref()))
+}
+
+/// The end of a rollout's counts.
+fn stranded(pods: Option<u32>) -> String {
+    pods.map(|it| format!(", {it} down because of Nodes")).unwrap_or_default()
 }
 
 /// A generation that a status does not speak of.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::bedrock::StatefulsetRollout;
+use api::group::GroupStatus;
 use api::progress::{Reported, StatefulsetRolloutProgress};
 use cluster::Front;
 use engine::account::PodState;
@@ -43,6 +44,12 @@ pub struct PercentSummary {
     /// The domain that is being updated, under `sluice.dev/update-by`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
+    /// Whose turn it is, under `sluice.dev/group`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<Box<GroupStatus>>,
+    /// Pods that are down because of Nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stranded_replicas: Option<u32>,
     pub version: String,
     pub rollout_identity: String,
     pub generation: i64,
@@ -60,6 +67,9 @@ pub struct PercentSummary {
     /// Whether an updated Pod is failing, or has not stayed ready since a restart.
     #[serde(skip)]
     pub has_broken_pods: bool,
+    /// Whether the release needs a higher percentage to end. Leaks do not replace that.
+    #[serde(skip)]
+    pub is_partial: bool,
     /// The name of its StatefulSet.
     #[serde(skip)]
     pub workload_name: String,
@@ -95,6 +105,7 @@ impl PercentSummary {
         let counts = status.counts.unwrap_or_default();
         let observed_generation = status.observed_generation.unwrap_or(0);
         let generation = meta.generation.unwrap_or(0);
+        let stranded = status.stranded();
         let spec = &rollout.spec;
         let template = spec.statefulset.template();
         Self {
@@ -113,6 +124,8 @@ impl PercentSummary {
             ready_replicas: counts.ready.into(),
             available_replicas: counts.available.into(),
             leaked_replicas: counts.leaked.into(),
+            group: status.group.clone().map(Box::new),
+            stranded_replicas: stranded.as_ref().map(|it| it.count),
             domain: status.domain.clone(),
             version: template.map(|one| api::bedrock::pod_version(one).version).unwrap_or_default(),
             rollout_identity: spec.rollout_identity().to_owned(),
@@ -120,8 +133,12 @@ impl PercentSummary {
             observed_generation,
             blocked: status.blocked().map(Blocked::from),
             check: status.check.clone().map(|it| CheckView::of(it, meta)),
-            warnings: Vec::from_iter(warning::ungated(&status)),
-            has_broken_pods: status.pods_in(PodState::Broken).next().is_some(),
+            warnings: warning::of_percent(&status),
+            is_partial: spec.percent() < 100
+                && (status.unfinished || counts.updated.max(counts.target) < counts.replicas),
+            has_broken_pods: status
+                .pods_in(PodState::Broken)
+                .any(|pod| !stranded.as_ref().is_some_and(|it| it.names(&pod.name))),
             workload_name: spec
                 .statefulset
                 .name()
@@ -130,6 +147,11 @@ impl PercentSummary {
                 .to_owned(),
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
         }
+    }
+
+    /// How many Pods are down because of Nodes.
+    pub fn stranded(&self) -> i64 {
+        self.stranded_replicas.map_or(0, i64::from)
     }
 }
 
@@ -195,11 +217,12 @@ pub fn counts(all: &PercentSummary) -> String {
         leaked => format!(", {leaked} leaked"),
     };
     format!(
-        "{} updated (target {}) of {}; {} ready, {} available{leaked}",
+        "{} updated (target {}) of {}; {} ready, {} available{leaked}{}",
         all.updated_replicas,
         all.target_replicas,
         all.replicas,
         all.ready_replicas,
-        all.available_replicas
+        all.available_replicas,
+        super::stranded(all.stranded_replicas)
     )
 }

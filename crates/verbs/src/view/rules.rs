@@ -16,7 +16,7 @@ pub struct RulesView {
     pub pace: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
-    /// Which annotations cannot be read, and why. None of the three applies then.
+    /// Which annotations cannot be read, and why. None of them applies then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invalid_annotation: Option<String>,
 }

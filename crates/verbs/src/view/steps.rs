@@ -3,6 +3,7 @@
 use api::batches::Rollout;
 use api::batches::traffic::Share;
 use api::bedrock::pod_version;
+use api::group::GroupStatus;
 use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
@@ -21,8 +22,8 @@ use crate::facts::kind;
 use crate::facts::steps::{StepsFacts, plan};
 use crate::facts::workload::replicas;
 use crate::state::{RolloutState, held};
-use crate::warning;
 use crate::warning::Warning;
+use crate::{group, warning};
 
 /// The summary of a Rollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -74,6 +75,12 @@ pub struct StepsSummary {
     /// The domain that is being updated, under `sluice.dev/update-by`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain: Option<String>,
+    /// Whose turn it is, under `sluice.dev/group`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<Box<GroupStatus>>,
+    /// Pods that are down because of Nodes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stranded_replicas: Option<u32>,
     pub version: String,
     pub stable_revision: String,
     pub canary_revision: String,
@@ -98,6 +105,9 @@ pub struct StepsSummary {
     /// Its workload is there, and of a kind whose Pods are counted here.
     #[serde(skip)]
     is_counted: bool,
+    /// It is a DaemonSet that wants no Pod.
+    #[serde(skip)]
+    fits_no_node: bool,
 }
 
 impl StepsSummary {
@@ -137,11 +147,19 @@ impl StepsSummary {
             && rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
         let waits_for = if routes {
             format!("the traffic of step {step} to be routed")
+        } else if let Some(group) = group::kept_after_rollback(&status)
+            && state == RolloutState::Healthy
+        {
+            format!(
+                "a retry or its next change: it was rolled back, and keeps the turn in group {group}"
+            )
         } else {
             let held = held(&status).and_then(|it| it.known_reason());
             waits_for(&state, canary.batch.as_ref(), held)
         };
         let summary = Self {
+            group: status.group.clone().map(Box::new),
+            stranded_replicas: status.stranded().map(|it| it.count),
             aborted: state == RolloutState::RollingBack && workload.is_some_and(is_aborted),
             kind: Front::Rollout.kind(),
             namespace: meta.namespace.clone().unwrap_or_default(),
@@ -188,6 +206,9 @@ impl StepsSummary {
             created: meta.creation_timestamp.as_ref().map(|time| time.0),
             name,
             state,
+            fits_no_node: kind.is_some_and(Kind::is_on_nodes)
+                && counted.seen
+                && counted.replicas == 0,
             is_counted: kind.is_some() && workload.is_some(),
         };
         if summary.aborted { summary.after_abort(workload) } else { summary }
@@ -230,6 +251,10 @@ impl StepsSummary {
             let ready = self.updated_ready_replicas;
             return format!("{updated_replicas} updated, {ready} of them ready");
         }
+        if self.fits_no_node {
+            return "0 Pods, as its template fits no Node".to_owned();
+        }
+        let stranded = super::stranded(self.stranded_replicas);
         let ready = if self.state.is_in_progress() {
             format!("{} of them ready, ", self.updated_ready_replicas)
         } else {
@@ -239,8 +264,13 @@ impl StepsSummary {
         let surge = surge.map(|pods| format!(" plus {pods} surge")).unwrap_or_default();
         format!(
             "{updated_replicas} updated (target {target_replicas}{surge}) of {replicas}; {ready}{ready_replicas} \
-             ready in all"
+             ready in all{stranded}"
         )
+    }
+
+    /// How many Pods are down because of Nodes.
+    pub fn stranded(&self) -> i64 {
+        self.stranded_replicas.map_or(0, i64::from)
     }
 
     /// The change that the operator has not seen yet; `None` if the status is current.
@@ -295,7 +325,7 @@ impl ReplicaCounts {
         };
         let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
         let generation = raw["metadata"]["generation"].as_i64().unwrap_or(0);
-        let (updated, ready) = match kind::is_on_nodes(kind) {
+        let (updated, ready) = match kind.is_on_nodes() {
             true => ("updatedNumberScheduled", "numberReady"),
             false => ("updatedReplicas", "readyReplicas"),
         };

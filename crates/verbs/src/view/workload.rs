@@ -46,7 +46,7 @@ pub struct PodView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     pub ready: bool,
-    /// `Ready`, `Starting`, `Pending`, `Terminating`, `NotPassing` (in Consul), `Restarted` (and ready for
+    /// `Ready`, `Starting`, `Pending`, `Terminating`, `NodeDown`, `NotPassing` (in Consul), `Restarted` (and ready for
     /// less than a minute since), or what keeps it from coming up.
     pub state: String,
     /// The message that goes with the trouble.
@@ -144,6 +144,7 @@ fn pod(pod: &Pod, leaked: bool, batch: Option<u32>, now: Timestamp) -> PodView {
     let state = match (pod.deletion.is_some(), trouble, pod.phase) {
         (true, _, _) => "Terminating",
         (false, Some(trouble), _) => trouble.reason.as_str(),
+        _ if !ready && pod.node_state.is_down() => "NodeDown",
         _ if recovering => "Restarted",
         _ if ready => "Ready",
         (false, None, PodPhase::Running) if pod.warning.is_some() => "NotReady",

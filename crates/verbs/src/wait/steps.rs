@@ -111,7 +111,8 @@ fn reached(
             _ => matches!(all.state, RolloutState::Paused(_)),
         },
         Goal::Percent(percent) => {
-            let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);
+            let ready =
+                u32::try_from(all.updated_ready_replicas + excused(rollout, all)).unwrap_or(0);
             let wanted = percent.of(all.replicas);
             all.state.is_in_progress() && all.replicas > 0 && ready >= wanted
         }
@@ -140,26 +141,35 @@ fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64, unready: Unready)
     let wanted = i64::from(sizes.map(|(_, pods)| pods).fold(all.target_replicas, u32::min));
     // The operator decides how many unready Pods a step tolerates. Its verdict is copied to the Rollout with
     // the counts, so a pipeline needs no permission to read the BatchRelease.
-    let batch = RolloutProgress::of(rollout).canary.and_then(|it| it.batch?.state);
-    let tolerated = unready == Unready::Tolerated && batch == Some(BatchState::Ready);
+    let tolerated = unready == Unready::Tolerated && is_batch_ready(rollout);
+    let wanted = wanted - excused(rollout, all);
     all.updated_replicas >= wanted && (tolerated || all.updated_ready_replicas >= wanted)
 }
 
+fn is_batch_ready(rollout: &Rollout) -> bool {
+    RolloutProgress::of(rollout).canary.and_then(|it| it.batch?.state) == Some(BatchState::Ready)
+}
+
+/// The stranded Pods that the operator has ended the current step without.
+fn excused(rollout: &Rollout, all: &StepsSummary) -> i64 {
+    let lacking = i64::from(all.target_replicas) - all.updated_ready_replicas;
+    if is_batch_ready(rollout) { lacking.clamp(0, all.stranded()) } else { 0 }
+}
+
 /// Every Pod runs the template and is ready, by the word of the workload's own controller. A roll back is
-/// over for the operator as soon as the Pods are there.
+/// over for the operator as soon as the Pods are there. Stranded Pods are not waited for.
 pub(crate) fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
     // Of a kind that is not read here, the operator's word counts.
     let Some(raw) = workload else { return true };
     let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
     let generation = raw["metadata"]["generation"].as_i64().unwrap_or(0);
+    let updated = |field| status(field) + all.stranded();
     let all_updated = match raw["spec"]["replicas"].as_i64() {
-        Some(replicas) => {
-            status("updatedReplicas") >= replicas && status("replicas") <= status("updatedReplicas")
-        }
+        Some(replicas) => updated("updatedReplicas") >= replicas.max(status("replicas")),
         // A DaemonSet.
-        None => status("updatedNumberScheduled") >= status("desiredNumberScheduled"),
+        None => updated("updatedNumberScheduled") >= status("desiredNumberScheduled"),
     };
-    let ready = all.ready_replicas >= i64::from(all.replicas);
+    let ready = all.ready_replicas + all.stranded() >= i64::from(all.replicas);
     status("observedGeneration") >= generation && all_updated && ready
 }
 

@@ -4,6 +4,7 @@
 mod abort;
 mod adopt;
 mod find;
+mod fleet;
 mod patch;
 mod session;
 mod state;

@@ -25,7 +25,7 @@ async fn a_workload_scaled_down_to_one_pod_keeps_it_until_the_last_step() {
 }
 
 /// The view of `rollout` as JSON, after it has replaced the one that `api` serves.
-async fn view_of(api: FakeApi, rollout: &Value) -> Value {
+pub(crate) async fn view_of(api: FakeApi, rollout: &Value) -> Value {
     let text =
         |pointer| rollout.pointer(pointer).and_then(Value::as_str).expect(pointer).to_lowercase();
     let (version, kind, name) = (text("/apiVersion"), text("/kind"), text("/metadata/name"));

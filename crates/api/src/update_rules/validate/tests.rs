@@ -92,6 +92,8 @@ fn a_misspelt_name_is_a_warning_and_other_annotations_are_not() {
         ("sluice.io/update-last", "did you mean \"sluice.dev/update-last\"?"),
         ("slucie.dev/update-by", "Warning: is no annotation of Sluice"),
         ("update-by", "did you mean"),
+        ("sluice.dev/accept-lost-node", "did you mean \"sluice.dev/accept-lost-nodes\"?"),
+        ("sluice.dev/accept-lost-nodes", ""),
         ("updated-by", ""),
         ("example.com/update-by", ""),
         ("sluice.dev/launched-by", ""),

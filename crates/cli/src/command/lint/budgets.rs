@@ -6,7 +6,6 @@ use engine::quantity::IntOrPercent;
 use engine::world::{Budget, BudgetLimit};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use verbs::facts::kind::is_on_nodes;
 
 use super::cross::namespace;
 use super::kind::workload_kind;
@@ -59,7 +58,7 @@ pub(in crate::command) fn block(kind: Kind, budgets: &[CachedBudget]) -> Option<
     let pods = if *expected == 0 { u32::MAX } else { *expected };
     let absolute = matches!(limit, BudgetLimit::MinAvailable(IntOrPercent::Int(_)));
     let remedy = match limit {
-        _ if is_on_nodes(kind) && !absolute => "a DaemonSet needs minAvailable as a number",
+        _ if kind.is_on_nodes() && !absolute => "a DaemonSet needs minAvailable as a number",
         _ if limit.needed(pods) < pods => return None,
         BudgetLimit::MinAvailable(_) => "lower minAvailable, or add replicas",
         _ => "set maxUnavailable to at least 1",

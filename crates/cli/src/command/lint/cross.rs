@@ -25,7 +25,7 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
     let (Some(kind), Ok(plan)) = (kind::of(&seen.spec.workload_ref), plan(&seen)) else {
         return Vec::new();
     };
-    if kind::is_on_nodes(kind) || api::bedrock::denies(&fields::workload(kind, workload)) {
+    if kind.is_on_nodes() || api::bedrock::denies(&fields::workload(kind, workload)) {
         // The number of Pods is unknown.
         return Vec::new();
     }

@@ -122,6 +122,6 @@ pub(in crate::command) fn front(object: &Value) -> Option<Front> {
 }
 
 /// The kind of a workload that Sluice can release.
-pub(super) fn workload_kind(object: &Value) -> Option<Kind> {
+pub(in crate::command) fn workload_kind(object: &Value) -> Option<Kind> {
     Kind::of_version(object["apiVersion"].as_str()?, object["kind"].as_str()?)
 }

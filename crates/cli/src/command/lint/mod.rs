@@ -8,6 +8,7 @@ mod fields;
 pub(super) mod kind;
 mod report;
 mod routes;
+mod rules;
 #[cfg(test)]
 mod tests;
 
@@ -165,6 +166,7 @@ fn of_percent(object: &Value, objects: &[Value]) -> Vec<api::Finding> {
     // The CRD describes a few Pod fields too.
     more.retain(|it| !findings.contains(it));
     findings.extend(more);
+    findings.extend(rules::check(object));
     findings.extend(cross::blocked(
         Kind::StatefulSet,
         object,
@@ -204,7 +206,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
     let stored = batches::to_stored(object).ok();
     let context = batches::ValidationContext {
         others: manifests.claims,
-        workload: stored.and_then(|it| cross::workload_of(&it, manifests.objects)),
+        workload: stored.as_ref().and_then(|it| cross::workload_of(it, manifests.objects)),
         ..batches::ValidationContext::default()
     };
     let mut findings = batches::validate(object, &context);
@@ -213,6 +215,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
         findings.extend(cross::check(object, manifests.objects));
         findings.extend(cross::misnamed(object, manifests.objects, &manifests.managed));
         findings.extend(routes::check(object, manifests.objects));
+        findings.extend(stored.iter().flat_map(rules::check));
     }
     // The webhook keeps the wording of OpenKruise, which has no remedy.
     for finding in findings.iter_mut().filter(|it| it.kind == api::FindingKind::InvalidSize) {

@@ -118,7 +118,7 @@ fn a_misnamed_workload_and_a_quoted_step_have_remedies() {
 #[test]
 fn the_annotations_for_pace_and_order_are_checked_beside_the_workload() {
     let example = include_str!("../../../../../examples/rollout-zones.yaml");
-    check(example, &["0 errors, 0 warnings"]);
+    check(example, &["update-by: excludes leak prevention", "0 errors, 1 warning"]);
     for (from, to, expect) in [
         (
             "type: OnDelete",

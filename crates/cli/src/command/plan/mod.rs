@@ -3,6 +3,8 @@
 //! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout, and [`objects`] a `bedrock.yaml`.
 
 mod checks;
+mod daemonset;
+mod group;
 mod objects;
 mod pace;
 mod percent;
@@ -11,14 +13,14 @@ mod steps;
 
 use std::path::PathBuf;
 
-use cluster::Front;
+use cluster::{Front, Kind};
 use serde_json::Value;
 use verbs::facts::steps::StepsFacts;
 use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::{RefusalReason, Session};
 
-use super::lint::kind::front;
+use super::lint::kind::{front, workload_kind};
 use super::lint::{budgets, cross, require_valid};
 use crate::bedrock_flags::BedrockFlags;
 use crate::connection::ConnectionArgs;
@@ -32,7 +34,8 @@ Examples:
 
 /// Show what a rollout would do from here, or what a launch would write, and do nothing
 ///
-/// A Rollout needs no cluster if its workload is in the files, or with --replicas. A bedrock.yaml
+/// A Rollout needs no cluster if its workload is in the files, or with --replicas. Without --replicas, a
+/// DaemonSet is compared with the cluster's, to find the Nodes that it would lose. A bedrock.yaml
 /// needs neither a cluster nor a server.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
@@ -77,11 +80,12 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
     let session = flags.connection.open().await?;
     let found = find(&session, name).await?;
     let checks = checks::planned(&found.raw, &[], Some(&session)).await;
+    let group = group::planned(&found.raw, &[], Some(&session)).await;
     match found.front {
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
             let planned = percent::planned(&session, &found.raw, &[]).await?;
-            print_percent(flags, &planned.with_checks(checks), out)
+            print_percent(flags, &planned.with(checks, group), out)
         }
         Front::Rollout => {
             let facts = StepsFacts::fetch(&session, found.raw.clone()).await?;
@@ -94,8 +98,9 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
                 labels: facts.workload.as_ref().map_or(&[], |it| &it.labels),
             };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
-            let planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
-            print_steps(flags, &planned.with_checks(checks), out)
+            let mut planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
+            planned.warning = verbs::caveat::unheld_release(&session, &facts).await;
+            print_steps(flags, &planned.with(checks, group), out)
         }
         Front::BatchRelease => Ok(found.refuse(
             RefusalReason::Unsupported,
@@ -167,14 +172,26 @@ async fn of_manifest(
         let planned =
             percent::planned(&session, &stored, &budgets::in_files(rollout, objects)).await?;
         let checks = checks::planned(&stored, objects, Some(&session)).await;
-        return print_percent(flags, &planned.with_checks(checks), out);
+        let group = group::planned(&stored, objects, Some(&session)).await;
+        return print_percent(flags, &planned.with(checks, group), out);
     }
     let mut stored = api::batches::to_stored(&manifest)
         .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
     let mut objects = objects.to_vec();
     let mut cluster = None;
+    let mut warning = None;
     let workload = match cross::workload_of(&stored, &objects) {
-        Some(workload) => Some(workload.clone()),
+        Some(workload) => {
+            let mut workload = workload.clone();
+            if workload_kind(&workload).is_some_and(Kind::is_on_nodes)
+                && flags.replicas.is_none()
+                && let Ok(session) = flags.connection.open().await
+            {
+                let session = cluster.insert(in_namespace(flags, rollout, session)?);
+                warning = daemonset::compare(session, &stored, &mut workload).await;
+            }
+            Some(workload)
+        }
         None if flags.replicas.is_some() => None,
         None => {
             let session = flags.connection.open().await.map_err(|failure| {
@@ -196,9 +213,11 @@ async fn of_manifest(
         release: None,
         labels: &[],
     };
-    let planned = steps::planned(&stored, &source, None, &budgets)?;
+    let mut planned = steps::planned(&stored, &source, None, &budgets)?;
+    planned.warning = warning;
+    let group = group::planned(&stored, &objects, cluster.as_ref()).await;
     let checks = checks::planned(&stored, &objects, cluster.as_ref()).await;
-    print_steps(flags, &planned.with_checks(checks), out)
+    print_steps(flags, &planned.with(checks, group), out)
 }
 
 /// The session in the namespace of a manifest. `-n` must not name another.

@@ -34,7 +34,7 @@ pub(super) fn order(
     labels: &[BTreeMap<String, String>],
 ) -> String {
     match view::rules::order(rules, labels) {
-        Some(words) => format!("old Pods that are down first; then {words}"),
+        Some(words) => format!("{words}; within that, Pods that stay unready first"),
         None => own_order(kind).to_owned(),
     }
 }
@@ -46,7 +46,7 @@ fn own_order(kind: Option<Kind>) -> &'static str {
              newest old revision"
         }
         Some(Kind::StatefulSet) => {
-            "from the highest ordinal down, a Pod that is broken before the others"
+            "from the highest ordinal down, a Pod that stays unready before the others"
         }
         Some(Kind::CloneSet) => {
             "as the CloneSet's own controller picks them: Pods that are not ready first, where no \
@@ -60,7 +60,7 @@ fn own_order(kind: Option<Kind>) -> &'static str {
             "in the order of their Nodes' names; old Pods that are down are replaced as well"
         }
         Some(Kind::DaemonSet) => {
-            "Pods that are not running, then those that are not ready, then by the lowest \
+            "Pods that stay unready, then those of cordoned Nodes, then by the lowest \
              controller.kubernetes.io/pod-deletion-cost, then the newest"
         }
         None => "",

@@ -11,7 +11,6 @@ use cluster::{Caches, Clock, Front, Key, Kind};
 use engine::explain::Hold;
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan, return_to};
-use engine::order::NodeAccess;
 use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
@@ -23,6 +22,7 @@ use verbs::view::rules::RulesView;
 use verbs::{Session, resource};
 
 use super::checks::PlannedChecks;
+use super::group::PlannedGroup;
 use super::revision::is_same;
 use crate::command::lint::budgets::block;
 use crate::exit::Failure;
@@ -65,6 +65,8 @@ pub(super) struct PercentPlan {
     guard: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     checks: Option<PlannedChecks>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<PlannedGroup>,
     paused: bool,
     /// The domain that is being updated, or comes first.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,7 +80,7 @@ pub(super) struct PercentPlan {
 struct PlannedPod {
     pod: String,
     revision: String,
-    /// Goes first, because it is not ready and costs no budget.
+    /// It is not ready, and goes first if it stays so.
     unready: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     domain: Option<String>,
@@ -111,8 +113,8 @@ impl From<&Hold> for Blocker {
 }
 
 impl PercentPlan {
-    pub(super) fn with_checks(self, checks: Option<PlannedChecks>) -> Self {
-        Self { checks, ..self }
+    pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
+        Self { checks, group, ..self }
     }
 
     /// Whether waiting will not help.
@@ -157,16 +159,11 @@ pub(super) async fn planned(
     let title = format!("statefulsetrollout {}/{}", session.namespace, text("name"));
     let unclear = |why: &str| Failure::Failed(format!("{title}: {why}"));
     let key = Key::new(session.namespace.as_str(), text("name"));
-    let observe = || {
+    // Dead and cordoned Nodes change the order. If the list does not come, the plan goes by the Pods.
+    let _ = tokio::time::timeout(TIMEOUT, caches.list_nodes(session.client())).await;
+    let mut candidate =
         cluster::observe::statefulset_rollout::candidate(&caches, object, &settings)
-            .map_err(|why| unclear(&why))
-    };
-    let mut candidate = observe()?;
-    if candidate.world.placement.nodes == NodeAccess::Loading {
-        // If the list does not come, the plan says what it waits for.
-        let _ = tokio::time::timeout(TIMEOUT, caches.list_nodes(session.client())).await;
-        candidate = observe()?;
-    }
+            .map_err(|why| unclear(&why))?;
     let desired = candidate.desired.as_ref().map_err(|why| unclear(why))?;
     let live = candidate.live.as_ref();
     for it in budgets {
@@ -354,6 +351,19 @@ mod tests {
             let text = render(&plan, Paint { on: false }, usize::MAX);
             assert!(text.contains(expect), "{text}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_pods_of_a_cordoned_node_go_first() {
+        let session = fakeapi::embedded::embedded().await;
+        fakeapi::embedded::workload(&session, "StatefulSet").await;
+        let pod = session.get("/api/v1/namespaces/default/pods/web-0", "pod").await.unwrap();
+        let node = format!("/api/v1/nodes/{}", pod["spec"]["nodeName"].as_str().unwrap());
+        session.merge(&node, &json!({"spec": {"unschedulable": true}}), "node").await.unwrap();
+        let text = fakeapi::rollout().to_string().replace("tester", "web");
+        let mut rollout: Value = serde_json::from_str(&text).unwrap();
+        rollout["status"] = Value::Null;
+        assert_eq!(planned(&session, &rollout, &[]).await.unwrap().order[0].pod, "web-0");
     }
 
     #[tokio::test(start_paused = true)]

@@ -21,6 +21,7 @@ use verbs::view::plan::{StepView, WorkloadSize, steps, with_traffic};
 use verbs::view::traffic::objects;
 
 use super::checks::PlannedChecks;
+use super::group::PlannedGroup;
 use super::pace::{beside, bounds, order, tolerates};
 use crate::command::lint::{budgets, cross};
 use crate::exit::Failure;
@@ -64,6 +65,8 @@ pub(super) struct StepsPlan {
     tolerates: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     checks: Option<PlannedChecks>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<PlannedGroup>,
     /// What comes after the last step.
     end: String,
     /// Where it stands now, in the cluster.
@@ -75,14 +78,17 @@ pub(super) struct StepsPlan {
     /// Why no release can finish.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) blocked: Option<String>,
+    /// Why the steps cannot hold the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) warning: Option<String>,
     /// What may surprise.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notes: Vec<String>,
 }
 
 impl StepsPlan {
-    pub(super) fn with_checks(self, checks: Option<PlannedChecks>) -> Self {
-        Self { checks, ..self }
+    pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
+        Self { checks, group, ..self }
     }
 }
 
@@ -132,8 +138,8 @@ pub(super) fn planned(
     let reference = &seen.spec.workload_ref;
     let kind = kind::of(reference);
     // How many Nodes there are, a manifest does not say.
-    let counted = |kind, raw: &Value| {
-        !kind::is_on_nodes(kind) || raw["status"]["desiredNumberScheduled"].is_number()
+    let counted = |kind: Kind, raw: &Value| {
+        !kind.is_on_nodes() || raw["status"]["desiredNumberScheduled"].is_number()
     };
     let known = kind.zip(source.workload).filter(|(kind, raw)| counted(*kind, raw));
     let known = known.map(|(kind, raw)| replicas(kind, raw));
@@ -187,6 +193,8 @@ pub(super) fn planned(
         bounds,
         tolerates: tolerates(&asked, kind, workload),
         checks: None,
+        group: None,
+        warning: None,
         end: end(&asked, replicas, kind),
         now: state.map(|it| format!("it waits for {}", it.waits_for())).unwrap_or_default(),
         notes: notes.chain(unread).collect(),
@@ -267,12 +275,14 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
         ),
         ("Style", plan.style.unwrap_or_default().into()),
         ("Routes", plan.routes.join(", ").into()),
+        ("Turns", plan.group.as_ref().map(PlannedGroup::words).unwrap_or_default().into()),
         ("Order", plan.order.as_str().into()),
         ("Bounds", plan.bounds.as_str().into()),
         ("Tolerates", plan.tolerates.as_str().into()),
         ("Checks", plan.checks.as_ref().map_or("", |it| &it.message).into()),
         ("Ends", plan.end.as_str().into()),
         ("Blocked", toned(Tone::Bad, plan.blocked.clone().unwrap_or_default())),
+        ("Warning", toned(Tone::Bad, plan.warning.clone().unwrap_or_default())),
         ("Now", plan.now.as_str().into()),
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
     ];

@@ -3,13 +3,13 @@
 use rehearsal::Report;
 use server::http::printable;
 
-use super::{answer, assumed, cells, chart, headings, left_out};
+use super::{answer, assumed, cells, chart, headings, left_out, remarks};
 
 pub(crate) fn render(report: &Report) -> String {
     let [(_, result), time, fewest] = answer(report);
     let mut lines = vec![format!("### Rehearsal: {}", escaped(&result)), String::new()];
     let cause = report.cause.clone().map(|it| ("Cause", it));
-    lines.extend([time, fewest].into_iter().chain(cause).map(item));
+    lines.extend([time, fewest].into_iter().chain(remarks(report)).chain(cause).map(item));
     for step in &report.next {
         // An indented block has no end that a command could contain.
         let command = format!("    {}", printable(&step.command));

@@ -16,6 +16,12 @@ fn answer(report: &Report) -> [(&'static str, String); 3] {
     [("Result", result(report)), ("Time", time(report)), ("Fewest ready", fewest(report))]
 }
 
+/// The order of turns, and the Pods that it ends without.
+fn remarks(report: &Report) -> Vec<(&'static str, String)> {
+    let turns = report.group.iter().map(|it| ("Turns", super::turns(&it.name, &it.members)));
+    turns.chain(report.stranded.clone().map(|it| ("Stranded", it))).collect()
+}
+
 fn title(report: &Report) -> String {
     format!("{} {}/{}", report.kind.to_lowercase(), report.namespace, report.name)
 }
@@ -23,6 +29,7 @@ fn title(report: &Report) -> String {
 fn verdict(report: &Report) -> &'static str {
     match report.outcome {
         Outcome::Finishes if report.has_too_few() => "finishes, with too few ready Pods",
+        Outcome::Finishes if report.stranded.is_some() => "finishes, with stranded Pods",
         Outcome::Finishes => "finishes",
         Outcome::RolledBack => "is rolled back",
         Outcome::NeverFinishes => "never finishes",
@@ -44,12 +51,14 @@ fn result(report: &Report) -> String {
 
 fn time(report: &Report) -> String {
     let (time, end) = (report.seconds, report.end);
-    let for_people = report.waits.iter().filter(|it| it.kind == WaitKind::Approval);
-    let for_people = for_people.filter_map(|it| Some((it.until? - it.from).millis())).sum();
-    let for_people = match Time::from_millis(for_people) {
-        waited if waited.seconds() >= 1.0 => format!(", of which {waited} for approvals"),
-        _ => String::new(),
+    let waited = |(kind, what)| {
+        let waits = report.waits.iter().filter(|it| it.kind == kind);
+        let time =
+            Time::from_millis(waits.filter_map(|it| Some((it.until? - it.from).millis())).sum());
+        (time.seconds() >= 1.0).then(|| format!("{time} {what}"))
     };
+    let waits = [(WaitKind::Turn, "waiting for its turn"), (WaitKind::Approval, "for approvals")];
+    let waits = Vec::from_iter(waits.into_iter().filter_map(waited)).join(" and ");
     match (report.outcome, report.runs.as_ref().and_then(|it| it.seconds)) {
         (Outcome::Finishes, Some(all)) => {
             format!(
@@ -57,7 +66,8 @@ fn time(report: &Report) -> String {
                 all.p50, all.p90, all.best, all.worst
             )
         }
-        (Outcome::Finishes, None) => format!("{time}{for_people}"),
+        (Outcome::Finishes, None) if waits.is_empty() => time.to_string(),
+        (Outcome::Finishes, None) => format!("{time}, of which {waits}"),
         (Outcome::RolledBack, _) => format!("{time} until the old version is back"),
         (Outcome::NeverFinishes, _) if report.samples.iter().all(|it| it.counts == end) => {
             "no Pod moves".to_owned()

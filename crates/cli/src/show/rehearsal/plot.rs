@@ -135,7 +135,7 @@ fn waits(report: &Report, axis: Axis) -> Option<Plot> {
         }
         let shape = match wait.kind {
             WaitKind::Pace => 0,
-            WaitKind::Approval | WaitKind::Pause => 1,
+            WaitKind::Approval | WaitKind::Pause | WaitKind::Turn => 1,
             WaitKind::Block => 2,
         };
         axis.bar(&mut shapes[shape].path, row, (wait.from, wait.until), 0.125);

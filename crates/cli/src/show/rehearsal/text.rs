@@ -4,7 +4,7 @@ use rehearsal::Report;
 use rehearsal::report::{Event, EventKind, Outcome};
 use verbs::diagnosis::Diagnosis;
 
-use super::{answer, assumed, cells, chart, headings, left_out};
+use super::{answer, assumed, cells, chart, headings, left_out, remarks};
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 use crate::show::{diagnosis, lines};
@@ -17,6 +17,7 @@ pub(crate) fn render(report: &Report, paint: Paint, room: usize) -> String {
         .zip(tones)
         .map(|((key, it), tone)| (key, toned(tone, it)))
         .collect();
+    head.extend(remarks(report).into_iter().map(|(key, it)| (key, it.into())));
     head.extend(report.cause.as_deref().map(|it| ("Cause", it.into())));
     let mut text = pairs(paint, room, &head);
     text +=

@@ -7,6 +7,7 @@ mod foreign;
 mod freeze_requests;
 mod freezes;
 mod namespace;
+mod nodes;
 mod observe;
 mod operator;
 mod ownership;

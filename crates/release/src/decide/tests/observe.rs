@@ -57,7 +57,7 @@ pub(super) fn statefulset_rollout(release: &ReleaseRecord, patch: &Value) -> Val
 }
 
 /// The target's state after the cluster has looked the same for `seconds`.
-fn state_after(
+pub(super) fn state_after(
     mut release: ReleaseRecord,
     cache: ClusterCache,
     seconds: u64,

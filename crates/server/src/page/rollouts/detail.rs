@@ -2,9 +2,11 @@
 
 use askama::Template;
 use axum::response::Response;
+use engine::reason::Reason;
 use release::model::{
     Activity, RolloutAction, RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutStep,
 };
+use verbs::warning::PODS_STRANDED;
 
 use super::text::DetailText;
 use crate::Problem;
@@ -79,7 +81,18 @@ impl<S: Site> DetailScreen<S> {
     }
 
     fn is_primary(&self, offer: &RolloutOffer) -> bool {
-        let main = match self.rollout.row.activity {
+        let RolloutDetail { row, warnings, cause, .. } = &self.rollout;
+        // A rollback is no remedy for the trouble of Nodes or of other rollouts.
+        let is_outside = match row.reason.as_deref().and_then(Reason::of) {
+            Some(reason) if reason.stops_deadline() => true,
+            _ => {
+                row.activity == Activity::Unready
+                    && cause.is_none()
+                    && warnings.iter().any(|it| it.starts_with(PODS_STRANDED))
+            }
+        };
+        let main = match row.activity {
+            _ if is_outside => return false,
             Activity::Stuck | Activity::Unready => RolloutAction::Rollback,
             Activity::Approval => RolloutAction::Approve,
             Activity::Paused => RolloutAction::Resume,

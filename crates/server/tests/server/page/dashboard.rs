@@ -269,3 +269,16 @@ async fn the_list_is_live_and_a_filter_says_what_it_hides() {
     assert!(frames.next().await.unwrap().unwrap().starts_with(b"event: progress"));
     page_with(&site, "/rollouts", "No rollouts here").await;
 }
+
+#[tokio::test]
+async fn a_member_of_a_group_shows_whose_turn_it_is() {
+    let cluster = TestCluster::start().await;
+    for name in ["shop", "web"] {
+        install(&cluster, name).await;
+        let group = json!({"metadata": {"annotations": {"sluice.dev/group": "all"}}});
+        cluster.send("PATCH", &format!("rollouts/{name}"), group).await;
+    }
+    upgrade(&cluster, "shop", "v2").await;
+    let site = dashboard(&cluster, CONTEXT, URL).await;
+    page_with(&site, WEB, "all: it is the turn of shop").await;
+}

@@ -88,7 +88,7 @@ impl<'a> App<'a> {
         let (kind, metadata) = (self.kind.unwrap_or(Kind::StatefulSet), json!({"name": self.name}));
         let mut workload = json!({"apiVersion": kind.api_version(), "kind": kind.name(), "metadata": metadata,
             "spec": {"selector": {"matchLabels": {"app": self.name}}, "template": self.template("v1")}});
-        if !verbs::facts::kind::is_on_nodes(kind) {
+        if !kind.is_on_nodes() {
             workload["spec"]["replicas"] = json!(4);
         }
         let rollout = if self.kind.is_some() {

@@ -1,6 +1,7 @@
 //! The plan of a StatefulsetRollout as text.
 
 use super::{PercentPlan, PlannedPod};
+use crate::command::plan::group::PlannedGroup;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
@@ -62,6 +63,7 @@ pub(in crate::command::plan) fn render(plan: &PercentPlan, paint: Paint, room: u
         ("Moves", moves.into()),
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
         ("Budget", plan.pace.as_str().into()),
+        ("Turns", plan.group.as_ref().map(PlannedGroup::words).unwrap_or_default().into()),
         ("Order", plan.ordering.as_deref().unwrap_or_default().into()),
         ("Checks", plan.checks.as_ref().map_or("", |it| &it.message).into()),
         ("Invalid", toned(Tone::Bad, plan.invalid_annotation.clone().unwrap_or_default())),
@@ -85,8 +87,8 @@ fn pod_table(order: &[PlannedPod], groups: &[Option<usize>], paint: Paint) -> St
     let domains = order.iter().any(|pod| pod.domain.is_some());
     let row = |(index, (pod, group)): (usize, (&PlannedPod, &Option<usize>))| {
         let note = match (pod.unready, pod.leader) {
-            (true, _) => "not ready: goes first, costs no budget",
-            (false, true) => "leads: goes last, when all others are ready",
+            (true, false) => "not ready: goes first if it stays so, within the pace",
+            (_, true) => "leads: goes last, when all others are ready",
             (false, false) => "",
         };
         let mut cells: Vec<Cell> = vec![

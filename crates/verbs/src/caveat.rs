@@ -1,0 +1,154 @@
+//! What a rollout cannot protect against as it is set up. No status says so; `get`, `lint` and `plan` do.
+
+use std::collections::BTreeSet;
+
+use api::batches::Rollout;
+use api::progress::RolloutProgress;
+use api::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST, UpdateRules};
+use cluster::scheduling::{self, CachedNode};
+use engine::front::rollout::ACCEPT_LOST_NODES;
+use engine::quantity::IntOrPercent;
+use engine::reason::Reason;
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::Session;
+use crate::facts::steps::{StepsFacts, plan};
+use crate::facts::workload::WorkloadFacts;
+use crate::facts::{PercentFacts, kind};
+use crate::state::RolloutState;
+use crate::warning::Warning;
+
+/// Follows the name of the annotation that [`leaking_rule`] returns.
+pub const LEAKS: &str = "excludes leak prevention: during a release, a Pod that is drained or lost \
+                         returns at the new revision, whatever has been approved";
+
+/// How many Nodes are read one by one in search of a second domain, before all are listed.
+const SINGLE_NODES: usize = 5;
+
+/// The caveats of a StatefulsetRollout.
+pub async fn of_percent(session: &Session, facts: &PercentFacts) -> Vec<Warning> {
+    of_rules(session, &facts.raw, facts.workload.as_ref()).await
+}
+
+/// The caveats of a Rollout.
+pub async fn of_steps(session: &Session, facts: &StepsFacts) -> Vec<Warning> {
+    let mut all = of_rules(session, &facts.raw, facts.workload.as_ref()).await;
+    all.extend(
+        unheld_release(session, facts).await.map(|it| Warning::new("NodeSelectionChanged", it)),
+    );
+    all
+}
+
+async fn of_rules(
+    session: &Session,
+    rollout: &Value,
+    workload: Option<&WorkloadFacts>,
+) -> Vec<Warning> {
+    let leaks =
+        leaking_rule(rollout).map(|it| Warning::new("LeaksNotPrevented", format!("{it} {LEAKS}")));
+    leaks.into_iter().chain(one_domain(session, rollout, workload).await).collect()
+}
+
+/// The annotation that needs `OnDelete`, if this stored rollout has anything to lose by a leak.
+pub fn leaking_rule(rollout: &Value) -> Option<&'static str> {
+    let rules = UpdateRules::read(rollout).ok()?;
+    let rule = rules.update_by.and(Some(UPDATE_BY)).or(rules.update_last.and(Some(UPDATE_LAST)))?;
+    if rollout["spec"]["workloadRef"].is_null() {
+        // With Prevent, the annotation is refused.
+        let policy = rollout["spec"]["versionLeak"].as_str();
+        return (!matches!(policy, Some("Ignore" | "Prevent"))).then_some(rule);
+    }
+    let rollout = Rollout::deserialize(rollout).ok()?;
+    let is_stepwise =
+        plan(&rollout).ok()?.steps.iter().any(|it| it.replicas != IntOrPercent::Percent(100));
+    (is_stepwise && !kind::of(&rollout.spec.workload_ref)?.is_on_nodes()).then_some(rule)
+}
+
+async fn one_domain(
+    session: &Session,
+    rollout: &Value,
+    workload: Option<&WorkloadFacts>,
+) -> Option<Warning> {
+    let label = UpdateRules::read(rollout).ok().filter(|it| it.group.is_none())?.update_by?;
+    let domain = only_domain(session, workload?, &label).await?;
+    let message = format!(
+        "{UPDATE_BY} finds all Pods in {domain}, and does not look beyond this workload; if each \
+         domain has a workload of its own, give their rollouts the same annotation {GROUP}"
+    );
+    Some(Warning::new("OneDomain", message))
+}
+
+/// `None` also if that cannot be told, as without permission to read Nodes.
+async fn only_domain(session: &Session, workload: &WorkloadFacts, label: &str) -> Option<String> {
+    if let Some(first) = workload.labels.iter().find_map(|it| it.get(label)) {
+        return workload
+            .labels
+            .iter()
+            .all(|it| it.get(label) == Some(first))
+            .then(|| first.clone());
+    }
+    if let Some(selected) = workload.template()["spec"]["nodeSelector"][label].as_str() {
+        return Some(selected.to_owned());
+    }
+    let hosts: BTreeSet<&str> =
+        workload.pods.iter().map(|pod| pod.node.as_deref()).collect::<Option<_>>()?;
+    let domain_of = |node: &Value| node["metadata"]["labels"][label].as_str().map(str::to_owned);
+    let mut only = None;
+    for host in hosts.iter().step_by(hosts.len().div_ceil(SINGLE_NODES).max(1)) {
+        let node = session.get(&format!("/api/v1/nodes/{host}"), "node").await.ok()?;
+        let domain = domain_of(&node)?;
+        if only.replace(domain.clone()).is_some_and(|other| other != domain) {
+            return None;
+        }
+    }
+    if hosts.len() <= SINGLE_NODES {
+        return only;
+    }
+    let is_host =
+        |node: &&Value| node["metadata"]["name"].as_str().is_some_and(|it| hosts.contains(it));
+    let is_only = nodes(session).await?.iter().filter(is_host).all(|it| domain_of(it) == only);
+    only.filter(|_| is_only)
+}
+
+/// [`unheld_change`] for the release that is running, unless its block says as much.
+pub async fn unheld_release(session: &Session, facts: &StepsFacts) -> Option<String> {
+    let workload = facts.workload.as_ref().filter(|it| it.kind.is_on_nodes())?;
+    let status = RolloutProgress::of(&facts.rollout);
+    let is_said = status.blocked().is_some_and(|it| it.known_reason() == Some(Reason::NodesLost));
+    if is_said || !RolloutState::of(&facts.rollout, Some(&workload.raw)).is_in_progress() {
+        return None;
+    }
+    let revision = status.canary.and_then(|it| it.canary_revision);
+    let accepted = accepts_lost_nodes([&facts.raw, &workload.raw], revision.as_deref());
+    unheld_change(session, &facts.stable()?.template, workload.template(), accepted).await
+}
+
+/// Whether a Rollout or its DaemonSet accepts any loss of Nodes, or that of `revision`.
+pub fn accepts_lost_nodes(objects: [&Value; 2], revision: Option<&str>) -> bool {
+    let mut values =
+        objects.iter().filter_map(|it| it["metadata"]["annotations"][ACCEPT_LOST_NODES].as_str());
+    values.any(|it| it == "true" || Some(it) == revision)
+}
+
+/// The warning for a change between two Pod templates of a DaemonSet that steps cannot hold.
+pub async fn unheld_change(
+    session: &Session,
+    old: &Value,
+    new: &Value,
+    accepted: bool,
+) -> Option<String> {
+    // Only such a change is worth a list of Nodes.
+    scheduling::unheld_change(old, new, None)?;
+    let nodes: Option<Vec<CachedNode>> =
+        nodes(session).await.map(|all| all.iter().flat_map(CachedNode::deserialize).collect());
+    let warning = scheduling::unheld_change(old, new, nodes.as_ref().map(Vec::from_iter))?;
+    Some(match warning.split_once(", and the release fails").filter(|_| accepted) {
+        Some((effect, _)) => format!("{effect}, which {ACCEPT_LOST_NODES} accepts"),
+        None => warning,
+    })
+}
+
+async fn nodes(session: &Session) -> Option<Vec<Value>> {
+    session.list("/api/v1/nodes", "nodes").await.ok()
+}
