@@ -2,6 +2,8 @@
 
 use crate::kubelet::Kubelet;
 use crate::shell::{Shell, free_address};
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
 use serde_json::json;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -59,6 +61,12 @@ impl Drop for Cluster {
         // Closes its input, which ends it.
         let _ = self.control_plane.wait();
     }
+}
+
+pub(crate) async fn client(kubeconfig: &str) -> Client {
+    let kubeconfig = Kubeconfig::read_from(kubeconfig).unwrap();
+    let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
+    Client::try_from(config.unwrap()).unwrap()
 }
 
 /// Serves the proxy through which the API server reaches Services.

@@ -1,7 +1,7 @@
 //! The chart, its monitoring files, and the commands of the pages on installation and migration.
 //!
-//! The tests in `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need a real
-//! control plane: `cargo xtask test --only packaging`.
+//! The tests in `fleet`, `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need
+//! a real control plane: `cargo xtask test --only packaging`.
 //! The tests in `node` need real containers: `cargo xtask test --only node`.
 //! The test in `traffic` needs Traefik and a network of its own: `cargo xtask test --only traffic`.
 
@@ -11,6 +11,7 @@
 
 mod chart;
 mod cluster;
+mod fleet;
 mod kubelet;
 mod lifecycle;
 mod monitoring;

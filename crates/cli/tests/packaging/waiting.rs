@@ -3,11 +3,9 @@
 use std::sync::mpsc;
 use std::thread;
 
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Client, Config};
 use tokio::sync::oneshot;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, client};
 use crate::lifecycle::operator_leads;
 use crate::shell::{Shell, commands};
 
@@ -124,15 +122,13 @@ fn new_rollouts_have_a_default_status(shell: &Shell) {
 
 /// Runs the simulated Kruise controllers until the result is dropped.
 fn start_kruise(shell: &Shell) -> oneshot::Sender<()> {
-    let kubeconfig = Kubeconfig::read_from(&shell.env["KUBECONFIG"]).unwrap();
+    let kubeconfig = shell.env["KUBECONFIG"].clone();
     let (stop, stopped) = oneshot::channel::<()>();
     let (installed, is_installed) = mpsc::channel();
     thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {
-            let options = KubeConfigOptions::default();
-            let config = Config::from_custom_kubeconfig(kubeconfig, &options).await.unwrap();
-            let driver = kruise::install_all(&Client::try_from(config).unwrap()).await.unwrap();
+            let driver = kruise::install_all(&client(&kubeconfig).await).await.unwrap();
             installed.send(()).unwrap();
             driver.drive(async { stopped.await.unwrap_or(()) }).await.unwrap();
         });
