@@ -51,7 +51,7 @@ fn releases_stay_safe_through_drains_and_refusals() {
     let stories: &[Story] = &[
         ("upgrade", stories::a_pool_upgrade_approves_nothing),
         ("drain", stories::a_drain_gets_its_turn),
-        ("cordon", stories::a_cordoned_volume_holds_a_release),
+        ("cordon", stories::a_cordoned_volume_holds_both_ways),
         ("selector", stories::a_template_that_loses_nodes_fails),
         ("guarded", stories::a_failing_eviction_webhook_is_quoted),
     ];

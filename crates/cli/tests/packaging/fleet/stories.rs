@@ -142,16 +142,30 @@ pub(super) fn a_zone_outage_holds_a_release(pool: &mut Pool<'_>) {
     });
 }
 
-pub(super) fn a_cordoned_volume_holds_a_release(pool: &mut Pool<'_>) {
-    pool.install(STATEFUL, Plan { pace: 1, ..CANARY });
+pub(super) fn a_cordoned_volume_holds_both_ways(pool: &mut Pool<'_>) {
+    let is_held = |app: &App<'_>| {
+        app.says("Blocked", "NodeUnavailable", "cordoned");
+        app.outlasts_its_deadline();
+    };
+    pool.install(STATEFUL, Plan { step: 2, pace: 1, ..CANARY });
     pool.kubectl("cordon", "slot=8");
     pool.each(|app| {
         app.deploy();
-        app.says("Blocked", "NodeUnavailable", "cordoned");
-        app.outlasts_its_deadline();
+        is_held(app);
     });
     pool.kubectl("uncordon", "slot=8");
     pool.each(|app| app.reaches_the_step());
+
+    pool.drain("slot=8");
+    pool.each(|app| {
+        app.run("sluice abort web");
+        app.until("web-8 is back at v1", |seen| {
+            seen.pods.get("web-8").is_some_and(|it| it.tag == "v1")
+        });
+        is_held(app);
+    });
+    pool.kubectl("uncordon", "slot=8");
+    pool.each(|app| app.ends_with(SIZE, "v1"));
 }
 
 pub(super) fn a_template_that_loses_nodes_fails(pool: &mut Pool<'_>) {
