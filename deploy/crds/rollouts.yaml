@@ -619,6 +619,19 @@ spec:
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string
+              group:
+                description: Whose turn it is, under the annotation sluice.dev/group.
+                properties:
+                  name:
+                    description: The group.
+                    type: string
+                  startedRevision:
+                    description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                    type: string
+                  turn:
+                    description: The rollout whose turn it is. Absent while no member has a release.
+                    type: string
+                type: object
               history:
                 description: The revisions that finished rolling out; `sluice undo` chooses among them.
                 properties:
@@ -764,6 +777,12 @@ spec:
                     description: Slack's ID of the message; empty until it is posted.
                     type: string
                 type: object
+              stableNodes:
+                description: >-
+                  How many Nodes a DaemonSet had before its release. Only an operator that cannot
+                  read Nodes records it.
+                format: int64
+                type: integer
               traffic:
                 description: >-
                   What the release has changed about Services and routes. Unset once they are
@@ -1407,6 +1426,19 @@ spec:
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string
+              group:
+                description: Whose turn it is, under the annotation sluice.dev/group.
+                properties:
+                  name:
+                    description: The group.
+                    type: string
+                  startedRevision:
+                    description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                    type: string
+                  turn:
+                    description: The rollout whose turn it is. Absent while no member has a release.
+                    type: string
+                type: object
               history:
                 description: The revisions that finished rolling out; `sluice undo` chooses among them.
                 properties:
@@ -1552,6 +1584,12 @@ spec:
                     description: Slack's ID of the message; empty until it is posted.
                     type: string
                 type: object
+              stableNodes:
+                description: >-
+                  How many Nodes a DaemonSet had before its release. Only an operator that cannot
+                  read Nodes records it.
+                format: int64
+                type: integer
               traffic:
                 description: >-
                   What the release has changed about Services and routes. Unset once they are

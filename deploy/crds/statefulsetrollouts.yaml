@@ -990,6 +990,20 @@ spec:
                 items:
                   type: string
                 type: array
+              group:
+                description: Whose turn it is, under the annotation sluice.dev/group.
+                nullable: true
+                properties:
+                  name:
+                    description: The group.
+                    type: string
+                  startedRevision:
+                    description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                    type: string
+                  turn:
+                    description: The rollout whose turn it is. Absent while no member has a release.
+                    type: string
+                type: object
               history:
                 description: The revisions that finished rolling out; `sluice undo` chooses among them.
                 properties:

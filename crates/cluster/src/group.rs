@@ -28,7 +28,10 @@ impl Stores {
     pub(crate) fn group(&self, subject: &Subject) -> Option<Group> {
         let (name, namespace) = (self.group_name(subject)?, &subject.key.namespace);
         let percent = members(&self.statefulset_rollouts, namespace, name).map(|seen| {
-            (true, self.member(seen, Front::StatefulsetRollout, |_| self.percent_activity(seen)))
+            let mut member =
+                self.member(seen, Front::StatefulsetRollout, |_| self.percent_activity(seen));
+            member.evicting |= self.is_applying(seen);
+            (true, member)
         });
         let steps = members(&self.rollouts, namespace, name).map(|seen| {
             (false, self.member(seen, Front::BatchRelease, |it| self.steps_activity(seen, it)))
@@ -70,6 +73,17 @@ impl Stores {
         (seen.object.as_ref().ok()?.spec.disabled != Some(true)).then_some(name)
     }
 
+    /// Whether its status does not know the revision of its spec yet.
+    fn is_applying(&self, seen: &Resource<StatefulsetRollout>) -> bool {
+        self.latest_status(seen).map(engine_status).is_some_and(|status| {
+            status.observed_generation < seen.meta.generation
+                || matches!(
+                    status.reason_code,
+                    Some(Reason::Applying | Reason::WaitingForController)
+                )
+        })
+    }
+
     /// `mover` is the front whose status announces the member's evictions.
     fn member<T: Served>(
         &self,
@@ -102,8 +116,7 @@ impl Stores {
         let started =
             status.group.as_ref().and_then(|it| it.started_revision.as_ref()) == Some(update);
         let unfinished = status.history.stable().is_some_and(|stable| stable != update);
-        let unobserved = status.observed_generation < seen.meta.generation
-            || matches!(status.reason_code, Some(Reason::Applying | Reason::WaitingForController));
+        let unobserved = self.is_applying(seen);
         let old_pods =
             status.pods.iter().any(|it| it.revision != *update && it.state != PodState::Missing);
         let moving = phase == Phase::InProgress && !unobserved;

@@ -155,7 +155,7 @@ impl Backoff {
 }
 
 /// The pause that the server asked for.
-fn retry_after(error: &Error) -> Duration {
+pub(crate) fn retry_after(error: &Error) -> Duration {
     match error {
         Error::Unknown { retry_after: Some(seconds), .. } => Duration::from_secs((*seconds).into()),
         _ => Duration::ZERO,

@@ -109,6 +109,10 @@ impl Worker {
         }
         let Err(error) = self.events.send(about, uid, notice).await else { return true };
         debug!(%about, %error, "cannot write an event");
+        let pause = crate::backoff::retry_after(&error);
+        if !pause.is_zero() {
+            sleep_until(Instant::now() + pause).await;
+        }
         !error.is_transient()
     }
 }

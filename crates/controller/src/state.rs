@@ -37,6 +37,8 @@ pub(crate) struct ReconcileState {
     pub(crate) wrote_at: Option<Timestamp>,
     /// Until when nothing is written, because the CRD has dropped a part of the last status.
     pub(crate) outdated_until: Option<Timestamp>,
+    /// The end of the `Retry-After` of a status or annotation, which an event must not cut short.
+    pub(crate) throttled_until: Option<Timestamp>,
     /// When the counts that are being gathered are written.
     pub(crate) counts_due: Option<Timestamp>,
     /// Paces the reconciles and the groups of Pods.
@@ -89,6 +91,7 @@ impl ReconcileState {
             notices: Notices::default(),
             wrote_at: None,
             outdated_until: None,
+            throttled_until: None,
             counts_due: None,
             pace: Pace::default(),
             detached: Vec::new(),

@@ -31,7 +31,7 @@ pub struct Member {
     pub pods: Vec<Pod>,
     /// The workload's `minReadySeconds`.
     pub min_ready: SignedDuration,
-    /// Whether its status announces the eviction of a Pod that is still up.
+    /// Whether it may be about to take a Pod: its status announces that, or its new spec may be a rollback.
     pub evicting: bool,
 }
 
@@ -125,7 +125,7 @@ impl Group {
                 group: self.name.as_str().into(),
                 member: member.name.as_str().into(),
                 expected,
-                pod: member.pods.iter().find(|pod| !pod.is_up()).map(PodProblem::of),
+                pod: member.pods.iter().find(|pod| pod.ready_since.is_none()).map(PodProblem::of),
             };
             Some(cause.about(workload).with_remedy())
         })

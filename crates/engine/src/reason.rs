@@ -224,7 +224,7 @@ impl Reason {
 
     /// Whether the wait says nothing against the revision, so that no deadline runs.
     pub fn stops_deadline(self) -> bool {
-        self == Self::NodeUnavailable || self.is_of_group()
+        matches!(self, Self::NodeUnavailable | Self::EvictionRefused) || self.is_of_group()
     }
 
     /// Whether a block usually clears by itself, and so may come and go with every Pod.

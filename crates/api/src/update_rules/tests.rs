@@ -90,7 +90,7 @@ fn a_mistake_is_named_with_its_annotation_and_a_remedy() {
         assert!(said.starts_with(annotation) && said.contains("; write "), "{said}");
         assert!(said.contains(problem), "{said}");
     }
-    assert_eq!(UpdateRules::parse(&map(&ANNOTATIONS.map(|it| (it, "?")))).unwrap_err().len(), 3);
+    assert_eq!(UpdateRules::parse(&map(&ANNOTATIONS.map(|it| (it, "?")))).unwrap_err().len(), 4);
 }
 
 #[test]

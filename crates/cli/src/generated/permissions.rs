@@ -15,8 +15,9 @@ const SECTIONS: [(&str, &str, &[Rule]); 8] = [
     ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
     (
         "Nodes",
-        "ClusterRole `sluice`. With `--namespace-only` it is left out, and a rollout that needs it waits \
-         until an administrator grants it.",
+        "ClusterRole `sluice`. With `--namespace-only` it is left out: the operator [goes by the \
+         Pods](../guides/nodes.md#without-permission-to-read-nodes), and a rollout that needs a Node's label \
+         waits until an administrator grants it.",
         NODES,
     ),
     (

@@ -13,7 +13,7 @@ use tracing::{debug, info};
 use super::detached::{self, Finished};
 use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role, to_event};
 use super::{Next, Scope, earlier};
-use crate::backoff::{Backoff, after};
+use crate::backoff::{Backoff, after, retry_after};
 use crate::state::ReconcileState;
 
 /// How soon the status says that the API server has throttled an action.
@@ -68,6 +68,10 @@ impl<R: Resource> Sequence<'_, R> {
             return Some(until);
         }
         let action = plan.action.as_ref().map(|action| (action, self.resource.describe(action)));
+        let holds = action.as_ref().is_some_and(|(_, info)| info.role == Role::LateHold);
+        if let Some(until) = self.state.throttled_until.filter(|until| *until > now && !holds) {
+            return Some(until);
+        }
         let backoff_until = action
             .as_ref()
             .and_then(|(_, info)| backoff(self.state, info).until(&info.attempt, now));
@@ -202,6 +206,7 @@ impl<R: Resource> Sequence<'_, R> {
     /// Handles a failed write other than the action, and returns when to try again.
     fn failed(&mut self, error: &Error, what: &str) -> Option<Timestamp> {
         self.scope.log_failure(error, what);
+        self.state.throttled_until = Some(after(self.scope.now(), retry_after(error)));
         Some(self.state.backoff.write_failed(error, self.scope.now()))
     }
 }

@@ -37,7 +37,9 @@ impl<'a> UnreadyPods<'a> {
         let pace = account.pace.pods;
         // In an outage, one Pod has to show that the new revision helps.
         let room = if account.good() == 0 && account.count(Slot::down) > pace {
-            u32::from(going == 0)
+            let unplaced =
+                |slot: &Slot<'_>| slot.stranded && slot.updated().is_some() && !slot.on_lost_node();
+            u32::from(going + account.count(unplaced) == 0)
         } else {
             pace.saturating_sub(going + account.stranded())
         };

@@ -101,7 +101,7 @@ impl<'a> Sequence<'a> {
     fn before_leader(&self, leader: &Slot<'_>, selector: &str) -> Option<Hold> {
         let slot = self.worst(|slot| slot.index != leader.index)?;
         if let Some(hold) = self.account.stranded_hold().filter(|_| slot.stranded) {
-            return Some(hold.remedy(Remedy::RemoveUpdateLast));
+            return Some(or_lift(hold, Remedy::RemoveUpdateLast));
         }
         let cause = Cause::LeaderWaits {
             leader: leader.name.clone(),
@@ -115,7 +115,7 @@ impl<'a> Sequence<'a> {
     fn outside(&self, label: &str, domain: &str) -> Option<Hold> {
         let slot = self.worst(|slot| self.domain(slot) != Some(domain))?;
         if let Some(hold) = self.account.stranded_hold().filter(|_| slot.stranded) {
-            return Some(hold.remedy(Remedy::RemoveUpdateBy));
+            return Some(or_lift(hold, Remedy::RemoveUpdateBy));
         }
         // Our own evictions of ordinals are recorded, so this Pod was lost or fell ill.
         let ordinals = self.inputs.facts.traits.places == PodNaming::Ordinals;
@@ -153,4 +153,9 @@ impl<'a> Sequence<'a> {
 /// A warning Event does not count: a probe fails in most healthy starts.
 fn in_trouble(slot: &Slot<'_>) -> bool {
     slot.pod.is_some_and(|pod| pod.trouble.is_some())
+}
+
+/// Lifting a rule only helps if stranded Pods leave the pace room.
+fn or_lift(hold: Hold, lift: Remedy) -> Hold {
+    if hold.remedy == Some(Remedy::FixNodes) { hold.remedy(lift) } else { hold }
 }

@@ -991,6 +991,20 @@ items:
                   items:
                     type: string
                   type: array
+                group:
+                  description: Whose turn it is, under the annotation sluice.dev/group.
+                  nullable: true
+                  properties:
+                    name:
+                      description: The group.
+                      type: string
+                    startedRevision:
+                      description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                      type: string
+                    turn:
+                      description: The rollout whose turn it is. Absent while no member has a release.
+                      type: string
+                  type: object
                 history:
                   description: The revisions that finished rolling out; `sluice undo` chooses among them.
                   properties:
@@ -1890,6 +1904,19 @@ items:
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
+                group:
+                  description: Whose turn it is, under the annotation sluice.dev/group.
+                  properties:
+                    name:
+                      description: The group.
+                      type: string
+                    startedRevision:
+                      description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                      type: string
+                    turn:
+                      description: The rollout whose turn it is. Absent while no member has a release.
+                      type: string
+                  type: object
                 history:
                   description: The revisions that finished rolling out; `sluice undo` chooses among them.
                   properties:
@@ -2035,6 +2062,12 @@ items:
                       description: Slack's ID of the message; empty until it is posted.
                       type: string
                   type: object
+                stableNodes:
+                  description: >-
+                    How many Nodes a DaemonSet had before its release. Only an operator that cannot
+                    read Nodes records it.
+                  format: int64
+                  type: integer
                 traffic:
                   description: >-
                     What the release has changed about Services and routes. Unset once they are
@@ -2678,6 +2711,19 @@ items:
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
+                group:
+                  description: Whose turn it is, under the annotation sluice.dev/group.
+                  properties:
+                    name:
+                      description: The group.
+                      type: string
+                    startedRevision:
+                      description: "Of a StatefulsetRollout: the last revision for which it disrupted a Pod."
+                      type: string
+                    turn:
+                      description: The rollout whose turn it is. Absent while no member has a release.
+                      type: string
+                  type: object
                 history:
                   description: The revisions that finished rolling out; `sluice undo` chooses among them.
                   properties:
@@ -2823,6 +2869,12 @@ items:
                       description: Slack's ID of the message; empty until it is posted.
                       type: string
                   type: object
+                stableNodes:
+                  description: >-
+                    How many Nodes a DaemonSet had before its release. Only an operator that cannot
+                    read Nodes records it.
+                  format: int64
+                  type: integer
                 traffic:
                   description: >-
                     What the release has changed about Services and routes. Unset once they are

@@ -30,9 +30,10 @@ impl Ledger {
         if !pod.was_ready || (!pod.ready && self.is_cut_off(&pod.object)) || (lasting && !stable) {
             return None;
         }
-        // A rollback hands the workload back, and these controllers then take unready Pods as without Sluice.
+        // These controllers take unready Pods as without Sluice: all once a rollback has handed the workload
+        // back, and without a budget those of the step, which is opened to Kruise at once.
         let eager = shape.kind().is_some_and(|it| it.is_kruise() || it.nodes);
-        if eager && release.rollback && !by_operator && !pod.ready {
+        if eager && (release.rollback || shape.budget.is_none()) && !by_operator && !pod.ready {
             return None;
         }
         // A workload's controller knows no budget.

@@ -35,7 +35,14 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> 
     // The release before this one has come further.
     let anchored = canary.state == StepState::BeforeStepUpgrade && canary.finalising.is_none();
     let in_batches = cx.rolls_back_in_batches(workload);
-    let back = anchored && workload.in_rollback && changed(cx, workload) && !in_batches;
+    // It may even be back before any reconcile saw it. Only a new id releases the same revision again.
+    let stable = cx.status.history.stable().is_some_and(|it| workload.is_at(it));
+    let unseen = stable
+        && !changed(cx, workload)
+        && workload.old == 0
+        && workload.rollout_id.is_none()
+        && canary.state == StepState::Completed;
+    let back = unseen || (anchored && workload.in_rollback && changed(cx, workload) && !in_batches);
     back.then(|| rolled_back(cx, workload))
 }
 

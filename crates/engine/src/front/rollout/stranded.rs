@@ -33,7 +33,8 @@ pub(super) fn await_remaining(
     }
     cx.wake_at(now.checked_add(health::RECHECK).ok());
     let moving = |pod: &Pod| !pod.is_up() && !is_stranded(pod, now);
-    if all().any(moving) || create_failure.is_some() {
+    let leaving = others.iter().filter(|pod| pod.deletion.is_some());
+    if pods.iter().chain(leaving).any(moving) || create_failure.is_some() {
         return Some(cx.wait(remaining));
     }
     cx.unhealthy = Some(stranded.hold(cx.object(), Remedy::FixNodes));

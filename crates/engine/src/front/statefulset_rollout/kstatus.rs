@@ -16,8 +16,10 @@ pub(super) fn condition(world: &World, status: &Status, now: Timestamp) -> Optio
     let overdue = status.condition(ConditionKind::Blocked).is_some_and(|blocked| {
         // Missing data never rolls back, and neither does the trouble of Nodes or of other rollouts.
         let counts = blocked.holds
-            && blocked.reason != Reason::CheckInconclusive
-            && !blocked.reason.stops_deadline();
+            && !matches!(
+                blocked.reason,
+                Reason::CheckInconclusive | Reason::NodeUnavailable | Reason::GroupMemberDown
+            );
         counts && now.duration_since(blocked.since) >= world.rollout.progress_deadline
     });
     let group_waits = world.placement.group.as_ref().is_some_and(Group::is_waiting);
