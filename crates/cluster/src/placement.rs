@@ -154,17 +154,19 @@ impl Stores {
             let node = it.pod.node.as_deref().and_then(|name| self.nodes.get(name));
             node.map_or(it.pod.node_state, |node| node.state)
         };
-        let drained = |it: &&CachedPod| it.pod.is_up() && state(it) == NodeState::Cordoned;
-        let found = if budget.budget.expected as usize > pods.len() {
-            let all = || self.pods.in_namespace(&budget.meta.namespace);
-            let covered = |it: &&CachedPod| budget.selects(&it.labels.iter().collect());
-            let lost = all().filter(|it| !it.pod.is_up() && state(it).is_down()).filter(covered);
-            placement.lost_under_budget = lost.map(|it| self.on_its_node(&it.pod)).collect();
-            all().filter(drained).find(covered)
-        } else {
-            pods.iter().copied().find(drained)
+        let affected = |it: &&CachedPod| match it.pod.is_up() {
+            true => state(it) == NodeState::Cordoned,
+            false => state(it).is_down(),
         };
-        placement.draining = found.and_then(|it| it.pod.node.clone());
+        let found: Vec<&CachedPod> = if budget.budget.expected as usize > pods.len() {
+            let all = self.pods.in_namespace(&budget.meta.namespace).filter(affected);
+            all.filter(|it| budget.selects(&it.labels.iter().collect())).collect()
+        } else {
+            pods.iter().copied().filter(affected).collect()
+        };
+        let (drained, lost): (Vec<_>, Vec<_>) = found.into_iter().partition(|it| it.pod.is_up());
+        placement.draining = drained.first().and_then(|it| it.pod.node.clone());
+        placement.lost_under_budget = lost.iter().map(|it| self.on_its_node(&it.pod)).collect();
     }
 
     fn domain<'a>(&'a self, pod: &'a CachedPod, key: &str) -> Option<&'a str> {

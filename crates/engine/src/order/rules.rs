@@ -77,7 +77,7 @@ pub struct Placement {
     pub nodes: NodeAccess,
     /// A cordoned Node that has a ready Pod under the workload's budget, and so may be draining.
     pub draining: Option<String>,
-    /// The Pods on dead Nodes under a budget that covers other workloads too.
+    /// The Pods on dead Nodes under that budget, also those that are not the workload's, or no longer.
     pub lost_under_budget: Vec<Pod>,
     /// The rollouts that this one takes turns with.
     pub group: Option<Group>,

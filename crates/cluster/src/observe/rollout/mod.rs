@@ -22,6 +22,7 @@ use crate::cached::meta::Meta;
 use crate::cached::{CachedReplicaSet, CachedWorkload, Resource};
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
+use crate::kind::Kind;
 use crate::placement::engine_rules;
 use crate::readings::SlackReceipt;
 use crate::rollback;
@@ -207,8 +208,15 @@ fn workload(
     let releasing = status.phase == Some(inner::Phase::Progressing);
     let update = &body.workload.update_revision;
     let judged = releasing || status.condition(inner::ConditionKind::PodsStranded).is_some();
-    let all =
+    let mut all =
         if judged { stores.engine_pods(&snapshot, update, &status.history) } else { Vec::new() };
+    if judged && workload.kind == Kind::AdvancedDaemonSet && counted.old > 0 {
+        // Its controller also waits for the Pods of dead Nodes that it no longer counts.
+        let lost =
+            snapshot.pods.iter().map(|it| stores.on_its_node(&it.pod)).filter(|pod| pod.is_lost());
+        let uncounted: Vec<_> = lost.filter(|pod| all.iter().all(|it| it.uid != pod.uid)).collect();
+        all.extend(uncounted);
+    }
     let (pods, others): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|pod| pod.deletion.is_none() && pod.revision == *update);
     let budgets = stores.budgets.in_namespace(&seen.meta.namespace);
