@@ -81,7 +81,7 @@ fn lower(account: &Account<'_>) -> Option<Hold> {
     Some(lower_pod(account, slot))
 }
 
-fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
+pub(crate) fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
     let pod = ObjectName::new("Pod", &account.workload.namespace, &slot.name);
     let (awaited, replicas) = (account.awaited(), account.replicas());
     Cause::LowerPod { awaited, replicas, pod: PodProblem::of_slot(slot) }

@@ -10,7 +10,7 @@ use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
 use crate::health::lastingly_down_at;
 use crate::inputs::Inputs;
 use crate::stranded::is_stranded;
-use crate::world::{Pod, PodPhase, Refusal, UnhealthyPods};
+use crate::world::{Pod, PodManagement, PodPhase, Refusal, UnhealthyPods};
 
 /// What may be done about an unready Pod at an old revision.
 pub(super) enum Unready {
@@ -24,6 +24,8 @@ pub(super) enum Unready {
 pub(super) struct UnreadyPods<'a> {
     context: MoveContext<'a>,
     broken_update: Option<Hold>,
+    /// Under OrderedReady, the lowest of them. No Pod above it would come back.
+    lowest: Option<&'a Slot<'a>>,
     /// How many more may go within the pace.
     room: u32,
     /// Why no more; worked out when it is first needed.
@@ -33,7 +35,12 @@ pub(super) struct UnreadyPods<'a> {
 impl<'a> UnreadyPods<'a> {
     pub(super) fn new(context: &MoveContext<'a>) -> Self {
         let MoveContext { inputs, account, .. } = *context;
-        let going = account.count(|slot| slot.awaited() || (slot.announced && slot.ready()));
+        let ordered = inputs.facts.workload.management == PodManagement::OrderedReady;
+        let lowest = account.slots.iter().find(|slot| ordered && is_unready(slot));
+        let going = account.count(|slot| {
+            let locked_out = slot.pod.is_none() && lowest.is_some_and(|it| it.index < slot.index);
+            (slot.awaited() && !locked_out) || (slot.announced && slot.ready())
+        });
         let pace = account.pace.pods;
         // In an outage, one Pod has to show that the new revision helps.
         let room = if account.good() == 0 && account.count(Slot::down) > pace {
@@ -44,7 +51,7 @@ impl<'a> UnreadyPods<'a> {
             pace.saturating_sub(going + account.stranded())
         };
         let broken_update = budget::broken_update(inputs, account);
-        Self { context: *context, broken_update, room, no_room: None }
+        Self { context: *context, broken_update, lowest, room, no_room: None }
     }
 
     /// Counts Pods that the workload's controller is about to take.
@@ -100,6 +107,9 @@ impl<'a> UnreadyPods<'a> {
         if !self.is_abandoned(pod) && !self.has_stayed_down(pod) {
             let object = ObjectName::new("Pod", inputs.facts.namespace, &pod.name);
             return Err(Cause::MayRecover { pod: PodProblem::of(pod) }.about(object));
+        }
+        if let Some(lowest) = self.lowest.filter(|it| it.ordinal < pod.ordinal) {
+            return Err(budget::lower_pod(account, lowest));
         }
         if self.room == 0 {
             return Err(self.no_room.get_or_insert_with(|| budget::waiting(account)).clone());

@@ -1,6 +1,7 @@
 //! An old Pod that turns unready may recover, so it is not free to take.
 
 use engine::quantity::IntOrPercent;
+use engine::world::PodManagement;
 
 use crate::fixture::{Fixture, ago, ahead, check, names, trouble, world};
 
@@ -74,4 +75,13 @@ fn a_rollback_takes_crashing_pods_at_once_and_flapping_ones_at_its_pace() {
         it.known(ordinal, |pod| pod.trouble = Some(trouble("CrashLoopBackOff")))
     });
     check(&crashing, "InProgress Evicting: evict 5 4 3");
+}
+
+#[test]
+fn under_ordered_ready_the_fix_starts_with_the_lowest_pod() {
+    let ordered = world().with_set(|set| set.management = PodManagement::OrderedReady);
+    let down = ordered.failing_probes(0..4, 30);
+    check(&down.clone().failing_probes([0], 28), "InProgress WaitingForPods: -");
+    check(&down, "InProgress Evicting: evict 0");
+    check(&down.gone(1).gone(2).gone(3), "InProgress Evicting: evict 0");
 }

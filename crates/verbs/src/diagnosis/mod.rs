@@ -26,7 +26,8 @@ use crate::view::steps::StepsView;
 use crate::warning::operator_silence;
 use crate::{Session, group, patch};
 
-const GIVE_UP_TURN: &str = "stay at the stable revision, and let the others release their changes";
+const GIVE_UP_TURN: &str =
+    "pass the turn on (first abort the members that have the same bad change)";
 
 /// The cause and the ways out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
