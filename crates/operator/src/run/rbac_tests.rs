@@ -304,7 +304,7 @@ impl Stage {
 
         // Pods are unready and the budget refuses their eviction, so they are deleted.
         for name in ["web-0", "web-1"] {
-            let conditions = json!([{"type": "Ready", "status": "False"}]);
+            let conditions = json!([{"type": "Ready", "status": "False", "reason": "ProbeFailed"}]);
             let path = format!("/api/v1/namespaces/shop/pods/{name}/status");
             self.send("PATCH", &path, &json!({"status": {"conditions": conditions}})).await;
         }

@@ -84,8 +84,10 @@ impl Env {
 
     /// Sets the Ready condition of a running Pod, as a sick or recovered application would.
     pub(crate) async fn make_ready(&self, name: &str, ready: bool) -> Outcome {
-        let status = if ready { "True" } else { "False" };
-        let patch = json!({"status": {"conditions": [{"type": "Ready", "status": status}]}});
+        // Without a reason it would look like the mark of a dead Node.
+        let (status, reason) = if ready { ("True", "") } else { ("False", "ProbeFailed") };
+        let condition = json!({"type": "Ready", "status": status, "reason": reason});
+        let patch = json!({"status": {"conditions": [condition]}});
         let content = "application/strategic-merge-patch+json";
         self.patch_sub(PODS, name, "status", content, &patch).await?;
         Ok(())
