@@ -165,6 +165,28 @@ names!(
         TrafficTargetNotFound,
         /// The Service or route cannot express what the steps ask for.
         CannotRoute,
+        /// No Pod of the stable revision is ready, so the others get all requests.
+        StableDown,
+        /// No updated Pod is ready to take the step's share.
+        CanaryDown,
+        /// The stable Pods are too few to take the requests that the step leaves to them.
+        TooFewStablePods,
+        /// The step's routing is being written.
+        RoutingPending,
+        /// Another writer has changed the Service or a route.
+        RoutingUndone,
+        /// A superseded revision gets requests until enough stable Pods are back.
+        AbandonedPodsServe,
+        /// It is not known whether the Ingress's controller reads canary annotations.
+        UnknownIngressController,
+        /// The operator may not read what could keep a share from working.
+        LookupForbidden,
+        /// The Service also selects the Pods of another workload.
+        SharedService,
+        /// A disruption budget counts old and new Pods together.
+        SharedBudget,
+        /// A Gateway has stopped updating the HTTPRoute's status.
+        StaleRouteStatus,
         /// A BatchRelease is starting.
         Beginning,
         /// The workload is being taken over.
@@ -258,7 +280,8 @@ impl Reason {
             UnhealthyPodsHoldBudget | LowerPodNotReady | EvictionRefused | DiscoveryUnreachable
             | ServiceVanished | TooFewReplicas | CannotWriteStatefulSet | CannotWriteWorkload
             | PodsRestarting | PodsNotReady | DomainLabelMissing | CheckInconclusive
-            | TrafficTargetNotFound => Effect::Blocks,
+            | TrafficTargetNotFound
+            | StableDown | TooFewStablePods => Effect::Blocks,
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
@@ -275,7 +298,10 @@ impl Reason {
             | WorkloadNotFound | NoStableRevision | Beginning | TakingOver | Moving | Sizing
             | Labelling | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack
             | UnsupportedStyle | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt
-            | MinReadyBatching | WaitingForNodes | WaitingForChecks | WaitingForTurn | Self::None => Effect::None,
+            | MinReadyBatching | WaitingForNodes | WaitingForChecks | WaitingForTurn | CanaryDown
+            | RoutingPending | RoutingUndone | AbandonedPodsServe | UnknownIngressController
+            | LookupForbidden | SharedService | SharedBudget | StaleRouteStatus
+            | Self::None => Effect::None,
         }
     }
 
@@ -336,6 +362,9 @@ impl Reason {
             | Moving | Sizing | Labelling | BatchReady | NextBatch | LettingGo | GivingBack
             | NoBatches | MoreThanTheBatch | SupersededPods | MinReadyBatching | WaitingForNodes
             | WaitingForChecks | WaitingForTurn | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
+            | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
+            | SharedBudget | StaleRouteStatus
             | Self::None => return Option::None,
         })
     }

@@ -73,16 +73,29 @@ impl StepPlan {
         Self::new(
             steps.map(|step| (step.common.replicas.as_ref(), pause(step.common.pause.as_ref()))),
             canary.common.failure_threshold.as_ref(),
-        )
+        )?
+        .with_pods()
     }
 
-    /// The batches of a BatchRelease.
+    /// The batches of a BatchRelease. A Rollout sets all to 0 while it only sends superseded Pods back.
     pub fn of_release(plan: &ReleasePlanSpec) -> Result<Self, PlanError> {
         let batches = plan.batches.as_deref().unwrap_or_default().iter();
-        Self::new(
+        let read = Self::new(
             batches.map(|batch| (Some(&batch.canary_replicas), StepPause::Seconds(0))),
             plan.failure_threshold.as_ref(),
-        )
+        )?;
+        let only_reverts = read.steps.iter().all(|step| step.replicas == IntOrPercent::Int(0));
+        if only_reverts { Ok(read) } else { read.with_pods() }
+    }
+
+    fn with_pods(self) -> Result<Self, PlanError> {
+        let is_empty = |step: &PlanStep| {
+            matches!(step.replicas, IntOrPercent::Int(0) | IntOrPercent::Percent(0))
+        };
+        match self.steps.iter().position(is_empty) {
+            Some(index) => Err(PlanError::NoPods(index + 1)),
+            None => Ok(self),
+        }
     }
 
     fn new<'a>(
@@ -95,9 +108,6 @@ impl StepPlan {
             let replicas = replicas.ok_or(PlanError::NoReplicas(step))?;
             let replicas =
                 replicas.read().map_err(|source| PlanError::Replicas { step, source })?;
-            if matches!(replicas, IntOrPercent::Int(0) | IntOrPercent::Percent(0)) {
-                return Err(PlanError::NoPods(step));
-            }
             read.push(PlanStep { replicas, pause });
         }
         if read.is_empty() {

@@ -1,12 +1,13 @@
 //! The status of a `Rollout`. Users write to it too: they set `currentStepState` to approve a step,
 //! and `nextStepIndex` to jump.
 
+use engine::front::rollout::{ConditionKind, Reason};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::traffic::TrafficStatus;
+use super::traffic::{TrafficShare, TrafficStatus, TrafficWarning};
 use super::{blue_green, schema};
 use crate::group::GroupStatus;
 use crate::history::HistoryStatus;
@@ -68,6 +69,14 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<TrafficStatus>,
 
+    /// Where requests go during a release, by the observed routes, selectors and ready Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic_share: Option<TrafficShare>,
+
+    /// What may hurt about the Services and routes, and holds nothing up.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub traffic_warnings: Vec<TrafficWarning>,
+
     /// Conditions such as Progressing, Succeeded and Terminating.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<RolloutCondition>,
@@ -104,6 +113,12 @@ impl RolloutStatus {
     /// Whether the release has a canary Service.
     pub fn has_canary_service(&self) -> bool {
         self.traffic.as_ref().is_some_and(|it| it.canary_revision.is_some() || it.all_revisions)
+    }
+
+    /// Whether all steps are done, and the workload is being handed back.
+    pub fn is_finalising(&self) -> bool {
+        let (kind, reason) = (ConditionKind::Progressing.name(), Reason::Finalising.name());
+        self.conditions.iter().any(|it| it.type_ == kind && it.reason == reason)
     }
 
     /// The current or last release, from `canaryStatus` or `blueGreenStatus`. The spec does not tell which:

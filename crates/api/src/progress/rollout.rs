@@ -3,11 +3,12 @@
 use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
 use engine::gate::CheckStatus;
 use engine::reason::Reason;
-use engine::traffic::{Split, TrafficStatus};
+use engine::traffic::{EffectiveShare, Split, TrafficStatus};
 use jiff::Timestamp;
 use serde_json::Value;
 
 use super::{Condition, Conditions, Reported, Stranded, non_empty, positive, status_of};
+use crate::batches::traffic::TrafficWarning;
 use crate::batches::{CanaryStatus, Rollout, RolloutStatus};
 use crate::group::GroupStatus;
 use crate::narrow;
@@ -28,8 +29,11 @@ pub struct RolloutProgress {
     pub check: Option<CheckStatus>,
     /// The current or last release.
     pub canary: Option<CanaryProgress>,
-    /// What the routes send to the new Pods; `None` while they are the user's own.
+    /// What the routes should send to the canary Service; `None` while they are the user's own.
     pub split: Option<Split>,
+    /// Where requests go; `None` outside a release, and from an operator before 0.8.0.
+    pub share: Option<EffectiveShare>,
+    pub traffic_warnings: Vec<TrafficWarning>,
 }
 
 /// `status.canaryStatus` or `status.blueGreenStatus`.
@@ -113,6 +117,8 @@ impl From<&RolloutStatus> for RolloutProgress {
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             canary: status.release().map(CanaryProgress::from),
             split: status.traffic.as_ref().and_then(|it| TrafficStatus::from(it).routing.split),
+            share: status.traffic_share.as_ref().map(Into::into),
+            traffic_warnings: status.traffic_warnings.clone(),
         }
     }
 }

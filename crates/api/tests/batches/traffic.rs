@@ -296,7 +296,13 @@ fn every_routing_comes_back_from_the_status() {
         for canary in [None, Some(CanaryPods::All), Some(CanaryPods::Revision("v2".into()))] {
             let routing = Routing { pin: Some("v1".into()), canary, split };
             let applied = "2026-01-01T00:00:00.123456789Z".parse().ok();
-            all.push(TrafficStatus { targets: targets.clone(), routing, applied });
+            all.push(TrafficStatus {
+                targets: targets.clone(),
+                routing,
+                applied,
+                unconfirmed_since: applied,
+                route_generation: Some(7),
+            });
         }
     }
     for traffic in all {

@@ -176,6 +176,9 @@ pub fn observe(
         cancelled: stage(&stores, seen) == Some(Reason::Cancelling),
         awaited: matches!(stage(&stores, seen), Some(Reason::Cancelling | Reason::Finalising)),
         routed: stores.status_of_owner(seen).is_some_and(RolloutStatus::has_canary_service),
+        canary_serves: stores
+            .status_of_owner(seen)
+            .is_some_and(|it| it.has_canary_service() && it.is_finalising()),
         settings: *release_settings.settings,
     };
     Some(Observed {

@@ -79,11 +79,6 @@ impl Router<'_> {
         }
     }
 
-    /// What a Gateway has yet to confirm.
-    pub fn unconfirmed(&self) -> Option<String> {
-        gateway::unconfirmed(self.get(Part::HttpRoute)?, &self.targets.service)
-    }
-
     /// The label that tells the revisions of the workload's Pods apart.
     pub(crate) fn label(&self) -> &'static str {
         let named = &self.rollout.spec.workload_ref;

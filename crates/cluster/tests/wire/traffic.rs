@@ -159,8 +159,11 @@ impl Stage {
     /// Records a routing and carries it out, as a reconcile does.
     async fn route(&self, routing: &Routing) {
         let targets = self.look("web").world.rollout.traffic.unwrap().targets;
-        let status =
-            TrafficStatus { targets: targets.clone(), routing: routing.clone(), applied: None };
+        let status = TrafficStatus {
+            targets: targets.clone(),
+            routing: routing.clone(),
+            ..Default::default()
+        };
         let traffic = api::batches::traffic::TrafficStatus::from(&status);
         for traffic in [Value::Null, json!(traffic)] {
             let status = json!({"currentStepIndex": 1, "currentStepState": "StepPaused", "traffic": traffic});

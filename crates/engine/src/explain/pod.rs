@@ -42,6 +42,7 @@ enum Symptom {
     Initializing { container: String },
     Exited { container: String, exit_code: i32 },
     NodeDown(String),
+    Gated(String),
     NotReady,
     Restarted { exit_code: Option<i32> },
     Undiscovered(Option<NotPassing>),
@@ -159,7 +160,13 @@ impl Symptom {
                 let exited = restart.as_ref().and_then(|it| {
                     Some(Self::Exited { container: it.container.clone(), exit_code: it.exit_code? })
                 });
-                pod.init_container.as_ref().map(initializing).or(exited).unwrap_or(Self::NotReady)
+                let gated = pod.readiness_gate.clone().map(Self::Gated);
+                pod.init_container
+                    .as_ref()
+                    .map(initializing)
+                    .or(gated)
+                    .or(exited)
+                    .unwrap_or(Self::NotReady)
             }
             (None, Some(_), Some(restart)) => Self::Restarted { exit_code: restart.exit_code },
             (None, Some(_), None) => Self::BelowMinReady,
@@ -214,6 +221,9 @@ impl fmt::Display for PodProblem {
             }
             Symptom::Exited { container, exit_code } => {
                 write!(f, "is not ready after container {container} {EXITED} {exit_code}{node}")
+            }
+            Symptom::Gated(gate) => {
+                write!(f, "is not ready: it waits for readiness gate {gate}{node}")
             }
             Symptom::NotReady => write!(f, "is not ready{node}"),
             Symptom::NodeDown(cause) => write!(f, "is not ready: {cause}"),

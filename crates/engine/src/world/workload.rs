@@ -158,6 +158,8 @@ pub struct PodFields {
     pub restart: Option<Restart>,
     /// The running init container that its other containers wait for.
     pub init_container: Option<String>,
+    /// The readiness gate that it waits for, although its containers are ready.
+    pub readiness_gate: Option<String>,
 }
 
 impl Pod {

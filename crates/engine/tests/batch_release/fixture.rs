@@ -110,6 +110,7 @@ fn world(kind: &str, workload: Workload, mechanism: Mechanism) -> Fixture {
         cancelled: false,
         awaited: false,
         routed: false,
+        canary_serves: false,
         inherited_replicas: None,
         rules: UpdateRules::default(),
         placement: Placement::default(),

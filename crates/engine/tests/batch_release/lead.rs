@@ -108,6 +108,7 @@ impl Led {
             recreates: false,
             on_delete: false,
             surges: false,
+            reverts: true,
             rolls_back_in_batches: back_in_batches(self.cluster.make.kind),
             generation: workload.generation,
             observed_generation: workload.observed_generation,

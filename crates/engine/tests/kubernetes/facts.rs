@@ -67,6 +67,7 @@ pub(crate) fn pod(number: u32, revision: &str) -> Pod {
         unready_since: None,
         restart: None,
         init_container: None,
+        readiness_gate: None,
         node_state: Default::default(),
         was_ready: false,
         ip: None,

@@ -32,6 +32,7 @@ pub(crate) fn with_pod(mut world: World, restarts: u32, ready_for: Option<i64>) 
             ..Restart::default()
         }),
         init_container: None,
+        readiness_gate: None,
         node_state: Default::default(),
         was_ready: false,
     });

@@ -19,6 +19,7 @@ mod ending;
 mod blocked;
 mod stuck;
 mod traffic;
+mod share;
 mod health;
 mod check_timing;
 mod checks;

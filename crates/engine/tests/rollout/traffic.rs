@@ -17,7 +17,7 @@ fn targets() -> Targets {
 }
 
 /// The steps of 20 % and 60 % get 5 % and 50 % of the requests. All Pods are ready.
-fn routed(mut world: World) -> World {
+pub(crate) fn routed(mut world: World) -> World {
     let steps = vec![Some(Split::share(5)), Some(Split::share(50)), None];
     let grace = SignedDuration::from_secs(3);
     world.rollout.traffic = Some(TrafficSpec { targets: targets(), grace, steps });
@@ -29,29 +29,34 @@ fn routed(mut world: World) -> World {
 }
 
 /// At the end of a step, with its share in effect.
-fn shared(step: u32, weight: u8) -> World {
+pub(crate) fn shared(step: u32, weight: u8) -> World {
     let mut world = routed(waiting(step));
     let routing = Routing {
         pin: Some("v1".to_owned()),
         canary: Some(CanaryPods::Revision("hash-v2".to_owned())),
         split: Some(Split::share(weight)),
     };
-    world.status.traffic =
-        Some(TrafficStatus { targets: targets(), routing, applied: Some(ago(60)) });
+    network(&mut world).found = routing.clone();
+    world.status.traffic = Some(TrafficStatus {
+        targets: targets(),
+        routing,
+        applied: Some(ago(60)),
+        ..Default::default()
+    });
     world
 }
 
-fn network(world: &mut World) -> &mut Network {
+pub(crate) fn network(world: &mut World) -> &mut Network {
     world.network.as_mut().expect("it is routed")
 }
 
-fn ready(world: &mut World, old: u32, new: u32) {
+pub(crate) fn ready(world: &mut World, old: u32, new: u32) {
     let network = network(world);
     network.stable_pods = [("v1".to_owned(), old), ("hash-v2".to_owned(), new)].into();
     network.canary_pods = network.stable_pods.clone();
 }
 
-fn roll_back(world: &mut World) {
+pub(crate) fn roll_back(world: &mut World) {
     set(world, |it| (it.update_revision, it.in_rollback) = ("v1".to_owned(), true));
 }
 
@@ -65,7 +70,7 @@ fn say_routing(Routing { pin, canary, split }: &Routing) -> String {
 }
 
 /// Reconciles once a second until another action comes, or for a minute. Each write is `second: pin canary share`.
-fn writes(world: &mut World) -> Vec<String> {
+pub(crate) fn writes(world: &mut World) -> Vec<String> {
     // The clock starts over, long after whatever was applied before.
     if let Some(applied) = world.status.traffic.as_mut().and_then(|it| it.applied.as_mut()) {
         *applied = ago(60);
@@ -76,6 +81,7 @@ fn writes(world: &mut World) -> Vec<String> {
         world.status = decision.status;
         match &decision.action {
             Some(Action::Route(_, routing)) => {
+                network(world).found = routing.clone();
                 writes.push(format!("{second}: {}", say_routing(routing)));
             }
             Some(other) => return [writes, vec![format!("{second}: {}", other.name())]].concat(),
@@ -85,7 +91,7 @@ fn writes(world: &mut World) -> Vec<String> {
     writes
 }
 
-fn message(status: &Status, kind: ConditionKind) -> &str {
+pub(crate) fn message(status: &Status, kind: ConditionKind) -> &str {
     status.condition(kind).map_or("", |it| &it.message)
 }
 
@@ -116,12 +122,10 @@ fn a_step_without_routing_unpins_before_it_restores_the_routes() {
 }
 
 #[test]
-fn a_jump_back_lowers_the_share() {
+fn a_jump_back_lowers_the_share_before_it_waits_for_pods() {
     let mut world = shared(2, 50);
     canary(&mut world, |it| it.next_step = 1);
-    assert_eq!(writes(&mut world), ["0: update-release"]);
-    on_release(&mut world, |it| it.plan.partition = Some(0));
-    assert_eq!(writes(&mut world), ["0: v1 hash-v2 5%"]);
+    assert_eq!(writes(&mut world), ["0: v1 hash-v2 5%", "1: update-release"]);
 }
 
 #[test]
@@ -235,7 +239,7 @@ fn a_deletion_restores_what_is_recorded_even_without_the_spec_and_the_workload()
 }
 
 #[test]
-fn a_gateway_that_does_not_confirm_holds_the_pods_until_the_rollout_is_disabled() {
+fn a_gateway_that_does_not_confirm_holds_the_pods_unless_the_rollout_is_disabled() {
     let mut world = shared(1, 5);
     roll_back(&mut world);
     network(&mut world).unconfirmed = Some("Gateway edge is behind".to_owned());
@@ -251,6 +255,7 @@ fn a_canary_service_that_is_refused_does_not_keep_the_pin_in_place() {
     world.rollout.disabled = true;
     let refused = TrafficProblem { reason: Reason::CannotRoute, message: "quota".to_owned() };
     (network(&mut world).problem, network(&mut world).in_sync) = (Some(refused), false);
+    network(&mut world).found.canary = None;
     assert_eq!(writes(&mut world)[0], "0: - - -");
 }
 

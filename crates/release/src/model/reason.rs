@@ -233,7 +233,10 @@ impl From<Reason> for ReasonCode {
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
             | ThirdVersionHeld | NodesLost | WaitingForTurn
-            | TrafficForbidden | TrafficTargetNotFound | CannotRoute | Reason::None
+            | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
+            | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
+            | SharedBudget | StaleRouteStatus | Reason::None
             => Self::Other,
         }
     }

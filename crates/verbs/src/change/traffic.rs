@@ -37,7 +37,7 @@ pub(super) async fn withdraw(
     }
     let routing = Routing { pin: None, ..closed };
     route(session, found, rollout, &targets, &routing).await?;
-    let left = TrafficStatus { targets, routing, applied: None };
+    let left = TrafficStatus { targets, routing, ..TrafficStatus::default() };
     let left = json!(api::batches::traffic::TrafficStatus::from(&left));
     record(session, found, &difference(&found.raw["status"]["traffic"], &left)).await;
     Ok(())

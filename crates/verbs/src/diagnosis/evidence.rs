@@ -169,6 +169,7 @@ mod tests {
             warning: None,
             restart: None,
             init_container: None,
+            readiness_gate: None,
             node_state: NodeState::default(),
             was_ready: false,
         });

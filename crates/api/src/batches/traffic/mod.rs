@@ -24,7 +24,7 @@ pub use self::rules::{
     ValueMatch, ValueMatchType,
 };
 pub use self::share::Share;
-pub use self::status::TrafficStatus;
+pub use self::status::{TrafficShare, TrafficStatus, TrafficWarning};
 use super::names::TRAFFIC_ROUTING;
 use super::replicas::count;
 use super::rollout::{CanaryStep, CanaryStrategy, Rollout};

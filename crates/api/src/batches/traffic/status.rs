@@ -1,10 +1,12 @@
-//! `status.traffic`, and its conversion to and from the engine's type.
+//! The status fields about traffic, and their conversion to and from the engine's types.
 
+use engine::reason::Reason;
 use engine::traffic::{self as inner, CanaryPods, IngressClass, IngressTarget, Split};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::batches::rollout_status::is_zero;
 use crate::batches::schema;
 use crate::narrow;
 
@@ -48,6 +50,50 @@ pub struct TrafficStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::date_time")]
     pub applied_time: Option<Timestamp>,
+    /// Since when they have said it without a Gateway's confirmation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::date_time")]
+    pub unconfirmed_time: Option<Timestamp>,
+    /// The HTTPRoute's generation before the release changed it. A status of an older one is ignored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub route_generation: Option<i64>,
+}
+
+/// Where the requests for the Service go that fit no match, by the observed routes, selectors and ready Pods.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schemars(transform = schema::status)]
+pub struct TrafficShare {
+    /// Percent that reach the revision that is being released.
+    pub updated: i64,
+    /// Percent that reach the stable revision.
+    pub stable: i64,
+    /// Percent that reach a revision that is superseded or being rolled back.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub abandoned: i64,
+    /// Percent that reach the Pods of other workloads.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub other_workloads: i64,
+    /// Percent that go to a Service without ready Pods.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub failing: i64,
+    /// The step whose matches are in the routes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub matches_of_step: Option<i64>,
+    /// Set if it is not known that the proxy follows the routes.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unverified: bool,
+}
+
+/// Something about the Services or routes that may hurt, and holds nothing up.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
+#[serde(default)]
+#[schemars(transform = schema::status)]
+pub struct TrafficWarning {
+    /// A machine-readable reason.
+    pub reason: String,
+    /// The object, the cause and the remedy.
+    pub message: String,
 }
 
 impl From<&TrafficStatus> for inner::TrafficStatus {
@@ -55,7 +101,7 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
         let class = status.ingress_class.as_deref().and_then(IngressClass::of).unwrap_or_default();
         let all = status.all_revisions.then_some(CanaryPods::All);
         let split = Split {
-            weight: status.weight.and_then(|weight| u8::try_from(weight.clamp(0, 100)).ok()),
+            weight: status.weight.map(percent),
             rules_of: status.rules_of_step.map(narrow),
         };
         let is_routed = status.routed || split.weight.is_some() || split.rules_of.is_some();
@@ -71,13 +117,16 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
                 split: is_routed.then_some(split),
             },
             applied: status.applied_time,
+            unconfirmed_since: status.unconfirmed_time,
+            route_generation: status.route_generation,
         }
     }
 }
 
 impl From<&inner::TrafficStatus> for TrafficStatus {
     fn from(status: &inner::TrafficStatus) -> Self {
-        let inner::TrafficStatus { targets, routing, applied } = status;
+        let inner::TrafficStatus { targets, routing, applied, unconfirmed_since, route_generation } =
+            status;
         Self {
             service: targets.service.clone(),
             ingress: targets.ingress.as_ref().map(|it| it.name.clone()),
@@ -93,6 +142,55 @@ impl From<&inner::TrafficStatus> for TrafficStatus {
             weight: routing.split.and_then(|split| split.weight).map(i64::from),
             rules_of_step: routing.split.and_then(|split| split.rules_of).map(i64::from),
             applied_time: *applied,
+            unconfirmed_time: *unconfirmed_since,
+            route_generation: *route_generation,
         }
     }
+}
+
+impl From<&TrafficShare> for inner::EffectiveShare {
+    fn from(share: &TrafficShare) -> Self {
+        Self {
+            updated: percent(share.updated),
+            stable: percent(share.stable),
+            abandoned: percent(share.abandoned),
+            other_workloads: percent(share.other_workloads),
+            failing: percent(share.failing),
+            matches_of: share.matches_of_step.map(narrow),
+            unverified: share.unverified,
+        }
+    }
+}
+
+impl From<&inner::EffectiveShare> for TrafficShare {
+    fn from(share: &inner::EffectiveShare) -> Self {
+        Self {
+            updated: share.updated.into(),
+            stable: share.stable.into(),
+            abandoned: share.abandoned.into(),
+            other_workloads: share.other_workloads.into(),
+            failing: share.failing.into(),
+            matches_of_step: share.matches_of.map(i64::from),
+            unverified: share.unverified,
+        }
+    }
+}
+
+impl From<&TrafficWarning> for inner::TrafficProblem {
+    fn from(warning: &TrafficWarning) -> Self {
+        Self {
+            reason: Reason::of(&warning.reason).unwrap_or(Reason::None),
+            message: warning.message.clone(),
+        }
+    }
+}
+
+impl From<&inner::TrafficProblem> for TrafficWarning {
+    fn from(problem: &inner::TrafficProblem) -> Self {
+        Self { reason: problem.reason.name().to_owned(), message: problem.message.clone() }
+    }
+}
+
+fn percent(stored: i64) -> u8 {
+    u8::try_from(stored.clamp(0, 100)).unwrap_or_default()
 }

@@ -30,8 +30,13 @@ pub(super) fn check(
     if batches.is_empty() {
         out.push(Finding::error(BATCHES, "is empty; a release needs at least one batch"));
     }
+    // A Rollout asks for no Pod at all while it sends superseded ones back.
+    let owners = at("metadata.ownerReferences").and_then(Value::as_array);
+    let only_reverts = owners.into_iter().flatten().any(|owner| owner["kind"] == "Rollout")
+        && batches.iter().all(|batch| batch["canaryReplicas"] == 0);
     let sizes: Vec<_> = batches
         .iter()
+        .filter(|_| !only_reverts)
         .enumerate()
         .map(|(index, batch)| {
             let path = format!("{BATCHES}[{index}].canaryReplicas");

@@ -65,6 +65,14 @@ struct RawSpec {
     containers: Vec<RawContainer>,
     #[serde(deserialize_with = "null_is_empty")]
     init_containers: Vec<RawContainer>,
+    #[serde(deserialize_with = "null_is_empty")]
+    readiness_gates: Vec<RawGate>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct RawGate {
+    condition_type: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -162,7 +170,7 @@ impl From<Raw> for CachedPod {
         let (restart, init_container) = (raw.restart(), raw.init_container());
         let unready = raw.condition("Ready").filter(|it| it.status != "True");
         let unready_since = unready.and_then(|it| it.last_transition_time);
-        let node_state = raw.node_state();
+        let (node_state, readiness_gate) = (raw.node_state(), raw.readiness_gate());
         let Raw { metadata, spec, status } = raw;
         let containers = status.init_container_statuses.iter().chain(&status.container_statuses);
         let started = containers.filter_map(|it| it.state.running.as_ref()?.started_at).max();
@@ -210,6 +218,7 @@ impl From<Raw> for CachedPod {
             warning: None,
             restart,
             init_container,
+            readiness_gate,
         });
         Self {
             key: Key::new(metadata.namespace, metadata.name),
@@ -306,6 +315,15 @@ impl Raw {
         };
         let container = self.status.init_container_statuses.iter().find(holds)?;
         (self.status.phase == "Pending").then(|| container.name.clone())
+    }
+
+    /// The gate that alone keeps the Pod from being ready. Kruise's own pass by themselves.
+    fn readiness_gate(&self) -> Option<String> {
+        let holds = |kind: &str| self.condition(kind).is_some_and(|it| it.status == "True");
+        let mut gates = self.spec.readiness_gates.iter().map(|it| it.condition_type.as_str());
+        let gate = gates
+            .find(|it| !holds(it) && !matches!(*it, "InPlaceUpdateReady" | "KruisePodReady"))?;
+        holds("ContainersReady").then(|| gate.to_owned())
     }
 
     /// A container's latest exit, except for the one that the Pod's deletion asked for.

@@ -183,3 +183,22 @@ fn a_pod_waits_for_a_running_init_container_but_not_for_a_started_sidecar() {
         assert_eq!((pod.init_container.as_deref(), &pod.trouble), (expect, &None));
     }
 }
+
+#[test]
+fn a_pod_with_ready_containers_waits_for_the_gate_that_has_not_passed() {
+    let gates = ["KruisePodReady", "example.com/warm", "example.com/registered"];
+    for (passed, expect) in [
+        (&[][..], None),
+        (&["ContainersReady", gates[1]], Some(gates[2])),
+        (&["ContainersReady", gates[1], gates[2]], None),
+    ] {
+        let conditions =
+            Vec::from_iter(passed.iter().map(|it| json!({"type": it, "status": "True"})));
+        let pod = json!({
+            "spec": {"readinessGates": gates.map(|it| json!({"conditionType": it}))},
+            "status": {"phase": "Running", "conditions": conditions},
+        });
+        let pod = serde_json::from_value::<CachedPod>(pod).unwrap().pod;
+        assert_eq!(pod.readiness_gate.as_deref(), expect);
+    }
+}

@@ -280,14 +280,19 @@ fn made(
     let stands_held = is_still_held(kind, &live.object);
     let recreates =
         kind.update_type(&live.object) == UpdateMode::Recreate && !marked && !stands_held;
+    let on_delete = match live.restore {
+        Some(own) => own == Original::Strategy(Strategy::OnDelete),
+        None => kind.update_type(&live.object) == UpdateMode::OnDelete,
+    };
+    let surges = min_ready_pace(&live.object).is_some();
     inner::WorkloadSummary {
         unsupported: claimed(stores, seen, meta),
         recreates,
-        on_delete: match live.restore {
-            Some(own) => own == Original::Strategy(Strategy::OnDelete),
-            None => kind.update_type(&live.object) == UpdateMode::OnDelete,
-        },
-        surges: min_ready_pace(&live.object).is_some(),
+        on_delete,
+        surges,
+        reverts: !(on_delete
+            || surges
+            || matches!(kind, Kind::DaemonSet | Kind::AdvancedDaemonSet)),
         rolls_back_in_batches: kind.facts().rolls_back_in_batches
             && !is_blue_green(&live.object)
             && !meta.annotations.contains_key(SKIP_STEPS),
@@ -318,6 +323,7 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
         recreates: false,
         on_delete: false,
         surges: false,
+        reverts: false,
         rolls_back_in_batches: false,
         generation: 0,
         observed_generation: 0,

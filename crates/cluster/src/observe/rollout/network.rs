@@ -61,13 +61,21 @@ pub(super) fn observe(
         .or_else(|| misfit(stores, seen, &router).map(cannot_route));
     let count = |selector| ready_pods(stores, seen, selector, router.label());
     let selectors = router.selectors();
+    let (stable_pods, other_pods) =
+        selectors.as_ref().map(|(stable, _)| count(stable)).unwrap_or_default();
+    let stale = router.stale_status();
     Some(Network {
         in_sync: router.writes(&routing).is_empty(),
         found: router.found(),
         problem,
         unconfirmed: router.unconfirmed(),
-        stable_pods: selectors.as_ref().map(|(stable, _)| count(stable)).unwrap_or_default(),
-        canary_pods: selectors.as_ref().map(|(_, canary)| count(canary)).unwrap_or_default(),
+        refusal: None,
+        unverified: stale.is_some(),
+        warnings: Vec::from_iter(stale),
+        route_generation: router.route_generation(),
+        stable_pods,
+        canary_pods: selectors.as_ref().map(|(_, canary)| count(canary).0).unwrap_or_default(),
+        other_pods,
     })
 }
 
@@ -140,21 +148,23 @@ fn selects(selector: &BTreeMap<String, String>, pod: &CachedPod) -> bool {
     selector.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
 }
 
-/// The endpoints of a Service with this selector, apart from those of other workloads, by the value of `label`.
+/// The endpoints of a Service with this selector: the workload's by the value of `label`, and the others.
 fn ready_pods(
     stores: &Stores,
     seen: &Resource<Rollout>,
     selector: &BTreeMap<String, String>,
     label: &str,
-) -> BTreeMap<String, u32> {
+) -> (BTreeMap<String, u32>, u32) {
     let pods = stores.pods.in_namespace(&seen.meta.namespace);
     let is_own = |pod: &CachedPod| {
         stores.workload_of(pod).is_none_or(|it| Some(&it) == seen.workload.as_ref())
     };
-    let serving = pods.filter(|pod| pod.is_serving() && selects(selector, pod) && is_own(pod));
-    let mut counts = BTreeMap::new();
-    for revision in serving.filter_map(|pod| pod.labels.get(label)) {
-        *counts.entry(revision.to_owned()).or_default() += 1;
+    let (mut own, mut others) = (BTreeMap::new(), 0);
+    for pod in pods.filter(|pod| pod.is_serving() && selects(selector, pod)) {
+        match pod.labels.get(label).filter(|_| is_own(pod)) {
+            Some(revision) => *own.entry(revision.to_owned()).or_default() += 1,
+            None => others += 1,
+        }
     }
-    counts
+    (own, others)
 }

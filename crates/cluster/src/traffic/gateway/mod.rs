@@ -13,7 +13,7 @@ use engine::traffic::Split;
 use serde_json::Value;
 
 use self::record::Record;
-pub(super) use self::status::unconfirmed;
+
 use super::{Share, canary_name, items, text};
 
 /// The limits of the HTTPRoute's schema.

@@ -3,6 +3,7 @@
 mod gateway;
 mod ingress;
 mod properties;
+mod route_status;
 mod service;
 
 use api::batches::Rollout;

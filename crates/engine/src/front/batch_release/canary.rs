@@ -103,6 +103,9 @@ pub(super) fn conclude(
         let (name, ready) = (first.name.clone(), status.updated_ready);
         return Progress::new(world.explain(ReleaseCause::CanaryStays { name, ready, replicas }));
     }
+    if world.canary_serves && body.is_some() {
+        return Progress::new(world.explain(ReleaseCause::Routed));
+    }
     match all.iter().find_map(CanaryDeployment::discard) {
         Some(write) => {
             let (remark, action) = writing(write, world.object());

@@ -51,6 +51,9 @@ impl Remark {
             | ThirdVersionHeld | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
             | CheckFailed | CheckInconclusive | TrafficForbidden | TrafficTargetNotFound | CannotRoute
+            | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
+            | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
+            | SharedBudget | StaleRouteStatus
             | NodeUnavailable | NodesLost | GroupMemberDown
             | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }

@@ -6,6 +6,7 @@ use super::progress::Remark;
 use super::status::Status;
 use super::world::{TargetWorkload, World};
 use crate::explain::Cause;
+use crate::quantity::IntOrPercent;
 
 /// Forgets the verified batch when another one gets Pods, or when updated Pods are down. Pods that are merely
 /// missing change nothing: the caches may show a scale-down in the Pods before they show it in the workload.
@@ -28,7 +29,9 @@ pub(super) fn confirm(
     }
     // The stable revision has nothing to prove.
     let stable = status.stable(body) == Some(&body.workload.update_revision);
-    (status.verified_batch.is_none() && !stable).then(|| {
+    // Nor has a plan that only sends superseded Pods back.
+    let reverts = world.release.batches.iter().all(|it| *it == IntOrPercent::Int(0));
+    (status.verified_batch.is_none() && !stable && !reverts).then(|| {
         let cause = Cause::TooFewReplicas { replicas: body.workload.replicas };
         world.explain(cause).with_remedy().into()
     })

@@ -3,7 +3,7 @@
 //! The command has handed the workload back already. Without this module the missing marks would look like
 //! an accident, and the old template would be held and released as a new change.
 
-use super::status::{ConditionKind, Phase};
+use super::status::Phase;
 use super::world::WorkloadSummary;
 use super::{Action, Flow, Reconcile, change};
 use crate::reason::Reason;
@@ -19,7 +19,7 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
     }
     let before = cx.status.canary.as_ref().map(|canary| canary.stable_revision.as_str());
     let mut stable = before.into_iter().chain(cx.status.history.stable());
-    let reason = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let reason = cx.stage();
     // Any other template is a new change and is held, whatever the annotation says.
     let rolled_back = stable.any(|revision| workload.is_at(revision));
     (rolled_back && reason != Some(Reason::Cancelling)).then(|| change::rolled_back(cx, workload))

@@ -3,7 +3,6 @@
 //! The release stays at its step, with its revisions, until the template is rolled back or returns.
 
 use super::cause::Stage;
-use super::status::ConditionKind;
 use super::{Flow, Reconcile, change};
 use crate::front::Style;
 use crate::reason::Reason;
@@ -19,7 +18,7 @@ pub(super) fn hold_third_version(cx: &mut Reconcile<'_>) -> Option<Flow> {
 /// The condition `Blocked` of a held third version.
 pub(super) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let workload = cx.workload().filter(|it| change::changed(cx, it) && !it.in_rollback)?;
-    let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let stage = cx.stage();
     let ends = cx.world.rollout.deleted || cx.world.rollout.disabled;
     let released = &cx.status.canary.as_ref()?.canary_revision;
     (has_begun(cx) && stage == Some(Reason::InRolling) && !ends).then(|| {

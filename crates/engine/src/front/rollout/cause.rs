@@ -41,6 +41,7 @@ causes! {
         "routes its traffic";
     TimedPause { seconds: u32 } => Reason::InRolling,
         "wait duration({seconds} seconds) to enter the next step";
+    Diverged => Reason::InRolling, "its pause stands still until its share of the requests is in effect";
     ExtendedPause { seconds: u32 } => Reason::InRolling,
         "waits until its restarted Pods have stayed ready for {seconds} seconds";
     NoCanary => Reason::InRolling,
@@ -97,6 +98,10 @@ causes! {
     AbandonedPods { service: String } => Reason::Waiting,
         "the Service {service} stays pinned while it would select ready Pods of another revision: delete \
          those that stay";
+    StablePods { ready: u32, replicas: u32 } => Reason::Waiting,
+        "{ready} of {replicas} Pods are ready at the stable revision, and new Pods would get ordinary \
+         requests until more are back";
+    Share => Reason::Waiting, "the step's share of the requests is not in effect";
     HandBack => Reason::Waiting,
         "waiting for the BatchRelease to hand the workload back";
     ReleaseDeletion => Reason::Waiting,
@@ -135,4 +140,25 @@ causes! {
     LostNodes { workload: String, lost: LostNodes } => Reason::NodesLost,
         "the new template of {workload} has lost {lost} by its nodeSelector, affinity or tolerations, which \
          steps cannot hold";
+}
+
+causes! {
+    /// The condition `TrafficDiverged`.
+    pub(super) enum Divergence about object;
+    StableDown { service: String } => Reason::StableDown,
+        "no Pod of the stable revision is ready, so Service {service} selects every revision; repair \
+         those Pods, roll back, or jump to a step without routing";
+    TooFewStablePods { service: String, ready: u32, replicas: u32 } => Reason::TooFewStablePods,
+        "{ready} of {replicas} Pods are ready at the stable revision, too few to take all requests of \
+         Service {service}; roll back, or jump to a step without routing";
+    NoOldPodLeft => Reason::TooFewStablePods,
+        "the step updates every Pod; add replicas, or use the canary style or blue-green";
+    CanaryDown => Reason::CanaryDown, "no updated Pod is ready; see the Pods, or roll back";
+    Undone { service: String } => Reason::RoutingUndone,
+        "another writer has changed Service {service} or its routes, which are being written again; \
+         give a GitOps tool the rules of the GitOps guide";
+    AbandonedPods => Reason::AbandonedPodsServe,
+        "a superseded revision keeps serving until enough stable Pods are back";
+    Pending { service: String } => Reason::RoutingPending,
+        "Service {service} and its routes are being changed";
 }

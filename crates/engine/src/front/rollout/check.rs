@@ -1,7 +1,7 @@
 //! The [gate](crate::gate) on a Rollout's steps. Every way forward asks [`holds_step`] first.
 
 use super::cause::{Awaited, StepActivity};
-use super::status::{ConditionKind, Phase, StepState};
+use super::status::{Phase, StepState};
 use super::world::{Pause, WorkloadSummary};
 use super::{Flow, Reconcile, change, health, release, step, traffic};
 use crate::analysis::Verdict;
@@ -172,7 +172,7 @@ pub(super) fn hold_pods(
 
 /// Stops the looks while the release stands still for another reason, and closes them with it.
 pub(super) fn note(cx: &mut Reconcile<'_>) {
-    let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let stage = cx.stage();
     let rolls = cx.status.phase == Some(Phase::Progressing)
         && matches!(stage, Some(Reason::InRolling | Reason::Paused));
     let returning = cx.seen_workload().map(|workload| is_returning(cx, workload));

@@ -10,7 +10,7 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     let of_release = |status: &super::Status| {
         status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
     };
-    let (was, held) = (of_release(&cx.world.status), why(cx));
+    let (was, held) = (of_release(&cx.world.status), why(cx).or_else(|| traffic::block(cx)));
     if held.is_none() && of_release(&cx.status) {
         cx.status.remove_condition(ConditionKind::Blocked);
     }

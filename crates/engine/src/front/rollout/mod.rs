@@ -83,6 +83,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     stuck::note(&mut cx);
     rollback::decide(&mut cx);
     traffic::write(&mut cx);
+    traffic::report(&mut cx);
     held::note(&mut cx);
     stranded::note(&mut cx);
     lost_nodes::record(&mut cx);
@@ -171,6 +172,13 @@ impl<'a> Reconcile<'a> {
         self.notices.push(Notice { reason, warning, text });
     }
 
+    /// Sends a warning, unless this reconcile has one of that reason already.
+    fn warn_once(&mut self, reason: Reason, text: impl Into<String>) {
+        if self.notices.iter().all(|it| it.reason != reason.name()) {
+            self.notify(reason.name(), true, text);
+        }
+    }
+
     /// Enters a phase.
     fn enter(&mut self, phase: Phase, message: &str) -> Flow {
         self.status.phase = Some(phase);
@@ -182,6 +190,15 @@ impl<'a> Reconcile<'a> {
     fn go_on(&mut self, stage: Stage) -> Flow {
         self.set_stage(stage);
         Flow::Again
+    }
+
+    /// How far the release is: the reason of the condition `Progressing`.
+    fn stage(&self) -> Option<Reason> {
+        self.status.condition(ConditionKind::Progressing).map(|it| it.reason)
+    }
+
+    fn is_stuck(&self) -> bool {
+        self.status.condition(ConditionKind::Stuck).is_some_and(|it| it.holds)
     }
 
     fn set_stage(&mut self, stage: Stage) {

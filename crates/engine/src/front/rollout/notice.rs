@@ -36,7 +36,7 @@ pub(super) fn add_notices(cx: &mut Reconcile<'_>) {
         && !gate::has_own_notice(now.reason)
         && blocked(old).is_none_or(|before| before.reason != now.reason)
     {
-        cx.notify(now.reason.name(), true, now.message);
+        cx.warn_once(now.reason, now.message);
     }
     let gone = |status: &Status| status.condition(ConditionKind::WorkloadFound).is_some();
     if gone(&new) && !gone(old) {

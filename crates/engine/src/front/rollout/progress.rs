@@ -12,7 +12,7 @@ use crate::reason::Reason;
 
 /// Where the release goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    let before = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
+    let before = cx.stage();
     match before {
         Some(Reason::Initializing) => initialise(cx, workload),
         Some(Reason::Finalising) => complete(cx, workload),

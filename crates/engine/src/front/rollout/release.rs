@@ -4,6 +4,7 @@ use super::cause::Awaited;
 use super::status::StepState;
 use super::world::{OwnedRelease, ReleasePlan, WorkloadSummary};
 use super::{Action, BatchState, Flow, Reconcile, ReleasePhase, change};
+use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 
 /// What the current step asks for.
@@ -32,6 +33,26 @@ fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<ReleasePlan>
 /// Syncs the BatchRelease with the current step; `None` if it already matches.
 pub(super) fn sync(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let wanted = wanted(cx, workload)?;
+    write(cx, wanted)
+}
+
+/// Like [`sync`], but updates no Pod: superseded ones only go back to the stable revision.
+pub(super) fn revert(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
+    let mut wanted = wanted(cx, workload)?;
+    wanted.batches.fill(IntOrPercent::Int(0));
+    write(cx, wanted)
+}
+
+/// Whether the BatchRelease may update the Pods of this step, or has done so before a pause.
+pub(super) fn allows(cx: &Reconcile<'_>, step: u32) -> bool {
+    cx.release().is_some_and(|it| {
+        cx.steps().iter().map(|step| &step.replicas).eq(&it.plan.batches)
+            && it.plan.partition >= step.checked_sub(1)
+            && !(it.plan.paused && it.updated == 0)
+    })
+}
+
+fn write(cx: &mut Reconcile<'_>, wanted: ReleasePlan) -> Option<Flow> {
     let Some(release) = cx.release() else { return Some(cx.act(Action::Create(wanted))) };
     // A BatchRelease that is handing the workload back can no longer be stopped.
     let over = matches!(release.phase, Some(ReleasePhase::Finalizing | ReleasePhase::Completed));

@@ -10,7 +10,7 @@ use crate::reason::Reason;
 /// Asks for the rollback when it is due, and maintains the condition `RolledBack`.
 pub(super) fn decide(cx: &mut Reconcile<'_>) {
     let kind = ConditionKind::RolledBack;
-    match cx.status.condition(ConditionKind::Progressing).map(|it| it.reason) {
+    match cx.stage() {
         Some(Reason::InRolling) => {}
         Some(Reason::Initializing | Reason::Finalising) => return cx.status.remove_condition(kind),
         _ => return,

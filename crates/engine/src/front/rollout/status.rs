@@ -11,7 +11,7 @@ use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
-use crate::traffic::TrafficStatus;
+use crate::traffic::{EffectiveShare, TrafficProblem, TrafficStatus};
 
 /// The state that a Rollout reports and keeps between reconciles.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,6 +42,10 @@ pub struct Status {
     pub check: Option<CheckStatus>,
     /// `traffic`: what the release has changed about Services and routes.
     pub traffic: Option<TrafficStatus>,
+    /// `trafficShare`: where requests go during a release.
+    pub share: Option<EffectiveShare>,
+    /// `trafficWarnings`.
+    pub traffic_warnings: Vec<TrafficProblem>,
 }
 
 /// `status.canaryStatus`.
@@ -160,6 +164,8 @@ names!(
         StableRevisionKnown,
         /// Present while Pods are down because of Nodes, in a release or since one.
         PodsStranded,
+        /// Present while the share of the requests is not the one that the step asks for.
+        TrafficDiverged,
         /// Present from the moment `onFailure: RollBack` takes effect until the next release.
         RolledBack,
         /// For kstatus: present while Pods move.

@@ -2,7 +2,7 @@
 
 use jiff::SignedDuration;
 
-use super::cause::{Stage, StepActivity};
+use super::cause::{Awaited, Stage, StepActivity};
 use crate::front::Style;
 use crate::quantity::IntOrPercent;
 
@@ -131,6 +131,12 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
                 canary.last_update = None;
             }
             set_activity(cx, index, StepActivity::NoCanary);
+        }
+        Pause::Seconds(_) if !traffic::is_in_effect(cx, workload, index) => {
+            set_activity(cx, index, StepActivity::Diverged);
+            if !health::holds(cx, workload) {
+                cx.wait(Awaited::Share);
+            }
         }
         Pause::Seconds(seconds) => {
             let since = cx.status.canary.as_mut().map(|it| *it.last_update.get_or_insert(cx.now));

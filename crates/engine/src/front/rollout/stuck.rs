@@ -65,6 +65,10 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
 
 /// When the last Pod was updated or became ready. A Pod that comes back from a crash is no progress.
 fn last_progress(cx: &Reconcile<'_>) -> Option<Timestamp> {
+    if let Some(Awaited::StablePods { .. }) = cx.waits {
+        let others = cx.workload()?.updated_pods.others.iter();
+        return others.map(|pod| pod.created).max().filter(|at| *at <= cx.now);
+    }
     if let Some(release) = cx.release() {
         return release.last_progress;
     }
@@ -84,13 +88,16 @@ fn cause(cx: &Reconcile<'_>) -> String {
     if let Some(hold) = &cx.unhealthy {
         return format!("; {hold}");
     }
-    if let Some((_, why)) = traffic::problem(cx) {
+    if let Some((_, why)) = traffic::problem(cx).or_else(|| traffic::block(cx)) {
         return format!("; {why}");
     }
     let names_cause = |it: &Awaited| {
         matches!(
             it,
-            Awaited::Routes { .. } | Awaited::Gateway { .. } | Awaited::AbandonedPods { .. }
+            Awaited::Share
+                | Awaited::Routes { .. }
+                | Awaited::Gateway { .. }
+                | Awaited::AbandonedPods { .. }
         )
     };
     if cx.waits.as_ref().is_some_and(names_cause) {

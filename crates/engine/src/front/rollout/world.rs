@@ -147,6 +147,8 @@ pub struct WorkloadSummary {
     pub on_delete: bool,
     /// Whether its controller runs a surge of new Pods beyond each step: the MinReadySeconds strategy.
     pub surges: bool,
+    /// Whether superseded Pods can go back to the stable revision before any Pod is updated.
+    pub reverts: bool,
     /// Whether a roll back may go through the steps: StatefulSets and CloneSets.
     pub rolls_back_in_batches: bool,
     /// `metadata.generation`.

@@ -71,6 +71,7 @@ impl Cluster {
             cancelled: false,
             awaited: false,
             routed: false,
+            canary_serves: false,
             inherited_replicas: None,
             rules,
             placement,

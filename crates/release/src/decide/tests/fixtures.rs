@@ -184,6 +184,7 @@ pub(super) fn pod(ordinal: u32) -> Pod {
         warning: None,
         restart: None,
         init_container: None,
+        readiness_gate: None,
         node_state: Default::default(),
         was_ready: false,
     })

@@ -2,9 +2,9 @@
 
 use super::super::cause::Awaited;
 use super::super::finalise::{FinaliseCause, at};
-use super::super::status::{ConditionKind, Finalising};
-use super::super::{Flow, Reconcile};
-use super::{apply, endpoints, routing, service, set};
+use super::super::status::Finalising;
+use super::super::{Flow, Reconcile, change};
+use super::{apply, endpoints, routing, service, set, superseded};
 use crate::front::Style;
 use crate::reason::Reason;
 use crate::traffic::{CanaryPods, Routing, Split};
@@ -14,8 +14,8 @@ const ALL_TO_NEW: Split = Split::share(100);
 /// The largest share that always returns at once. It adds a third to the load of the stable Pods.
 const SMALL_SHARE: u8 = 25;
 
-/// Takes requests off the Pods that the hand-back removes. A blue-green release keeps its routes on the new Pods
-/// until the workload has `resumed`, and the old ones are gone.
+/// Takes requests off the Pods that the hand-back removes. Routes that send everything to the new Pods
+/// stay until the workload has `resumed`, and the old ones are gone.
 pub(in super::super) fn before_hand_back(
     cx: &mut Reconcile<'_>,
     why: FinaliseCause,
@@ -45,7 +45,12 @@ pub(in super::super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
     let Routing { pin, split, .. } = routing(cx);
     let is_large = split.and_then(|it| it.weight).is_some_and(|weight| weight > SMALL_SHARE);
     let carries_all = endpoints::can_carry_all(cx, pods.stable);
-    if cx.world.rollout.style == Style::Partition && pin.is_some() && is_large && !carries_all {
+    let third = cx.workload().filter(|it| change::changed(cx, it) && !it.in_rollback);
+    let stable_pods_return = match third {
+        Some(workload) => superseded::can_revert(cx, workload),
+        None => cx.world.rollout.style == Style::Partition,
+    };
+    if stable_pods_return && pin.is_some() && is_large && !carries_all {
         // Stable Pods only return as the others go. Spread over both, the share follows them by itself.
         return apply(cx, |routing| routing.canary = Some(CanaryPods::All));
     }
@@ -70,14 +75,13 @@ pub(super) fn restore(cx: &mut Reconcile<'_>) -> Option<Flow> {
 fn drop_refused(cx: &mut Reconcile<'_>) {
     let Some(network) = &cx.world.network else { return };
     let is_refused = network.problem.as_ref().is_some_and(|it| it.reason == Reason::CannotRoute);
-    let is_stuck = cx.status.condition(ConditionKind::Stuck).is_some_and(|it| it.holds);
     if is_refused && !network.in_sync {
         set(cx, |routing| {
             routing.split = None;
             routing.pin = routing.pin.take().and(network.found.pin.clone());
             routing.canary = routing.canary.take().and(network.found.canary.clone());
         });
-    } else if is_stuck && network.unconfirmed.is_some() {
+    } else if cx.is_stuck() && network.unconfirmed.is_some() {
         set(cx, |routing| routing.split = None);
     }
 }
@@ -106,11 +110,24 @@ fn finalise(
     flow
 }
 
-/// Whether a blue-green release has enough new Pods to get all requests before the old ones go.
+/// Whether the new Pods get all requests while the old ones go.
 fn can_switch(cx: &Reconcile<'_>) -> bool {
-    let Routing { canary: Some(pods), split: Some(_), .. } = routing(cx) else { return false };
+    let Routing { canary: Some(pods), split: Some(split), .. } = routing(cx) else { return false };
     let ready = endpoints::canary(cx, &pods);
-    cx.world.rollout.style == Style::BlueGreen && ready > 0 && endpoints::can_carry_all(cx, ready)
+    match cx.world.rollout.style {
+        Style::BlueGreen => ready > 0 && endpoints::can_carry_all(cx, ready),
+        // Its users have left the old version, and must not meet it again.
+        Style::Canary => ready > 0 && split.percent() == 100 && is_replacing_old_pods(cx),
+        Style::Partition => false,
+    }
+}
+
+/// If a Deployment makes no headway, its canary may be in the way and has to go.
+fn is_replacing_old_pods(cx: &Reconcile<'_>) -> bool {
+    let rolls = cx
+        .workload()
+        .is_some_and(|it| !change::changed(cx, it) && it.updated_pods.create_failure.is_none());
+    rolls && !cx.is_stuck() && endpoints::stable(cx).stable > 0
 }
 
 fn switch(cx: &mut Reconcile<'_>) -> Option<Flow> {

@@ -17,15 +17,19 @@ pub(super) struct StablePods {
 
 pub(super) fn stable(cx: &Reconcile<'_>) -> StablePods {
     let Some(network) = &cx.world.network else { return StablePods::default() };
-    // Between two releases, only the pin knows the stable revision.
-    let named = cx.status.canary.as_ref().map(|it| it.stable_revision.as_str());
-    let pinned = cx.status.traffic.as_ref().and_then(|it| it.routing.pin.as_deref());
-    let revision = pinned.or(named).unwrap_or_default();
+    let revision = stable_revision(cx);
     let ready = network.stable_pods.iter().filter(|(_, count)| **count > 0);
     let found = ready.clone().find(|(it, _)| label::is_of_revision(it, revision));
     let stable = found.map_or(0, |(_, count)| *count);
     let all: u32 = ready.map(|(_, count)| count).sum();
     StablePods { label: found.map(|(it, _)| it.clone()), stable, others: all - stable }
+}
+
+/// Between two releases, only the pin knows it.
+pub(super) fn stable_revision<'a>(cx: &'a Reconcile<'_>) -> &'a str {
+    let named = cx.status.canary.as_ref().map(|it| it.stable_revision.as_str());
+    let pinned = cx.status.traffic.as_ref().and_then(|it| it.routing.pin.as_deref());
+    pinned.or(named).unwrap_or_default()
 }
 
 /// The ready Pods behind a canary Service that selects `pods`.

@@ -1,44 +1,77 @@
 //! What holds in every state, even a paused or blocked one: no Service that gets requests is empty, and the
 //! objects say what is recorded.
 
+use jiff::SignedDuration;
+
 use super::super::status::Phase;
 use super::super::{Action, Reconcile, withheld};
-use super::{ending, endpoints, is_settled, routing, set, settles_at, step};
+use super::{ending, endpoints, is_settled, plan, routing, service, set, settles_at, share, step};
 use crate::reason::Reason;
-use crate::traffic::{Routing, Split};
+use crate::traffic::{Network, Routing, Split};
+
+/// How long a rollback waits for a Gateway's confirmation.
+const ROLLBACK_PATIENCE: SignedDuration = SignedDuration::from_secs(60);
 
 /// Takes in what the cluster shows, before anything else is decided.
 pub(in super::super) fn read(cx: &mut Reconcile<'_>) {
     let Some(network) = cx.world.network.as_ref().filter(|_| is_ours(cx)) else { return };
-    // Deleting or disabling the Rollout is the way out when a Gateway no longer answers.
-    let leaving = cx.world.rollout.deleted || cx.world.rollout.disabled;
-    match &mut cx.status.traffic {
+    match cx.status.traffic {
         None => set(cx, |routing| routing.clone_from(&network.found)),
-        Some(traffic) if !network.in_sync => traffic.applied = None,
-        Some(traffic) if network.unconfirmed.is_none() || leaving => {
-            traffic.applied.get_or_insert(cx.now);
-        }
-        Some(_) => {}
+        Some(_) => confirm(cx, network),
     }
-    let Routing { pin, canary, split } = routing(cx);
-    // Without the stable Service, or the permission to read it, no Pod is counted.
-    let is_blind = network.problem.is_some()
-        && network.stable_pods.is_empty()
-        && network.canary_pods.is_empty();
-    if !is_blind && split.is_some() && canary.is_none_or(|pods| endpoints::canary(cx, &pods) == 0) {
-        if split != Some(Split::CLOSED) {
-            let text = "the canary Service has no ready Pod, so it gets no more requests";
-            cx.notify("CanaryDown", true, text);
-        }
+    if network.refusal.is_some() {
+        set(cx, |routing| routing.split = None);
+    }
+    let Routing { canary, split, .. } = routing(cx);
+    let is_down = canary.is_none_or(|pods| endpoints::canary(cx, &pods) == 0);
+    if is_down && !network.is_blind() && split.is_some_and(|it| it != Split::CLOSED) {
+        let text = "the canary Service has no ready Pod, so it gets no more requests";
+        cx.warn_once(Reason::CanaryDown, text);
         set(cx, |routing| routing.split = Some(Split::CLOSED));
     }
+    step::spare_empty_side(cx);
     let pods = endpoints::stable(cx);
-    if pin.is_some() && pods.stable == 0 && pods.others > 0 {
+    if routing(cx).pin.is_some() && pods.stable == 0 && pods.others > 0 {
+        let text = format!(
+            "no Pod of the stable revision is ready, so the other Pods get all requests of Service {}",
+            service(cx)
+        );
+        cx.warn_once(Reason::StableDown, text);
         set(cx, |routing| routing.pin = None);
     }
-    step::spare_empty_side(cx);
+    share::extend_pause(cx);
     if routing(cx) == Routing::default() && is_settled(cx) {
         cx.status.traffic = None;
+    }
+}
+
+/// Starts the grace period once the objects say what is recorded, and the Gateway has confirmed it.
+fn confirm(cx: &mut Reconcile<'_>, network: &Network) {
+    let (rollout, now) = (&cx.world.rollout, cx.now);
+    let rolls_back = cx.stage() == Some(Reason::Cancelling);
+    let Some(traffic) = &mut cx.status.traffic else { return };
+    let since = traffic.unconfirmed_since.take().unwrap_or(now);
+    if !network.in_sync {
+        traffic.applied = None;
+        return;
+    }
+    // Deleting or disabling the Rollout is the way out when a Gateway no longer answers.
+    if traffic.applied.is_some()
+        || network.unconfirmed.is_none()
+        || rollout.deleted
+        || rollout.disabled
+    {
+        traffic.applied.get_or_insert(now);
+        return;
+    }
+    let patience = ROLLBACK_PATIENCE.min(rollout.progress_deadline);
+    let gives_up_at = since.checked_add(patience).ok().filter(|_| rolls_back);
+    if gives_up_at.is_some_and(|at| at <= now) {
+        // Its status is stale from now on, so the later changes do not wait again.
+        (traffic.applied, traffic.route_generation) = (Some(now), network.route_generation);
+    } else {
+        traffic.unconfirmed_since = Some(since);
+        cx.wake_at(gives_up_at);
     }
 }
 
@@ -51,6 +84,7 @@ pub(in super::super) fn write(cx: &mut Reconcile<'_>) {
     if idle && cx.managed_workload().is_none_or(|it| !it.marked) {
         ending::restore(cx);
     }
+    step::limit(cx);
     cx.wake_at(settles_at(cx).filter(|at| *at > cx.now));
     let Some(traffic) = cx.status.traffic.clone() else { return };
     let is_new = cx.world.status.traffic.as_ref().is_none_or(|it| it.routing != traffic.routing);
@@ -64,8 +98,17 @@ pub(in super::super) fn write(cx: &mut Reconcile<'_>) {
 /// What a user must fix before traffic can be routed or restored.
 pub(in super::super) fn problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let rollout = &cx.world.rollout;
-    let matters = cx.status.traffic.is_some() || !(rollout.disabled || rollout.deleted);
-    let problem = cx.world.network.as_ref()?.problem.as_ref().filter(|_| matters)?;
+    let network = cx.world.network.as_ref()?;
+    let only_restores = rollout.disabled
+        || rollout.deleted
+        || matches!(cx.stage(), Some(Reason::Cancelling | Reason::Finalising))
+        || plan::current(cx).is_some_and(|(_, index)| plan::is_past_routing(cx, index));
+    let problem = match only_restores {
+        true => {
+            network.problem.as_ref().filter(|_| cx.status.traffic.is_some() && !network.in_sync)
+        }
+        false => network.problem.as_ref().or(network.refusal.as_ref()),
+    }?;
     Some((problem.reason, problem.message.clone()))
 }
 

@@ -7,10 +7,16 @@
 mod endpoints;
 mod ending;
 mod guard;
+mod plan;
+mod share;
+mod divergence;
+mod superseded;
 mod step;
 
+pub(super) use divergence::block;
 pub(super) use ending::{after_rollback, before_hand_back, withdraw};
 pub(super) use guard::{problem, read, write};
+pub(super) use share::{is_in_effect, report};
 pub(super) use step::{is_reached, keep, prepare, reach};
 
 use jiff::{SignedDuration, Timestamp};
@@ -32,7 +38,10 @@ fn set(cx: &mut Reconcile<'_>, change: impl FnOnce(&mut Routing)) {
     let recorded = cx.status.traffic.as_ref().map(|it| &it.targets);
     let targets = recorded.or(cx.world.rollout.traffic.as_ref().map(|it| &it.targets));
     if let Some(targets) = targets.filter(|_| routing != before).cloned() {
-        cx.status.traffic = Some(TrafficStatus { targets, routing, applied: None });
+        let first = cx.status.traffic.as_ref().and_then(|it| it.route_generation);
+        let route_generation = first.or_else(|| cx.world.network.as_ref()?.route_generation);
+        cx.status.traffic =
+            Some(TrafficStatus { targets, routing, route_generation, ..TrafficStatus::default() });
     }
 }
 

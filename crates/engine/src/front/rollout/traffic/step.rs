@@ -1,43 +1,85 @@
 //! The traffic of a step: what must hold before its Pods move, and its share once they are ready.
 
 use super::super::cause::Awaited;
-use super::super::status::ConditionKind;
 use super::super::world::WorkloadSummary;
-use super::super::{Flow, Reconcile, change, health, release};
-use super::{apply, ending, endpoints, grace, is_settled, routing, service, set, settle};
-use crate::front::Style;
-use crate::quantity::step_size;
-use crate::reason::Reason;
-use crate::traffic::{CanaryPods, Split};
+use super::super::{Flow, Reconcile, health, release};
+use super::plan::{self, kept_pods, new_pods, planned, wanted};
+use super::{
+    apply, ending, endpoints, grace, is_in_effect, is_settled, problem, routing, service, set,
+    settle, superseded,
+};
+use crate::traffic::{CanaryPods, Routing, Split, can_pin};
 
-/// Readies the stable Service for the Pods of this step; `None` if they may move.
+/// Readies the Services for the Pods of this step; `None` if they may move.
 pub(in super::super) fn prepare(
     cx: &mut Reconcile<'_>,
     workload: &WorkloadSummary,
     index: u32,
 ) -> Option<Flow> {
     // Once the batch is allowed, waiting here would only hide how its Pods are doing.
-    let allowed = cx.release().is_some_and(|it| {
-        cx.steps().iter().map(|step| &step.replicas).eq(&it.plan.batches)
-            && it.plan.partition >= index.checked_sub(1)
-    });
-    let usable = cx.world.network.as_ref().is_some_and(|it| it.problem.is_none());
-    if cx.world.rollout.traffic.is_some() && !usable && !allowed {
+    let allowed = release::allows(cx, index);
+    let usable = cx.world.network.is_some() && problem(cx).is_none();
+    let needed = cx.world.rollout.traffic.is_some() && !plan::is_past_routing(cx, index);
+    if needed && !usable && !allowed {
         return Some(cx.wait(Awaited::Routes { service: service(cx) }));
     }
     if planned(cx, index).is_none() {
         return ending::restore(cx);
     }
-    let pods = endpoints::stable(cx);
-    let kept = kept_pods(cx, workload, index);
-    // A pin that comes late, as after a third version, must not leave all requests to a few Pods.
-    let enough = pods.others == 0 || pods.stable >= kept.min(workload.replicas.div_ceil(2));
-    set(cx, |routing| match kept {
-        0 => routing.pin = None,
-        _ if enough && routing.pin.is_none() => routing.pin = pods.label,
-        _ => {}
+    limit(cx);
+    if !allowed {
+        return superseded::hold(cx, workload, index).or_else(|| settle(cx));
+    }
+    if usable && wanted(cx, workload, index).is_some() {
+        select_new_pods(cx, workload);
+    }
+    None
+}
+
+/// Takes from the other revisions what the step does not give them. That waits for no Pod, pause or check,
+/// because people jump back to take requests off a doubtful version.
+pub(super) fn limit(cx: &mut Reconcile<'_>) {
+    let Some((workload, index)) = plan::current(cx) else { return };
+    let Some((planned, network)) = planned(cx, index).zip(cx.world.network.as_ref()) else {
+        return;
+    };
+    if superseded::awaits_stable_pods(cx, workload, index) {
+        return;
+    }
+    let (pods, kept) = (endpoints::stable(cx), kept_pods(cx, workload, index));
+    let enough = pods.others == 0 || pods.stable >= kept || can_pin(pods.stable, workload.replicas);
+    // A release that cannot begin changes nothing.
+    let begins = network.problem.is_none() && (network.refusal.is_none() || workload.updated > 0);
+    let pins = enough && (begins || cx.status.traffic.is_some());
+    set(cx, |routing| {
+        if kept == 0 {
+            routing.pin = None;
+        } else if pins && routing.pin.is_none() {
+            routing.pin = pods.label;
+        }
+        if routing.canary == Some(CanaryPods::All) {
+            routing.split = None;
+        } else if routing.split.is_some_and(|it| it.percent() > planned.percent()) {
+            routing.split = Some(planned);
+        }
     });
-    if allowed { None } else { settle(cx) }
+}
+
+/// Puts the new Pods behind the canary Service before they are ready. The pin hides them from monitors, and from
+/// the load balancer whose readiness gate they may wait for.
+fn select_new_pods(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
+    let Routing { canary, split, .. } = routing(cx);
+    let is_closed = split.is_none_or(|it| it == Split::CLOSED) && is_settled(cx);
+    if !is_closed || workload.pod_template_hash.is_empty() {
+        return;
+    }
+    let pods = Some(CanaryPods::Revision(workload.pod_template_hash.clone()));
+    if canary != pods {
+        set(cx, |routing| routing.canary = pods);
+    } else if workload.updated_pods.pods.iter().any(|pod| pod.readiness_gate.is_some()) {
+        // A load balancer only registers the Pods of a Service that a route names.
+        set(cx, |routing| routing.split = Some(Split::CLOSED));
+    }
 }
 
 /// Sends the step's share to its Pods; `None` once that is in effect.
@@ -53,9 +95,16 @@ pub(in super::super) fn reach(
         return Some(if health::holds(cx, workload) { Flow::Rest } else { cx.wait(awaited) });
     }
     let now = routing(cx);
-    // The share of an abandoned release may be too large for this step's Pods alone.
+    let is_refused = cx.world.network.as_ref().is_some_and(|it| it.refusal.is_some());
+    // Without the pin, a weight would come on top of what the Pods get already.
+    if is_refused || (now.pin.is_none() && split.percent() < 100) {
+        health::holds(cx, workload);
+        cx.waits.get_or_insert(Awaited::Share);
+        return Some(Flow::Rest);
+    }
+    // A proxy may still be sending it the share of an abandoned release.
     if now.canary == Some(CanaryPods::All)
-        && let Some(flow) = apply(cx, |routing| routing.split = Some(split))
+        && let Some(flow) = settle(cx)
     {
         return Some(flow);
     }
@@ -71,6 +120,7 @@ pub(in super::super) fn reach(
         return Some(cx.wait(Awaited::Routes { service: service(cx) }));
     }
     apply(cx, |routing| routing.split = Some(split))
+        .or_else(|| (!is_in_effect(cx, workload, index)).then(|| cx.wait(Awaited::Share)))
 }
 
 /// Like [`reach`], but holds nothing up: for a step that is past its routing, and whose canary was down or whose
@@ -91,19 +141,13 @@ pub(in super::super) fn is_reached(
     index: u32,
 ) -> bool {
     wanted(cx, workload, index).is_none_or(|it| routing(cx).split == Some(it) && is_settled(cx))
+        && is_in_effect(cx, workload, index)
 }
 
 /// Takes requests off a side that the current step leaves without Pods. A scale-down can make it so at any time,
 /// and the BatchRelease keeps the last updated Pod until the canary Service is gone.
 pub(super) fn spare_empty_side(cx: &mut Reconcile<'_>) {
-    let stage = cx.status.condition(ConditionKind::Progressing).map(|it| it.reason);
-    let rolls = matches!(stage, Some(Reason::InRolling | Reason::Paused));
-    let workload = cx.workload().filter(|it| rolls && !change::changed(cx, it));
-    let Some((canary, workload)) = cx.status.canary.as_ref().zip(workload) else { return };
-    let index = canary.current_step;
-    if cx.step(index).is_none() {
-        return;
-    }
+    let Some((workload, index)) = plan::current(cx) else { return };
     if kept_pods(cx, workload, index) == 0 {
         set(cx, |routing| routing.pin = None);
     }
@@ -113,32 +157,4 @@ pub(super) fn spare_empty_side(cx: &mut Reconcile<'_>) {
             set(cx, |routing| routing.canary = None);
         }
     }
-}
-
-fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
-    let steps = &cx.world.rollout.traffic.as_ref()?.steps;
-    *steps.get(usize::try_from(index.checked_sub(1)?).ok()?)?
-}
-
-/// The step's split, unless it has no new Pods or no old ones to split between.
-fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Split> {
-    planned(cx, index)
-        .filter(|_| new_pods(cx, workload, index) > 0 && kept_pods(cx, workload, index) > 0)
-}
-
-/// How many updated Pods there are at the end of the step.
-fn new_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
-    let Some(step) = cx.step(index) else { return 0 };
-    let baseline = cx.release().and_then(|it| it.baseline).map(|it| it.replicas);
-    let initial = baseline.or(cx.status.inherited_replicas).filter(|_| replaces_pods(cx));
-    step_size(|pods| step.replicas.of(pods), workload.replicas, initial)
-}
-
-/// How many old Pods are left then.
-fn kept_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
-    workload.replicas - if replaces_pods(cx) { new_pods(cx, workload, index) } else { 0 }
-}
-
-fn replaces_pods(cx: &Reconcile<'_>) -> bool {
-    cx.world.rollout.style == Style::Partition
 }

@@ -3,15 +3,24 @@
 //! The front of `Rollout` changes the recorded [`Routing`] one part at a time. The Services and routes are
 //! then made to say just that, whenever they say something else.
 
+mod share;
+
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
+pub use self::share::{EffectiveShare, Side};
 use crate::names::names;
 use crate::reason::Reason;
 
 /// `gracePeriodSeconds` where it is not set.
 pub const DEFAULT_GRACE: SignedDuration = SignedDuration::from_secs(3);
+
+/// Whether this many ready stable Pods may get all requests of the Service while others are serving too. Each
+/// then has up to three times its usual load.
+pub fn can_pin(stable: u32, replicas: u32) -> bool {
+    stable > 0 && 3 * u64::from(stable) >= u64::from(replicas)
+}
 
 /// The entry of `trafficRoutings`, and the routing of each step.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,6 +106,11 @@ impl Split {
     pub const fn share(weight: u8) -> Self {
         Self { weight: Some(weight), rules_of: None }
     }
+
+    /// The percent of the requests that fit no match.
+    pub fn percent(self) -> u8 {
+        self.weight.unwrap_or(0)
+    }
 }
 
 /// `status.traffic`. It exists for as long as a release has changed anything.
@@ -108,6 +122,10 @@ pub struct TrafficStatus {
     pub routing: Routing,
     /// Since when they have said it. The grace period counts from here.
     pub applied: Option<Timestamp>,
+    /// Since when they have said it without a Gateway's confirmation.
+    pub unconfirmed_since: Option<Timestamp>,
+    /// The HTTPRoute's generation before the release changed it. A status of an older one is stale.
+    pub route_generation: Option<i64>,
 }
 
 /// The Services and routes of a Rollout: those in `status.traffic`, or else those in its spec.
@@ -116,10 +134,18 @@ pub struct Network {
     /// Whether writing the recorded routing, or the default where there is none, would change nothing. An
     /// object that is missing needs no write, unless it is one that Sluice creates.
     pub in_sync: bool,
-    /// What the objects say by themselves, for a Rollout that has lost its status.
+    /// What the objects say by themselves.
     pub found: Routing,
     /// Why traffic cannot be routed as the steps ask.
     pub problem: Option<TrafficProblem>,
+    /// Why a share would not work, although the objects can say it.
+    pub refusal: Option<TrafficProblem>,
+    /// What may hurt, and holds nothing up.
+    pub warnings: Vec<TrafficProblem>,
+    /// It is not known that the proxy follows the objects.
+    pub unverified: bool,
+    /// `metadata.generation` of the HTTPRoute.
+    pub route_generation: Option<i64>,
     /// What a Gateway has yet to confirm of the HTTPRoute's latest generation, in words.
     pub unconfirmed: Option<String>,
     /// The ready Pods that the stable Service selects without a pin, by their revision label. Terminating
@@ -127,12 +153,21 @@ pub struct Network {
     pub stable_pods: BTreeMap<String, u32>,
     /// The same for the canary Service, whose selector has the labels of `patchPodTemplateMetadata`.
     pub canary_pods: BTreeMap<String, u32>,
+    /// The ready Pods of other workloads that the stable Service selects without a pin.
+    pub other_pods: u32,
 }
 
-/// Something about the Services or routes that a user must fix.
+impl Network {
+    /// Whether no Pod is counted for lack of the stable Service, or of the permission to read it.
+    pub fn is_blind(&self) -> bool {
+        self.problem.is_some() && self.stable_pods.is_empty() && self.canary_pods.is_empty()
+    }
+}
+
+/// Something about the Services or routes for a user to fix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrafficProblem {
-    /// [`Reason::TrafficForbidden`], [`Reason::TrafficTargetNotFound`] or [`Reason::CannotRoute`].
+    /// Its code.
     pub reason: Reason,
     /// The object, the cause and the remedy.
     pub message: String,

@@ -1,0 +1,56 @@
+//! What a step asks of the traffic, and how many Pods it leaves on each side.
+
+use super::super::status::Phase;
+use super::super::world::WorkloadSummary;
+use super::super::{Reconcile, blue_green, change};
+use crate::front::Style;
+use crate::quantity::step_size;
+use crate::reason::Reason;
+use crate::traffic::Split;
+
+/// The workload and the step, while a release goes through its steps or stands still in one.
+pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u32)> {
+    let rollout = &cx.world.rollout;
+    let rolls = cx.status.phase == Some(Phase::Progressing)
+        && matches!(cx.stage(), Some(Reason::InRolling | Reason::Paused))
+        && !(rollout.deleted || rollout.disabled);
+    let (workload, index) = (cx.workload()?, cx.status.canary.as_ref()?.current_step);
+    let stands = !change::changed(cx, workload) || blue_green::block(cx).is_some();
+    (rolls && stands && cx.step(index).is_some()).then_some((workload, index))
+}
+
+/// The step's split; `None` if it is not routed.
+pub(super) fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
+    let steps = &cx.world.rollout.traffic.as_ref()?.steps;
+    *steps.get(usize::try_from(index.checked_sub(1)?).ok()?)?
+}
+
+/// The step's split, unless it has no new Pods or no old ones to split between.
+pub(super) fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Split> {
+    planned(cx, index)
+        .filter(|_| new_pods(cx, workload, index) > 0 && kept_pods(cx, workload, index) > 0)
+}
+
+/// Whether the plan's routed steps are all behind this one.
+pub(super) fn is_past_routing(cx: &Reconcile<'_>, index: u32) -> bool {
+    (1..=cx.step_count())
+        .rfind(|step| planned(cx, *step).is_some())
+        .is_some_and(|last| last < index)
+}
+
+/// How many updated Pods there are at the end of the step.
+pub(super) fn new_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
+    let Some(step) = cx.step(index) else { return 0 };
+    let baseline = cx.release().and_then(|it| it.baseline).map(|it| it.replicas);
+    let initial = baseline.or(cx.status.inherited_replicas).filter(|_| replaces_pods(cx));
+    step_size(|pods| step.replicas.of(pods), workload.replicas, initial)
+}
+
+/// How many old Pods are left then.
+pub(super) fn kept_pods(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> u32 {
+    workload.replicas - if replaces_pods(cx) { new_pods(cx, workload, index) } else { 0 }
+}
+
+pub(super) fn replaces_pods(cx: &Reconcile<'_>) -> bool {
+    cx.world.rollout.style == Style::Partition
+}
