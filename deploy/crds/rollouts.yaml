@@ -811,6 +811,12 @@ spec:
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
                     type: string
+                  routeGeneration:
+                    description: >-
+                      The HTTPRoute's generation before the release changed it. A status of an older
+                      one is ignored.
+                    format: int64
+                    type: integer
                   routed:
                     description: Whether the routes name the canary Service.
                     type: boolean
@@ -821,11 +827,62 @@ spec:
                   service:
                     description: The stable Service.
                     type: string
+                  unconfirmedTime:
+                    description: Since when they have said it without a Gateway's confirmation.
+                    format: date-time
+                    nullable: true
+                    type: string
                   weight:
                     description: Percent of the requests that go to the canary Service.
                     format: int32
                     type: integer
                 type: object
+              trafficShare:
+                description: >-
+                  Where requests go during a release, by the observed routes, selectors and ready
+                  Pods.
+                properties:
+                  abandoned:
+                    description: Percent that reach a revision that is superseded or being rolled back.
+                    format: int64
+                    type: integer
+                  failing:
+                    description: Percent that go to a Service without ready Pods.
+                    format: int64
+                    type: integer
+                  matchesOfStep:
+                    description: The step whose matches are in the routes.
+                    format: int64
+                    type: integer
+                  otherWorkloads:
+                    description: Percent that reach the Pods of other workloads.
+                    format: int64
+                    type: integer
+                  stable:
+                    description: Percent that reach the stable revision.
+                    format: int64
+                    type: integer
+                  unverified:
+                    description: Set if it is not known that the proxy follows the routes.
+                    type: boolean
+                  updated:
+                    description: Percent that reach the revision that is being released.
+                    format: int64
+                    type: integer
+                type: object
+              trafficWarnings:
+                description: What may hurt about the Services and routes, and holds nothing up.
+                items:
+                  description: Something about the Services or routes that may hurt, and holds nothing up.
+                  properties:
+                    message:
+                      description: The object, the cause and the remedy.
+                      type: string
+                    reason:
+                      description: A machine-readable reason.
+                      type: string
+                  type: object
+                type: array
             required:
             - currentStepIndex
             - currentStepState
@@ -1618,6 +1675,12 @@ spec:
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
                     type: string
+                  routeGeneration:
+                    description: >-
+                      The HTTPRoute's generation before the release changed it. A status of an older
+                      one is ignored.
+                    format: int64
+                    type: integer
                   routed:
                     description: Whether the routes name the canary Service.
                     type: boolean
@@ -1628,11 +1691,62 @@ spec:
                   service:
                     description: The stable Service.
                     type: string
+                  unconfirmedTime:
+                    description: Since when they have said it without a Gateway's confirmation.
+                    format: date-time
+                    nullable: true
+                    type: string
                   weight:
                     description: Percent of the requests that go to the canary Service.
                     format: int32
                     type: integer
                 type: object
+              trafficShare:
+                description: >-
+                  Where requests go during a release, by the observed routes, selectors and ready
+                  Pods.
+                properties:
+                  abandoned:
+                    description: Percent that reach a revision that is superseded or being rolled back.
+                    format: int64
+                    type: integer
+                  failing:
+                    description: Percent that go to a Service without ready Pods.
+                    format: int64
+                    type: integer
+                  matchesOfStep:
+                    description: The step whose matches are in the routes.
+                    format: int64
+                    type: integer
+                  otherWorkloads:
+                    description: Percent that reach the Pods of other workloads.
+                    format: int64
+                    type: integer
+                  stable:
+                    description: Percent that reach the stable revision.
+                    format: int64
+                    type: integer
+                  unverified:
+                    description: Set if it is not known that the proxy follows the routes.
+                    type: boolean
+                  updated:
+                    description: Percent that reach the revision that is being released.
+                    format: int64
+                    type: integer
+                type: object
+              trafficWarnings:
+                description: What may hurt about the Services and routes, and holds nothing up.
+                items:
+                  description: Something about the Services or routes that may hurt, and holds nothing up.
+                  properties:
+                    message:
+                      description: The object, the cause and the remedy.
+                      type: string
+                    reason:
+                      description: A machine-readable reason.
+                      type: string
+                  type: object
+                type: array
             type: object
         required:
         - spec
