@@ -203,6 +203,8 @@ fn a_warning_is_sent_once_and_holds_nothing() {
     let message = "it also selects Deployment api".to_owned();
     network(&mut world).warnings = vec![TrafficProblem { reason: Reason::SharedService, message }];
     assert_eq!(reconcile(&mut world, 0), ["SharedService"]);
+    // As an older CRD does.
+    world.status.traffic_warnings.clear();
     assert_eq!(reconcile(&mut world, 1), [""; 0]);
     assert_eq!((world.status.traffic_warnings.len(), reason(&world, Blocked)), (1, None));
 }

@@ -166,6 +166,8 @@ names!(
         PodsStranded,
         /// Present while the share of the requests is not the one that the step asks for.
         TrafficDiverged,
+        /// Present while there are `trafficWarnings`.
+        TrafficAtRisk,
         /// Present from the moment `onFailure: RollBack` takes effect until the next release.
         RolledBack,
         /// For kstatus: present while Pods move.

@@ -7,7 +7,7 @@ use super::{divergence, endpoints, plan};
 use crate::front::Style;
 use crate::label;
 use crate::reason::Reason;
-use crate::traffic::{EffectiveShare, Side, Split};
+use crate::traffic::{EffectiveShare, Side, Split, TrafficProblem};
 
 /// `None` where the objects cannot be seen.
 pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
@@ -88,9 +88,21 @@ pub(in super::super) fn report(cx: &mut Reconcile<'_>) {
     };
     cx.status.share = effective(cx).filter(|_| releases);
     divergence::report(cx);
-    let warnings = network.filter(|_| !rollout.disabled).map_or(&[][..], |it| &it.warnings);
+    warn(cx, network.filter(|_| !rollout.disabled).map_or(&[], |it| &it.warnings));
+}
+
+fn warn(cx: &mut Reconcile<'_>, warnings: &[TrafficProblem]) {
+    let kind = ConditionKind::TrafficAtRisk;
     let known = std::mem::replace(&mut cx.status.traffic_warnings, warnings.to_vec());
-    for new in warnings.iter().filter(|it| !known.contains(it)) {
-        cx.notify(new.reason.name(), true, new.message.clone());
+    let Some(first) = warnings.first() else { return cx.status.remove_condition(kind) };
+    let message = Vec::from_iter(warnings.iter().map(|it| it.message.as_str())).join(". ");
+    // An older CRD drops the list, and each Event would then trigger the next.
+    if cx.status.condition(kind).is_none_or(|it| it.message != message) {
+        for new in warnings.iter().filter(|it| !known.contains(it)) {
+            cx.notify(new.reason.name(), true, new.message.clone());
+        }
     }
+    cx.status.set_condition(kind, true, first.reason, message, cx.now);
+    // Scripts read the first condition as `Progressing`, and this one lasts from release to release.
+    cx.status.conditions.sort_by_key(|it| it.kind == kind);
 }
