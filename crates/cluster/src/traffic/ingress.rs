@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use api::batches::traffic::{COOKIE_HEADER, ValueMatchType};
 use engine::traffic::{IngressClass, Split};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
-use super::{Share, canary_name, generated, items, remove, text};
+use super::{Part, Share, canary_name, generated, items, remove, text};
 
 pub(super) const API_VERSION: &str = "networking.k8s.io/v1";
 
@@ -15,8 +15,8 @@ const STEP: &str = "sluice.dev/canary-step";
 const MSE: &str = "mse.ingress.kubernetes.io/";
 const NGINX: &str = "nginx.ingress.kubernetes.io/";
 const ALB: &str = "alb.ingress.kubernetes.io/";
-/// Prefixes of the annotations that follow the user's edits. Others are copied once: controllers write there.
-const FOLLOWED: [&str; 6] = [NGINX, ALB, MSE, "higress.io/", "kubernetes.io/ingress.class", STEP];
+/// The prefixes that the controllers read. Higress and MSE read several.
+const PREFIXES: [&str; 4] = [NGINX, ALB, MSE, "higress.io/"];
 
 fn prefix(class: IngressClass) -> &'static str {
     match class {
@@ -25,7 +25,7 @@ fn prefix(class: IngressClass) -> &'static str {
     }
 }
 
-/// The canary Ingress for `share`; `None` if that sends no request.
+/// The canary Ingress for `share`; `None` if that needs none.
 pub(super) fn canary(
     stable: &Value,
     existing: Option<&Value>,
@@ -34,25 +34,22 @@ pub(super) fn canary(
     share: &Share,
 ) -> Option<Value> {
     let rules = rules(stable, service);
-    if rules.is_empty() || (share.weight.unwrap_or(0) == 0 && share.rules.matches.is_empty()) {
+    let sends = share.weight.unwrap_or(0) > 0 || !share.rules.matches.is_empty();
+    // A Pod passes ALB's readiness gate only once an Ingress leads to it.
+    let registers = class == IngressClass::AliyunAlb && share.weight.is_some();
+    if rules.is_empty() || is_canary(stable) || !(sends || registers) {
         return None;
     }
-    let mut new = generated::beside(stable, API_VERSION, "Ingress");
-    let mut wanted = new["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
-    wanted.retain(|key, _| !key.starts_with(&format!("{}canary", prefix(class))));
+    let mut wanted = annotations_of(stable, |key| affects_routing(key) && !sets_share(key));
     let subset = wanted.get_mut(&format!("{MSE}service-subset"));
     if let Some(subset) = subset.filter(|_| class == IngressClass::Mse) {
         *subset = json!("gray");
     }
     wanted.extend(annotations(class, share).into_iter().map(|(key, value)| (key, json!(value))));
-    if let Some(existing) = existing {
-        let is_followed = |key: &String| FOLLOWED.iter().any(|it| key.starts_with(it));
-        let kept = existing["metadata"]["annotations"].as_object().into_iter().flatten();
-        wanted.retain(|key, _| is_followed(key));
-        wanted
-            .extend(kept.filter(|(key, _)| !is_followed(key)).map(|(k, v)| (k.clone(), v.clone())));
-        new = existing.clone();
-    }
+    let mut new =
+        existing.cloned().unwrap_or_else(|| generated::beside(stable, API_VERSION, "Ingress"));
+    generated::copy_metadata(&mut new, stable, Part::Ingress);
+    wanted.extend(annotations_of(&new, |key| !affects_routing(key)));
     new["metadata"]["annotations"] = wanted.into();
     let mut spec = stable["spec"].clone();
     remove(&mut spec, "defaultBackend");
@@ -65,6 +62,47 @@ pub(super) fn canary(
     Some(new)
 }
 
+fn annotations_of(ingress: &Value, is_wanted: impl Fn(&str) -> bool) -> Map<String, Value> {
+    let mut all = ingress["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
+    all.retain(|key, _| is_wanted(key));
+    all
+}
+
+/// Such an annotation of the canary Ingress is repaired, whoever has changed it.
+fn affects_routing(key: &str) -> bool {
+    [STEP, "kubernetes.io/ingress.class"].contains(&key)
+        || PREFIXES.iter().any(|it| key.starts_with(it))
+}
+
+fn sets_share(key: &str) -> bool {
+    key == STEP
+        || PREFIXES.iter().filter_map(|it| key.strip_prefix(it)).any(|it| it.starts_with("canary"))
+}
+
+/// Whether it only takes requests from another Ingress.
+pub(super) fn is_canary(ingress: &Value) -> bool {
+    PREFIXES.iter().any(|prefix| {
+        let value = text(&ingress["metadata"]["annotations"][format!("{prefix}canary")]);
+        // As Go reads a boolean.
+        matches!(value, "true" | "True" | "TRUE" | "t" | "T" | "1")
+    })
+}
+
+/// Whether `other` is a canary for a path of `stable` that leads to the Service.
+pub(super) fn competes(other: &Value, stable: &Value, service: &str) -> bool {
+    let ours = rules(stable, service);
+    is_canary(other)
+        && places(items(&other["spec"]["rules"])).any(|it| places(&ours).any(|our| our == it))
+}
+
+/// The host, path and type of each path.
+fn places(rules: &[Value]) -> impl Iterator<Item = [&str; 3]> {
+    rules.iter().flat_map(|rule| {
+        let paths = items(&rule["http"]["paths"]).iter();
+        paths.map(move |it| [&rule["host"], &it["path"], &it["pathType"]].map(text))
+    })
+}
+
 /// Whether a path leads to the Service.
 pub(super) fn leads_to(ingress: &Value, service: &str) -> bool {
     !rules(ingress, service).is_empty()
@@ -73,7 +111,13 @@ pub(super) fn leads_to(ingress: &Value, service: &str) -> bool {
 /// What a canary Ingress sends to the canary Service.
 pub(super) fn split(canary: &Value, class: IngressClass) -> Split {
     let annotations = &canary["metadata"]["annotations"];
-    let weight = text(&annotations[format!("{}canary-weight", prefix(class))]).parse().ok();
+    let number = |key: &str| {
+        text(&annotations[format!("{}{key}", prefix(class))]).parse::<u32>().ok().map(u64::from)
+    };
+    // Sluice writes no total, but OpenKruise Rollouts copies the user's.
+    let total = number("canary-weight-total").filter(|it| *it > 0).unwrap_or(100);
+    let percent = |weight: u64| u8::try_from((100 * weight.min(total)).div_ceil(total)).ok();
+    let weight = number("canary-weight").and_then(percent);
     let rules_of = text(&annotations[STEP]).parse().ok();
     Split { weight: weight.or(rules_of.is_none().then_some(0)), rules_of }
 }
@@ -117,12 +161,16 @@ fn annotations(class: IngressClass, share: &Share) -> BTreeMap<String, String> {
                 set(COOKIE_HEADER, &condition.value);
                 continue;
             }
-            let how = match condition.type_ {
-                ValueMatchType::Exact => "value",
-                ValueMatchType::RegularExpression => "pattern",
+            let (how, value) = match condition.type_ {
+                // Higress puts the value into a regular expression.
+                ValueMatchType::Exact if class == IngressClass::Higress => {
+                    ("value", escaped(&condition.value))
+                }
+                ValueMatchType::Exact => ("value", condition.value.clone()),
+                ValueMatchType::RegularExpression => ("pattern", condition.value.clone()),
             };
             set(by, &condition.name);
-            set(&format!("{by}-{how}"), &condition.value);
+            set(&format!("{by}-{how}"), &value);
         }
     }
     all.extend(share.step.map(|step| (STEP.to_owned(), step.to_string())));
@@ -134,4 +182,10 @@ fn annotations(class: IngressClass, share: &Share) -> BTreeMap<String, String> {
         all.insert(format!("{MSE}request-header-control-update"), lines.join("\n"));
     }
     all
+}
+
+/// The regular expression that matches just `value`.
+fn escaped(value: &str) -> String {
+    let escape = |it: char| r"\.+*?()|[]{}^$".contains(it).then_some('\\');
+    value.chars().flat_map(|it| escape(it).into_iter().chain([it])).collect()
 }

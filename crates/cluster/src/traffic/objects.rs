@@ -1,4 +1,4 @@
-//! The five objects that can carry a Rollout's traffic.
+//! The objects that can carry a Rollout's traffic.
 
 use std::collections::BTreeMap;
 
@@ -16,6 +16,9 @@ pub(super) const SOURCES: [Source; 3] = [
         .optional("httproutes.gateway.networking.k8s.io"),
 ];
 
+/// The longest name of an Ingress.
+const MAX_NAME: usize = 253;
+
 /// The role of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
@@ -27,6 +30,8 @@ pub enum Part {
     Ingress,
     /// `<ingress>-canary`.
     CanaryIngress,
+    /// `<ingress>.<service>-canary`, which stands in where that name is taken.
+    SecondCanaryIngress,
     /// The user's HTTPRoute.
     HttpRoute,
 }
@@ -35,11 +40,21 @@ pub enum Part {
 pub type Objects = BTreeMap<Part, Value>;
 
 impl Part {
+    /// The places for the one canary Ingress, the preferred one first.
+    pub const CANARY_INGRESSES: [Self; 2] = [Self::CanaryIngress, Self::SecondCanaryIngress];
+
     /// The objects that belong to these targets, with their names.
     pub fn all(targets: &Targets) -> impl Iterator<Item = (Self, String)> + use<'_> {
-        [Self::Service, Self::CanaryService, Self::Ingress, Self::CanaryIngress, Self::HttpRoute]
-            .into_iter()
-            .filter_map(|part| Some((part, part.name(targets)?)))
+        [
+            Self::Service,
+            Self::CanaryService,
+            Self::Ingress,
+            Self::CanaryIngress,
+            Self::SecondCanaryIngress,
+            Self::HttpRoute,
+        ]
+        .into_iter()
+        .filter_map(|part| Some((part, part.name(targets)?)))
     }
 
     pub(crate) fn name(self, targets: &Targets) -> Option<String> {
@@ -49,6 +64,7 @@ impl Part {
             Self::CanaryService => Some(canary_name(&targets.service)),
             Self::Ingress => ingress.cloned(),
             Self::CanaryIngress => ingress.map(|name| canary_name(name)),
+            Self::SecondCanaryIngress => ingress.map(|name| second_name(name, &targets.service)),
             Self::HttpRoute => targets.http_route.clone(),
         }
     }
@@ -56,7 +72,7 @@ impl Part {
     pub(super) fn kind_index(self) -> usize {
         match self {
             Self::Service | Self::CanaryService => 0,
-            Self::Ingress | Self::CanaryIngress => 1,
+            Self::Ingress | Self::CanaryIngress | Self::SecondCanaryIngress => 1,
             Self::HttpRoute => 2,
         }
     }
@@ -76,8 +92,20 @@ impl Part {
         source.collection(source.served[0], Some(namespace))
     }
 
+    /// Whether Sluice creates and deletes it.
+    pub fn is_generated(self) -> bool {
+        matches!(self, Self::CanaryService | Self::CanaryIngress | Self::SecondCanaryIngress)
+    }
+
     /// Whether Sluice changes fields of a user's manifest in it.
     pub fn is_borrowed(self) -> bool {
         matches!(self, Self::Service | Self::HttpRoute)
     }
+}
+
+/// A Service's name has no dot, so no two pairs get the same name.
+fn second_name(ingress: &str, service: &str) -> String {
+    let join = |ingress: &str| canary_name(&format!("{ingress}.{service}"));
+    let name = join(ingress);
+    if name.len() <= MAX_NAME { name } else { join(&engine::label::hash(ingress)) }
 }

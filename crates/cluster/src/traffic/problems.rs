@@ -8,11 +8,14 @@ use super::{Part, Router, canary_name, gateway, ingress, service};
 impl Router<'_> {
     /// The first thing in the way of `steps`, which has the split of each step that is routed.
     pub fn problem(&self, steps: &[Option<Split>]) -> Option<TrafficProblem> {
-        let users = [Part::Service, Part::Ingress, Part::HttpRoute];
-        let mut named = Part::all(self.targets).filter(|(part, _)| users.contains(part));
+        let mut named = Part::all(self.targets).filter(|(part, _)| !part.is_generated());
         if let Some((part, name)) = named.find(|(part, _)| self.get(*part).is_none()) {
+            let limits = match part {
+                Part::HttpRoute => " (GRPCRoutes and routes in other namespaces are not served)",
+                _ => "",
+            };
             let message = format!(
-                "{} {name} does not exist; create it, or correct trafficRoutings",
+                "{} {name} does not exist; create it, or correct trafficRoutings{limits}",
                 part.kind()
             );
             return Some(TrafficProblem { reason: Reason::TrafficTargetNotFound, message });
@@ -27,8 +30,9 @@ impl Router<'_> {
         if let Some(why) = service::unusable(self.get(Part::Service)?) {
             return Some((Part::Service, why.to_owned()));
         }
-        let generated = [Part::CanaryService, Part::CanaryIngress];
-        if let Some(part) = generated.into_iter().find(|part| self.is_taken(*part)) {
+        let needed =
+            [Part::CanaryService, self.ingress_place().unwrap_or(Part::SecondCanaryIngress)];
+        if let Some(part) = needed.into_iter().find(|part| self.is_taken(*part)) {
             let why = "is not this Rollout's, which needs the name; rename or delete it, or let \
                        the release that has created it end";
             return Some((part, why.to_owned()));
@@ -41,6 +45,18 @@ impl Router<'_> {
         if self.get(Part::Ingress).is_some_and(|it| !ingress::leads_to(it, name)) {
             let why = format!("has no path that leads to Service {name}; add one");
             return Some((Part::Ingress, why));
+        }
+        if self.get(Part::Ingress).is_some_and(ingress::is_canary) {
+            let why =
+                "is a canary itself, and cannot have one; name the main Ingress in trafficRoutings";
+            return Some((Part::Ingress, why.to_owned()));
+        }
+        if let Some(part) = self.rival_ingress() {
+            let why = format!(
+                "is not this Rollout's, and is already the canary of a path to Service {name}; \
+                 delete it, or let the release that has created it end"
+            );
+            return Some((part, why));
         }
         let route = gateway::restored(route?, name);
         let refusal = |split: Split| gateway::routed(&route, name, &self.share(split)).err();

@@ -52,30 +52,27 @@ impl Router<'_> {
         let stable = self.get(Part::Service);
         let pinned = stable.map(|it| service::pinned(it, self.label(), routing.pin.as_deref()));
         let canary_first = canary.is_some();
-        let mut wanted = vec![
-            (Part::CanaryService, canary),
-            (Part::Service, pinned),
-            (Part::CanaryIngress, self.canary_ingress(share.as_ref())),
-            (Part::HttpRoute, self.http_route(share.as_ref())),
-        ];
+        let mut wanted = vec![(Part::CanaryService, canary), (Part::Service, pinned)];
+        wanted
+            .extend(Part::CANARY_INGRESSES.map(|it| (it, self.canary_ingress(it, share.as_ref()))));
+        wanted.push((Part::HttpRoute, self.http_route(share.as_ref())));
         if !canary_first {
             wanted.rotate_left(1);
         }
         wanted.into_iter().filter_map(|(part, wanted)| self.write(part, wanted)).collect()
     }
 
-    /// What the objects say.
+    /// What the objects say. Of routes that disagree, the one with the larger share counts.
     pub fn found(&self) -> Routing {
         let by_route = self.get(Part::HttpRoute).filter(|route| self.has_routed(route));
         let by_route = by_route.and_then(|route| gateway::split(route, &self.targets.service));
-        // Another controller's finalizer may keep what has been deleted.
-        let live =
-            |part| self.ours(part).filter(|it| it["metadata"]["deletionTimestamp"].is_null());
-        let by_ingress = live(Part::CanaryIngress).zip(self.targets.ingress.as_ref());
+        let by_ingress = Part::CANARY_INGRESSES.into_iter().filter_map(|part| {
+            Some(ingress::split(self.live(part)?, self.targets.ingress.as_ref()?.class))
+        });
         Routing {
             pin: self.get(Part::Service).and_then(service::pin),
-            canary: live(Part::CanaryService).map(service::canary_pods),
-            split: by_route.or(by_ingress.map(|(it, target)| ingress::split(it, target.class))),
+            canary: self.live(Part::CanaryService).map(service::canary_pods),
+            split: by_ingress.chain(by_route).max_by_key(|it| (it.percent(), it.rules_of)),
         }
     }
 
@@ -99,6 +96,27 @@ impl Router<'_> {
 
     fn ours(&self, part: Part) -> Option<&Value> {
         self.get(part).filter(|it| generated::is_ours(it, self.rollout))
+    }
+
+    /// Another controller's finalizer may keep what has been deleted.
+    fn live(&self, part: Part) -> Option<&Value> {
+        self.ours(part).filter(|it| it["metadata"]["deletionTimestamp"].is_null())
+    }
+
+    /// Where the canary Ingress is, or else the first free place. Of two Rollouts that go for one name, the API
+    /// server refuses one, which then finds it taken.
+    pub(super) fn ingress_place(&self) -> Option<Part> {
+        let places = || Part::CANARY_INGRESSES.into_iter();
+        let present = places().find(|it| self.live(*it).is_some());
+        present.or_else(|| places().find(|it| !self.is_taken(*it)))
+    }
+
+    /// Somebody else's canary Ingress for a path of the Service. A path has only one canary.
+    pub(super) fn rival_ingress(&self) -> Option<Part> {
+        let stable = self.get(Part::Ingress)?;
+        let competes = |other| ingress::competes(other, stable, &self.targets.service);
+        let mut taken = Part::CANARY_INGRESSES.into_iter().filter(|it| self.is_taken(*it));
+        taken.find(|it| self.get(*it).is_some_and(competes))
     }
 
     /// Whether somebody else's object has the name of one that Sluice creates.
@@ -133,14 +151,21 @@ impl Router<'_> {
         };
         let patched = canary_labels(self.rollout);
         let mut canary = service::canary(stable, existing, self.label(), pods, &patched);
+        generated::copy_metadata(&mut canary, stable, Part::Service);
         generated::own(&mut canary, self.rollout, stable, "v1", "Service");
         Some(canary)
     }
 
-    fn canary_ingress(&self, share: Option<&Share>) -> Option<Value> {
+    fn canary_ingress(&self, part: Part, share: Option<&Share>) -> Option<Value> {
         let (stable, target) = (self.get(Part::Ingress)?, self.targets.ingress.as_ref()?);
-        let (existing, service) = (self.ours(Part::CanaryIngress), &self.targets.service);
+        let (existing, service) = (self.ours(part), &self.targets.service);
+        if self.ingress_place() != Some(part)
+            || (existing.is_none() && self.rival_ingress().is_some())
+        {
+            return None;
+        }
         let mut canary = ingress::canary(stable, existing, service, target.class, share?)?;
+        canary["metadata"]["name"] = part.name(self.targets)?.into();
         generated::own(&mut canary, self.rollout, stable, ingress::API_VERSION, "Ingress");
         Some(canary)
     }
@@ -157,7 +182,7 @@ impl Router<'_> {
     }
 
     fn write(&self, part: Part, wanted: Option<Value>) -> Option<Write> {
-        if !part.is_borrowed() && self.is_taken(part) {
+        if part.is_generated() && self.is_taken(part) {
             return None;
         }
         let change = match (self.get(part), wanted) {

@@ -8,27 +8,30 @@ use serde_json::{Value, json};
 
 use super::{generated, items, remove, text};
 use crate::kind::Kind;
+use crate::workload::unmark;
 
 /// Label keys and values.
 pub(crate) type Selector = BTreeMap<String, String>;
 
+/// The label that comes and goes with the pin. An apply replaces the whole selector but leaves the label, which
+/// tells it from an unpin.
+pub const PINNED: &str = "sluice.dev/pinned";
+
 const REVISION_LABELS: [&str; 2] = [POD_TEMPLATE_HASH, CONTROLLER_REVISION_HASH];
 
-/// The fields of the spec that give a Service its addresses, or publish it outside the cluster.
-const NOT_COPIED: [&str; 13] = [
+/// The fields of the spec that give a Service its addresses.
+const ADDRESSES: [&str; 4] = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"];
+
+/// Those that publish it outside the cluster.
+const PUBLISHING: [&str; 8] = [
     "allocateLoadBalancerNodePorts",
-    "clusterIP",
-    "clusterIPs",
     "externalIPs",
     "externalName",
     "externalTrafficPolicy",
     "healthCheckNodePort",
-    "ipFamilies",
-    "ipFamilyPolicy",
     "loadBalancerClass",
     "loadBalancerIP",
     "loadBalancerSourceRanges",
-    "type",
 ];
 
 /// The Pod label whose value a Rollout's status calls the revision.
@@ -62,12 +65,25 @@ pub(super) fn pin(service: &Value) -> Option<String> {
 /// The Service pinned to a revision, or to none. One without a selector of its own stays as it is: its endpoints
 /// are somebody else's.
 pub(super) fn pinned(service: &Value, label: &str, revision: Option<&str>) -> Value {
-    let (mut service, mut selector) = (service.clone(), selector(service));
+    let (mut pinned, mut selector) = (service.clone(), selector(service));
     if !selector.is_empty() {
         selector.extend(revision.map(|revision| (label.to_owned(), revision.to_owned())));
-        service["spec"]["selector"] = json!(selector);
+        pinned["spec"]["selector"] = json!(selector);
     }
-    service
+    if pin(&pinned).is_none() {
+        unmark(&mut pinned, "labels", PINNED);
+    } else if pinned != *service {
+        // A pin without the label routes just as well, so that alone is no reason to write.
+        pinned["metadata"]["labels"][PINNED] = json!("true");
+    }
+    pinned
+}
+
+/// `new` with the pin of `old`, if the update drops the pin but not its label.
+pub fn with_pin_kept(old: &Value, new: &Value) -> Option<Value> {
+    let label = REVISION_LABELS.iter().find(|key| old["spec"]["selector"][key].is_string())?;
+    let dropped = pin(new).is_none() && new["metadata"]["labels"][PINNED].is_string();
+    dropped.then(|| pinned(new, label, pin(old).as_deref()))
 }
 
 /// What the canary Service selects apart from the revision. `patched` are the labels that only canary Pods have.
@@ -93,12 +109,19 @@ pub(super) fn canary(
     let mut canary = existing.cloned().unwrap_or_else(|| {
         let mut new = generated::beside(stable, "v1", "Service");
         new["spec"] = stable["spec"].clone();
-        for field in NOT_COPIED {
+        for field in ADDRESSES {
             remove(&mut new["spec"], field);
         }
-        new["spec"]["type"] = json!("ClusterIP");
         new
     });
+    // OpenKruise Rollouts copies the type too.
+    let is_public = existing.is_none_or(|it| it["spec"]["type"] == "LoadBalancer");
+    if is_public {
+        for field in PUBLISHING {
+            remove(&mut canary["spec"], field);
+        }
+        canary["spec"]["type"] = json!("ClusterIP");
+    }
     canary["spec"]["selector"] = json!(match pods {
         CanaryPods::All => selector(stable),
         CanaryPods::Revision(revision) => {
@@ -107,7 +130,7 @@ pub(super) fn canary(
             selector
         }
     });
-    if existing.is_none_or(|existing| ports(existing) != ports(stable)) {
+    if is_public || ports(&canary) != ports(stable) {
         canary["spec"]["ports"] = ports(stable).into();
     }
     canary

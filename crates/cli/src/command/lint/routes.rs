@@ -22,7 +22,7 @@ pub(super) fn check(manifest: &Value, all: &[Value]) -> Option<Finding> {
         };
         if let Some(found) = of_kind().find(is_named) {
             objects.insert(part, found.clone());
-        } else if !matches!(part, Part::CanaryService | Part::CanaryIngress) {
+        } else if !part.is_generated() {
             // Without any object of its kind, it is probably kept elsewhere.
             let (kind, other) = (part.kind(), super::title(of_kind().next()?));
             let words = format!(

@@ -39,11 +39,9 @@ fn each_kind_is_pinned_by_its_label_and_any_pin_is_removed() {
 }
 
 #[test]
-fn the_canary_service_is_internal_and_belongs_to_no_gitops_tool() {
+fn the_canary_service_is_internal_and_follows_the_ports() {
     let mut site = site();
     let stable = site.edit(Part::Service);
-    stable["metadata"]["labels"] = json!({"team": "a", "app.kubernetes.io/instance": "shop"});
-    stable["metadata"]["annotations"] = json!({"note": "b", "meta.helm.sh/release-name": "shop"});
     stable["spec"] = json!({
         "type": "LoadBalancer", "clusterIP": "10.0.0.1", "externalTrafficPolicy": "Local", "future": 1,
         "selector": {"app": "web"}, "ports": [{"port": 80, "nodePort": 30080}],
@@ -54,11 +52,6 @@ fn the_canary_service_is_internal_and_belongs_to_no_gitops_tool() {
     let spec =
         json!({"type": "ClusterIP", "future": 1, "selector": selector, "ports": [{"port": 80}]});
     assert_eq!(canary["spec"], spec);
-    assert_eq!(canary["metadata"]["labels"], json!({"team": "a"}));
-    assert_eq!(
-        canary["metadata"]["annotations"],
-        json!({"note": "b", "sluice.dev/canary-of": "release"})
-    );
 
     site.edit(Part::Service)["spec"]["ports"] = json!([{"port": 81}]);
     site.route(&Routing { canary: Some(CanaryPods::All), ..Routing::default() });

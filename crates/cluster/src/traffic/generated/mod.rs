@@ -1,42 +1,19 @@
 //! The metadata of the canary Service and the canary Ingress.
 
-use api::batches::Rollout;
-use kube::{Resource, ResourceExt};
-use serde_json::{Map, Value, json};
+mod keys;
 
-use super::{canary_name, items, text};
+use api::batches::Rollout;
+use api::canonical::fingerprint;
+use kube::{Resource, ResourceExt};
+use serde_json::{Value, json};
+
+use super::{Part, canary_name, items, text};
 
 /// Annotation with the name of the Rollout that has created the object. Unlike an owner, it survives a restore.
 const CREATED_FOR: &str = "sluice.dev/canary-of";
 
-/// Prefixes of the labels and annotations that are not copied. With them a GitOps tool would prune the copy,
-/// and other controllers would take it for the original.
-const NOT_COPIED: [&str; 24] = [
-    "app.kubernetes.io/instance",
-    "app.kubernetes.io/managed-by",
-    "applyset.kubernetes.io/",
-    "argocd.argoproj.io/",
-    "config.k8s.io/owning-inventory",
-    "configmanagement.gke.io/",
-    "configsync.gke.io/",
-    "helm.sh/",
-    "helm.toolkit.fluxcd.io/",
-    "kapp.k14s.io/",
-    "kubectl.kubernetes.io/",
-    "kustomize.toolkit.fluxcd.io/",
-    "meta.helm.sh/",
-    "objectset.rio.cattle.io/",
-    "sluice.dev/",
-    "acme.cert-manager.io/",
-    "cert-manager.io/",
-    "cloud.google.com/neg",
-    "external-dns.alpha.kubernetes.io/",
-    "field.cattle.io/",
-    "kubernetes.io/tls-acme",
-    "service.alpha.openshift.io/serving-cert",
-    "service.beta.openshift.io/serving-cert",
-    "service.kubernetes.io/headless",
-];
+/// Annotation with the keys that [`copy_metadata`] has written, and a hash of their values.
+const COPIED: &str = "sluice.dev/copied";
 
 /// Whether the object was created for a Rollout of this name, by Sluice or by OpenKruise Rollouts.
 pub(super) fn is_ours(object: &Value, rollout: &Rollout) -> bool {
@@ -54,21 +31,39 @@ pub(super) fn is_ours(object: &Value, rollout: &Rollout) -> bool {
 /// An object without spec, to stand beside `original`.
 pub(super) fn beside(original: &Value, api_version: &str, kind: &str) -> Value {
     let metadata = &original["metadata"];
-    let copied = |all: &Value| -> Map<String, Value> {
-        let all = all.as_object().into_iter().flatten();
-        let kept = all.filter(|(key, _)| !NOT_COPIED.iter().any(|it| key.starts_with(it)));
-        kept.map(|(key, value)| (key.clone(), value.clone())).collect()
-    };
+    let name = canary_name(text(&metadata["name"]));
     json!({
         "apiVersion": api_version,
         "kind": kind,
-        "metadata": {
-            "name": canary_name(text(&metadata["name"])),
-            "namespace": metadata["namespace"],
-            "labels": copied(&metadata["labels"]),
-            "annotations": copied(&metadata["annotations"]),
-        },
+        "metadata": {"name": name, "namespace": metadata["namespace"]},
     })
+}
+
+/// Gives `object` the labels and annotations that follow from `original`, whose role is `part`.
+///
+/// It does so once for each change of the original. Insisting would fight every controller and admission policy
+/// that has its own value for a key.
+pub(super) fn copy_metadata(object: &mut Value, original: &Value, part: Part) {
+    let wanted =
+        [("labels", keys::labels(original)), ("annotations", keys::annotations(original, part))];
+    let metadata = &mut object["metadata"];
+    let last: Value =
+        serde_json::from_str(text(&metadata["annotations"][COPIED])).unwrap_or_default();
+    let mut record = json!({"hash": fingerprint(&json!(wanted))});
+    if last["hash"] == record["hash"] {
+        return;
+    }
+    for (field, wanted) in wanted {
+        let mut all = metadata[field].as_object().cloned().unwrap_or_default();
+        all.retain(|key, value| match last[field].as_array() {
+            Some(copied) => copied.iter().all(|it| text(it) != key),
+            None => !keys::looks_copied(key, value, &original["metadata"][field]),
+        });
+        record[field] = wanted.keys().cloned().collect();
+        all.extend(wanted);
+        metadata[field] = all.into();
+    }
+    metadata["annotations"][COPIED] = json!(record.to_string());
 }
 
 /// Marks `object` as the Rollout's.
