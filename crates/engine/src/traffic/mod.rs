@@ -140,6 +140,8 @@ pub struct Network {
     pub problem: Option<TrafficProblem>,
     /// Why a share would not work, although the objects can say it.
     pub refusal: Option<TrafficProblem>,
+    /// A refusal may yet be found. For these few seconds, no step begins and no share opens.
+    pub looking_up: bool,
     /// What may hurt, and holds nothing up.
     pub warnings: Vec<TrafficProblem>,
     /// It is not known that the proxy follows the objects.

@@ -316,3 +316,19 @@ fn an_upgrade_starts_no_release_of_a_rollout_that_was_not_served() {
         assert_eq!(writes(&mut world), after_edit);
     }
 }
+
+#[test]
+fn a_look_up_holds_the_first_weight_but_no_rollback() {
+    let mut world = routed(rolling(1, StepState::StepUpgrade));
+    network(&mut world).looking_up = true;
+    assert_eq!(writes(&mut world), ["0: v1 hash-v2 -"]);
+    network(&mut world).looking_up = false;
+    assert_eq!(writes(&mut world), ["0: v1 hash-v2 5%"]);
+    let [usual, meanwhile] = [false, true].map(|looking_up| {
+        let mut world = shared(1, 5);
+        network(&mut world).looking_up = looking_up;
+        roll_back(&mut world);
+        writes(&mut world)
+    });
+    assert_eq!(meanwhile, usual);
+}

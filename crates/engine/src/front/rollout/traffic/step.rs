@@ -18,7 +18,7 @@ pub(in super::super) fn prepare(
 ) -> Option<Flow> {
     // Once the batch is allowed, waiting here would only hide how its Pods are doing.
     let allowed = release::allows(cx, index);
-    let usable = cx.world.network.is_some() && problem(cx).is_none();
+    let usable = is_known(cx) && problem(cx).is_none();
     let needed = cx.world.rollout.traffic.is_some() && !plan::is_past_routing(cx, index);
     if needed && !usable && !allowed {
         return Some(cx.wait(Awaited::Routes { service: service(cx) }));
@@ -36,6 +36,11 @@ pub(in super::super) fn prepare(
     None
 }
 
+/// Whether everything that could refuse a share has been read.
+fn is_known(cx: &Reconcile<'_>) -> bool {
+    cx.world.network.as_ref().is_some_and(|it| !it.looking_up)
+}
+
 /// Takes from the other revisions what the step does not give them. That waits for no Pod, pause or check,
 /// because people jump back to take requests off a doubtful version.
 pub(super) fn limit(cx: &mut Reconcile<'_>) {
@@ -49,7 +54,8 @@ pub(super) fn limit(cx: &mut Reconcile<'_>) {
     let (pods, kept) = (endpoints::stable(cx), kept_pods(cx, workload, index));
     let enough = pods.others == 0 || pods.stable >= kept || can_pin(pods.stable, workload.replicas);
     // A release that cannot begin changes nothing.
-    let begins = network.problem.is_none() && (network.refusal.is_none() || workload.updated > 0);
+    let works = network.refusal.is_none() && !network.looking_up;
+    let begins = network.problem.is_none() && (works || workload.updated > 0);
     let pins = enough && (begins || cx.status.traffic.is_some());
     set(cx, |routing| {
         if kept == 0 {
@@ -112,6 +118,9 @@ pub(in super::super) fn reach(
         return Some(flow);
     }
     let opens = now.split.is_none_or(|it| it == Split::CLOSED) && now.split != Some(split);
+    if opens && !is_known(cx) {
+        return Some(cx.wait(Awaited::Routes { service: service(cx) }));
+    }
     // A Pod that has only just become ready may not be an endpoint yet.
     let ready = workload.updated_pods.pods.iter().filter_map(|pod| pod.ready_since).min();
     let known = ready.and_then(|since| since.checked_add(grace(cx)).ok());
