@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use crate::backoff::Backoff;
 use crate::notices::Notices;
 use crate::pace::Pace;
-use crate::reconcile::{Detached, Finished};
+use crate::reconcile::{Autoscalers, Detached, Finished};
 
 /// The in-memory state of one rollout.
 pub(crate) struct ReconcileState {
@@ -31,6 +31,8 @@ pub(crate) struct ReconcileState {
     pub(crate) history: History,
     /// Progress in giving borrowed fields back.
     pub(crate) repair: Repair,
+    /// The looks at the workload's autoscalers.
+    pub(crate) autoscalers: Autoscalers,
     /// Notices on their way to becoming Events.
     pub(crate) notices: Notices,
     /// When the status was last written.
@@ -88,6 +90,7 @@ impl ReconcileState {
             accepted_drift: Vec::new(),
             history: History::default(),
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },
+            autoscalers: Autoscalers::default(),
             notices: Notices::default(),
             wrote_at: None,
             outdated_until: None,

@@ -249,7 +249,8 @@ mod tests {
         let endpoint = Endpoint::Url("https://192.0.2.7:9443/".into());
         assert_eq!(endpoint.names().unwrap(), ["192.0.2.7"]);
         for hook in registered(&endpoint).mutating["webhooks"].as_array().unwrap() {
-            let url = "https://192.0.2.7:9443/admit/workloads";
+            let path = if hook["failurePolicy"] == "Fail" { "workloads" } else { "neighbours" };
+            let url = format!("https://192.0.2.7:9443/admit/{path}");
             assert_eq!(hook["clientConfig"], json!({"caBundle": "UEVN", "url": url}));
         }
         assert_eq!(

@@ -23,7 +23,7 @@ pub use callback::{Callback, CallbackReport, CallbackState, NOT_CALLED_BACK, que
 pub use convert::{engine_rollout, engine_status, status};
 pub use desired::{Desired, DesiredError, OWNER_ANNOTATION, desired, update_strategy};
 pub use matches::{drift, matches};
-pub use quantity::amount;
+pub use quantity::{amount, nanos};
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use rollback::{ROLLBACK_ANNOTATION, RollbackMark};
 pub use spec::{

@@ -15,7 +15,7 @@ pub fn amount(value: &Value) -> Option<String> {
 }
 
 /// Billionths; finer parts are rounded away from zero, as the API server does.
-fn nanos(value: &Value) -> Option<i128> {
+pub fn nanos(value: &Value) -> Option<i128> {
     let text = match value {
         Value::String(text) => text.trim().to_owned(),
         Value::Number(number) => number.to_string(),

@@ -54,7 +54,7 @@ pub async fn act(
 ) -> ActReport {
     let subject = Subject::new(Front::BatchRelease, observed.key.clone());
     let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
-    if let Err(error) = autoscalers::prepare(&mut writer.work, observed, action).await {
+    if let Err(error) = autoscalers::prepare(&mut writer.work, caches, observed, action).await {
         writer.failed(error);
         return writer.work.report;
     }

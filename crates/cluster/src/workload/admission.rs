@@ -7,6 +7,7 @@ use api::batches::{
 };
 use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
 use engine::front::Style;
+use engine::traffic::TrafficStatus;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -67,6 +68,17 @@ pub fn admission_context(
     let rollout = leader.and_then(|leader| leader.object.as_ref().ok());
     let style = rollout.map(|it| engine_rollout(it, None).style).unwrap_or_default();
     AdmissionContext { around, style, running, stable_revision, finished_revision, misjudged }
+}
+
+/// False if it is known that no Rollout has a pin on the Service in its status.
+pub fn may_be_pinned(caches: &Caches, service: &Key) -> bool {
+    let stores = caches.lock();
+    let pins = |seen: &Resource<Rollout>| {
+        let traffic = seen.object.as_ref().ok().and_then(|it| it.status.as_ref()?.traffic.as_ref());
+        let traffic = traffic.map(TrafficStatus::from);
+        traffic.is_some_and(|it| it.targets.service == service.name && it.routing.pin.is_some())
+    };
+    !stores.rollouts.listed() || stores.rollouts.in_namespace(&service.namespace).any(pins)
 }
 
 /// A rollback gives the stable ReplicaSet the highest revision number. Until the aborted Pods are gone, only

@@ -34,7 +34,7 @@ mod template;
 mod units;
 
 pub(crate) use admission::leader;
-pub use admission::{AdmissionContext, admission_context, claimed, claims};
+pub use admission::{AdmissionContext, admission_context, claimed, claims, may_be_pinned};
 pub use blue_green::applies as is_blue_green;
 pub(crate) use blue_green::surge_patch;
 pub(crate) use deployment::extra_status_patch;
@@ -456,6 +456,15 @@ pub fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
 /// A label of a raw object.
 pub fn label<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
     object.get("metadata")?.get("labels")?.get(name)?.as_str()
+}
+
+/// Removes an entry of a raw object's `labels` or `annotations`. An emptied map goes too, as in the API server.
+pub(crate) fn unmark(object: &mut Value, map: &str, name: &str) {
+    let Some(metadata) = object["metadata"].as_object_mut() else { return };
+    let Some(marks) = metadata.get_mut(map).and_then(Value::as_object_mut) else { return };
+    if marks.remove(name).is_some() && marks.is_empty() {
+        metadata.remove(map);
+    }
 }
 
 #[cfg(test)]

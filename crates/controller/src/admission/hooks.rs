@@ -5,6 +5,7 @@
 //! | --- | --- | --- |
 //! | our own resources | allowed | the status reports the same errors, and pausing must work |
 //! | direct edit of a managed StatefulSet | allowed | the webhook only warns |
+//! | pinned Service, autoscaler | allowed | the loop repairs them, and they must stay editable |
 //! | workload | denied | its own controller would replace Pods regardless of the steps |
 //!
 //! A Deployment is set to `Recreate` during a release, so it would lose all its Pods at once.
@@ -16,17 +17,19 @@ use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WOR
 use api::bedrock::OWNER_ANNOTATION;
 use api::checks;
 use cluster::Kind;
+use cluster::autoscaler::{DISABLED, OWN_SCALE_UP};
+use cluster::traffic::PINNED;
 use serde_json::{Value, json};
 
-use super::{ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
+use super::{NEIGHBOURS, ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
 
 /// Name of both configurations; cluster-scoped.
 pub const NAME: &str = "sluice";
 
 /// Seconds that the API server waits for an answer.
 const TIMEOUT: u32 = 5;
-/// The same for webhooks that only warn: an unreachable operator should not slow down scaling for long.
-const WARNING_TIMEOUT: u32 = 2;
+/// The same for webhooks that never deny: an unreachable operator should not slow down their writes for long.
+const SHORT_TIMEOUT: u32 = 2;
 
 /// The `ValidatingWebhookConfiguration`. `client_config` builds the `clientConfig` for a path;
 /// `namespace` limits the webhooks to one namespace.
@@ -86,7 +89,7 @@ fn manual_edits(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
             "scope": "Namespaced",
         }]);
         hook["failurePolicy"] = json!("Ignore");
-        hook["timeoutSeconds"] = json!(WARNING_TIMEOUT);
+        hook["timeoutSeconds"] = json!(SHORT_TIMEOUT);
         hook
     };
     let mut edits = hook("edits.statefulsets.apps.sluice.dev", "statefulsets");
@@ -126,8 +129,42 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
         hook["reinvocationPolicy"] = json!("IfNeeded");
         hook
     };
-    let webhooks = Kind::ALL.map(hook);
+    let mut webhooks = Kind::ALL.map(hook).to_vec();
+    webhooks.extend(neighbours(&client_config(NEIGHBOURS), namespace));
     configuration("MutatingWebhookConfiguration", &webhooks)
+}
+
+/// The webhooks that keep the pin of a Service and the hold of an autoscaler.
+fn neighbours(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
+    let hook = |[group, version, resource]: [&str; 3], operations: &[&str], expression: &str| {
+        let mut hook = common(&format!("{resource}.sluice.dev"), client_config, namespace);
+        hook["rules"] = json!([{
+            "apiGroups": [group],
+            "apiVersions": [version],
+            "operations": operations,
+            "resources": [resource],
+            "scope": "Namespaced",
+        }]);
+        hook["matchConditions"] = json!([{"name": "concerns-release", "expression": expression}]);
+        hook["failurePolicy"] = json!("Ignore");
+        hook["timeoutSeconds"] = json!(SHORT_TIMEOUT);
+        hook
+    };
+    let changes = "object.spec != oldObject.spec";
+    let mut services = hook(["", "v1", "services"], &["UPDATE"], changes);
+    services["objectSelector"] =
+        json!({"matchExpressions": [{"key": PINNED, "operator": "Exists"}]});
+    let [was_held, is_held] = ["oldObject", "object"].map(|it| {
+        format!(
+            "{it}.spec.scaleTargetRef.name.endsWith('{DISABLED}') || \
+             (has({it}.metadata.annotations) && '{OWN_SCALE_UP}' in {it}.metadata.annotations)"
+        )
+    });
+    // A new autoscaler has no mark, and may scale before the loop looks.
+    let concerns =
+        format!("request.operation == 'CREATE' || ({changes} && ({was_held} || {is_held}))");
+    let autoscalers = ["autoscaling", "v2", "horizontalpodautoscalers"];
+    [services, hook(autoscalers, &["CREATE", "UPDATE"], &concerns)]
 }
 
 /// The CEL condition for workload updates that need review: a new template or rollout id and,
@@ -229,6 +266,12 @@ mod tests {
         configuration["webhooks"].as_array().unwrap().clone()
     }
 
+    fn mutating_at(path: &str) -> Vec<Value> {
+        let mut all = webhooks(&mutating(&client_config, None));
+        all.retain(|hook| hook["clientConfig"] == client_config(path));
+        all
+    }
+
     #[test]
     fn every_field_is_one_that_the_api_knows() {
         /// A round trip through the API type drops unknown fields.
@@ -244,10 +287,11 @@ mod tests {
 
     #[test]
     fn failure_policies_allow_a_pause_but_no_unheld_change_during_an_outage() {
-        for hook in webhooks(&validating(&client_config, None)) {
+        for hook in [webhooks(&validating(&client_config, None)), mutating_at(NEIGHBOURS)].concat()
+        {
             assert_eq!(hook["failurePolicy"], "Ignore", "{hook}");
         }
-        for hook in webhooks(&mutating(&client_config, None)) {
+        for hook in mutating_at(WORKLOADS) {
             assert_eq!(hook["failurePolicy"], "Fail", "{hook}");
             assert!(hook["matchConditions"][0]["expression"].is_string(), "{hook}");
         }
@@ -255,7 +299,7 @@ mod tests {
 
     #[test]
     fn the_webhook_selects_only_labelled_workloads() {
-        for hook in webhooks(&mutating(&client_config, None)) {
+        for hook in mutating_at(WORKLOADS) {
             let selector = &hook["objectSelector"]["matchExpressions"];
             assert_eq!(*selector, json!([{"key": WORKLOAD_TYPE, "operator": "Exists"}]), "{hook}");
             assert_eq!(hook["rules"][0]["operations"], json!(["UPDATE"]));
@@ -264,7 +308,7 @@ mod tests {
 
     #[test]
     fn the_webhook_covers_every_version_of_each_kind() {
-        let all = webhooks(&mutating(&client_config, None)).into_iter().map(|hook| {
+        let all = mutating_at(WORKLOADS).into_iter().map(|hook| {
             let rule = &hook["rules"][0];
             let words = |field: &str| rule[field].as_array().unwrap().clone();
             (hook["name"].clone(), words("apiGroups"), words("apiVersions"), words("resources"))

@@ -11,6 +11,7 @@
 mod answer;
 mod ending;
 mod manual_edits;
+mod neighbours;
 pub mod hooks;
 mod rolled_back;
 mod rollout_checks;
@@ -44,6 +45,8 @@ pub const ROLLOUTS: &str = "/admit/rollouts";
 pub const ROLLOUT_CHECKS: &str = "/admit/rolloutchecks";
 /// The path that reviews of workloads are posted to.
 pub const WORKLOADS: &str = "/admit/workloads";
+/// The path that reviews of Services and autoscalers are posted to.
+pub const NEIGHBOURS: &str = "/admit/neighbours";
 /// The path for direct edits of StatefulSets that a `StatefulsetRollout` may manage.
 pub const STATEFULSETS: &str = "/admit/statefulsets";
 
@@ -91,6 +94,7 @@ impl Webhook {
             ROLLOUTS => rollouts::review_request(self, request),
             ROLLOUT_CHECKS => rollout_checks::review_request(request),
             WORKLOADS => workloads::review_request(self, request),
+            NEIGHBOURS => neighbours::review_request(self, request),
             _ => return None,
         };
         self.metrics.admission(result.word());
@@ -122,6 +126,7 @@ where
                 ROLLOUT_CHECKS,
                 WORKLOADS,
                 STATEFULSETS,
+                NEIGHBOURS,
                 CONVERT_PATH,
             ];
             if !paths.contains(&path.as_str()) {

@@ -13,6 +13,7 @@ use crate::metrics::Gauges;
 use crate::outbox::Outbox;
 use crate::state::ReconcileState;
 
+mod autoscalers;
 mod batch_release;
 mod borrowed;
 mod detached;
@@ -24,6 +25,7 @@ mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use autoscalers::Autoscalers;
 pub(crate) use detached::{Detached, Finished};
 
 /// The result of a reconcile.
@@ -82,7 +84,8 @@ async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next>
         (Front::Rollout, _) => sequence::run::<observe::rollout::Observed>(scope, state).await?,
         (Front::BatchRelease, Some(manager)) => Next { wake: Some(manager.until), gauges: None },
         (Front::BatchRelease, None) => {
-            sequence::run::<observe::batch_release::Observed>(scope, state).await?
+            let next = sequence::run::<observe::batch_release::Observed>(scope, state).await?;
+            Next { wake: earlier(next.wake, state.autoscalers.tend(scope).await), ..next }
         }
     };
     // This comes last, so that it never delays a hold.

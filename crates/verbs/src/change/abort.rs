@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use api::batches::names::ROLLBACK_IN_BATCH;
-use cluster::workload::{is_blue_green, lowered_min_ready, raised_sets};
-use cluster::{Front, Key, WorkloadKey, autoscaler};
+use cluster::workload::{lowered_min_ready, raised_sets};
+use cluster::{Front, autoscaler};
 use engine::front::statefulset_rollout::Phase;
 use engine::history::{NoUndo, ReleaseHistory};
 use serde_json::Value;
 
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
 use super::{Edit, traffic};
-use crate::facts::PercentFacts;
 use crate::facts::revision::Revision;
 use crate::facts::steps::{StepsFacts, plan};
 use crate::facts::workload::{WorkloadFacts, is_marked};
+use crate::facts::{PercentFacts, decoded};
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
 use crate::view::percent::PercentSummary;
@@ -52,12 +52,6 @@ pub(super) async fn prepare(
         // An abort must not fail because its user may not patch ReplicaSets.
         let lowering = lower_superseded(session, workload);
         let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;
-        if is_blue_green(&workload.raw) && !session.is_dry_run {
-            // Where this fails, the operator does it when it is back.
-            let key = Key::new(workload.namespace.as_str(), workload.name.as_str());
-            let named = WorkloadKey::new(workload.kind, key);
-            let _ = autoscaler::set_enabled(session.client(), &named, true).await;
-        }
     }
     Ok(())
 }
@@ -69,7 +63,19 @@ pub(super) async fn finish(session: &Session, found: &FoundRollout, operator_dow
     }
     let message = super::canary::remove(session, found).await;
     traffic::clean_up(session, found).await;
-    message
+    message + &free_autoscalers(session, found).await
+}
+
+/// Not before the write: until then, the webhook of a replica on standby keeps them held.
+async fn free_autoscalers(session: &Session, found: &FoundRollout) -> String {
+    let rollout = decoded(&found.raw, "rollout").ok().filter(|_| !session.is_dry_run);
+    let Some(rollout) = rollout else { return String::new() };
+    match autoscaler::give_back(session.client(), &rollout).await {
+        Err(error) if !error.is_gone() => {
+            format!(". Any autoscaler stays held until the operator is back: {error}")
+        }
+        _ => String::new(),
+    }
 }
 
 /// Does what the operator does before it hands a Deployment back under a raised `minReadySeconds`, so that

@@ -88,26 +88,42 @@ fn a_change_that_no_webhook_saw_is_held_late_and_gets_a_canary() {
     });
 }
 
+/// An operator whose role has only these verbs for the resource.
+async fn restricted(resource: &str, verbs: &[&str]) -> Stage {
+    let harness = simulation::Harness::with_kruise(1).await;
+    let (router, _) = rights::of_the_account(&harness).await;
+    let operator = harness.operator(router, "operator", controller::ControllerSettings::default());
+    harness.admit_by(operator.admission.clone()).await;
+    let stage = Stage { client: harness.client(), harness, operator };
+    let namespace = json!({"metadata": {"name": NAMESPACE}});
+    stage.send("POST", "/api/v1/namespaces", &namespace).await.unwrap();
+    let role = "/apis/rbac.authorization.k8s.io/v1/clusterroles/sluice";
+    let mut rules = stage.get(role).await["rules"].take();
+    for rule in rules.as_array_mut().unwrap() {
+        if rule["resources"] == json!([resource]) {
+            rule["verbs"] = json!(verbs);
+        }
+    }
+    stage.patch(role, &json!({"rules": rules})).await.unwrap();
+    sleep(Duration::from_secs(5)).await;
+    stage
+}
+
+#[test]
+fn without_the_permission_for_autoscalers_a_canary_release_warns_and_goes_on() {
+    in_virtual_time(async {
+        let stage = restricted("horizontalpodautoscalers", &["watch"]).await;
+        let user = released(&stage).await;
+        user.set_image(DEPLOYMENTS, "app:v2").await;
+        user.finish().await;
+        assert!(stage.env().is_told("Rollout", "AutoscalerNotHeld").await.unwrap());
+    });
+}
+
 #[test]
 fn without_the_permission_a_canary_release_says_so_and_can_be_aborted() {
     in_virtual_time(async {
-        let harness = simulation::Harness::with_kruise(1).await;
-        let (router, _) = rights::of_the_account(&harness).await;
-        let operator =
-            harness.operator(router, "operator", controller::ControllerSettings::default());
-        harness.admit_by(operator.admission.clone()).await;
-        let stage = Stage { client: harness.client(), harness, operator };
-        let namespace = json!({"metadata": {"name": NAMESPACE}});
-        stage.send("POST", "/api/v1/namespaces", &namespace).await.unwrap();
-        let role = "/apis/rbac.authorization.k8s.io/v1/clusterroles/sluice";
-        let mut rules = stage.get(role).await["rules"].take();
-        for rule in rules.as_array_mut().unwrap() {
-            if rule["resources"] == json!(["deployments"]) {
-                rule["verbs"] = json!(["get", "list", "watch", "patch"]);
-            }
-        }
-        stage.patch(role, &json!({"rules": rules})).await.unwrap();
-        sleep(Duration::from_secs(5)).await;
+        let stage = restricted("deployments", &["get", "list", "watch", "patch"]).await;
         let user = released(&stage).await;
         user.set_image(DEPLOYMENTS, "app:v2").await;
         let says = |it: &Value| {

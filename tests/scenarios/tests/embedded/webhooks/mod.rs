@@ -4,12 +4,14 @@
 
 mod abort;
 mod applier;
+mod autoscalers;
 mod canary;
 mod conversion;
 mod gone;
 mod held;
 mod min_ready;
 mod overriding;
+mod pin;
 mod refused;
 mod restore;
 mod scaled_down;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use kube::Client;
-use scenarios::env::Kind;
+use scenarios::env::{Env, Kind};
 use serde_json::{Value, json};
 use simulation::{Harness, Operator, send, wait_for};
 
@@ -50,6 +50,13 @@ impl Stage {
         let caches = Arc::clone(&stage.operator.admission.triggers.caches);
         wait_for(Duration::from_secs(60), || async { caches.ready() }).await.expect("caches");
         stage
+    }
+
+    /// The namespace, as scenarios see one.
+    pub(crate) fn env(&self) -> Env {
+        let (client, namespace) = (self.client.clone(), NAMESPACE.to_owned());
+        let look = Duration::from_millis(500);
+        Env { client, namespace, look, services: Default::default(), patience: 1 }
     }
 
     /// From here on nobody answers, as if the operator were gone; it goes on with everything else.
