@@ -1,5 +1,6 @@
-//! The Lua and CEL of `docs/guides/gitops.md`, against the statuses that the operator writes.
+//! The Lua, jq and CEL of `docs/guides/gitops.md`, against the statuses that the operator writes.
 
+mod drift;
 mod tools;
 
 use std::time::Duration;

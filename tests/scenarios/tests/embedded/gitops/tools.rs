@@ -50,6 +50,16 @@ impl Page {
         health["status"].as_str().unwrap().to_owned()
     }
 
+    /// The object without what Argo CD ignores in it.
+    pub(super) fn argo_compares(&self, object: &Value) -> Value {
+        let rules = self.0.iter().filter_map(|it| it["spec"]["ignoreDifferences"].as_array());
+        let rules = rules.flatten().filter(|rule| rule["kind"] == object["kind"]);
+        let paths = rules.flat_map(|rule| rule["jqPathExpressions"].as_array().unwrap());
+        paths.fold(object.clone(), |object, path| {
+            run("jq", &format!("del({})", path.as_str().unwrap()), &object.to_string())
+        })
+    }
+
     fn actions(&self, object: &Value) -> Value {
         serde_saphyr::from_str(self.customization("actions", object)).unwrap()
     }
@@ -99,12 +109,16 @@ impl Page {
 
 fn lua(script: &str, object: &Value) -> Value {
     let program = format!("obj = {}\nscript = [==[{script}]==]\n{SANDBOX}", literal(object));
-    let mut command = Command::new(LUA);
-    command.arg("-").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    run(LUA, "-", &program)
+}
+
+fn run(program: &str, argument: &str, input: &str) -> Value {
+    let mut command = Command::new(program);
+    command.arg(argument).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
-    child.stdin.take().unwrap().write_all(program.as_bytes()).unwrap();
+    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
-    assert!(output.stderr.is_empty(), "{}\n{object:#}", String::from_utf8_lossy(&output.stderr));
+    assert!(output.stderr.is_empty(), "{}\n{input}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
