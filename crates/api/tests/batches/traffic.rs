@@ -168,7 +168,7 @@ fn an_ingress_refuses_what_only_gateway_api_can_say() {
     let (a, b, cookie) = (pair("a"), pair("b"), pair("canary-by-cookie"));
     let step = |key: &str, value: &Value| json!([{"replicas": 1, "traffic": "5%", key: value}]);
     let (matches, changes) = ("matches", "requestHeaderModifier");
-    for class in IngressClass::ALL {
+    for class in [IngressClass::Nginx, IngressClass::AliyunAlb, IngressClass::Mse] {
         let either = json!([{"headers": [a]}, {"headers": [cookie]}]);
         accept(&routed(&ingress(class.name()), &step(matches, &either)));
     }
@@ -320,4 +320,49 @@ fn matches_override_the_share_in_an_http_route_but_not_in_an_ingress() {
         let spec = traffic::read(&typed(&routed(&routing, &steps))).unwrap().unwrap();
         assert_eq!(spec.steps[0], Some(Split { weight, rules_of: Some(1) }));
     }
+}
+
+fn refuses_update(before: &Value, after: &Value) -> bool {
+    let context = ValidationContext { before: Some(before), ..ValidationContext::default() };
+    validate(after, &context).iter().any(|it| it.severity == Severity::Error)
+}
+
+#[test]
+fn what_a_class_drops_is_refused_only_when_it_is_written() {
+    let exact = |name: &str, value: &str| json!({"headers": [{"name": name, "value": value}]});
+    let pattern = |value: &str| json!({"headers": [{"name": "a", "value": value, "type": "RegularExpression"}]});
+    let with = |class: &str, matches: &[Value]| {
+        routed(&ingress(class), &json!([{"replicas": 1, "traffic": "5%", "matches": matches}]))
+    };
+    accept(&with("nginx", &[exact("a", "A b-._~/:1")]));
+    accept(&with("nginx", &[pattern(r"^ann\x40shop\.test$")]));
+    accept(&routed(&ingress("higress"), &json!([{"replicas": 1, "matches": [exact("a", "@")]}])));
+    for (class, matches, words) in [
+        ("", vec![exact("a", "ann@shop.test")], r"RegularExpression and write it as \x40"),
+        ("nginx", vec![exact("a", "é")], "another value"),
+        ("nginx", vec![exact("a+b", "1")], "another header"),
+        ("nginx", vec![exact("canary-by-cookie", "a=b")], "another cookie"),
+        ("nginx", vec![pattern("x{2,4}")], "aa?a?"),
+        ("nginx", vec![pattern("a b")], r"\x20"),
+        ("higress", vec![exact("a", "1"), exact("canary-by-cookie", "b")], "ignores a cookie"),
+        ("higress", vec![exact("a", "1")], "ignores a share"),
+    ] {
+        accept(&with("mse", &matches));
+        for version in [Version::V1alpha1, Version::V1beta1] {
+            let object = convert(&with(class, &matches), version).unwrap();
+            let found = errors(&object, None);
+            assert!(found.len() == 1 && found[0].message.contains(words), "{found:?}");
+            assert!(traffic::read(&typed(&object)).is_ok() && !refuses_update(&object, &object));
+        }
+    }
+}
+
+#[test]
+fn the_default_class_can_be_named_in_mid_release() {
+    let steps = json!([{"replicas": 1, "traffic": "5%"}]);
+    let mut before = routed(&json!({"service": "web", "ingress": {"name": "shop"}}), &steps);
+    assert!(!traffic::names_class(&typed(&convert(&before, Version::V1alpha1).unwrap())));
+    before["status"] = json!({"phase": "Progressing"});
+    assert!(!refuses_update(&before, &routed(&ingress("nginx"), &steps)));
+    assert!(refuses_update(&before, &routed(&ingress("mse"), &steps)));
 }

@@ -3,6 +3,7 @@
 //! The stored types keep these fields as JSON, so that plan hashes stay and one odd object cannot break the
 //! watch. Validation and the engine both go through [`check`], so they refuse the same.
 
+mod dropped;
 mod ingress;
 mod rules;
 mod shape;
@@ -19,6 +20,7 @@ use engine::traffic::{Split, TrafficSpec};
 use kube::ResourceExt;
 use serde_json::Value;
 
+pub use self::dropped::dropped;
 pub use self::rules::{
     COOKIE_HEADER, Header, HeaderChanges, PathMatch, PathMatchType, RequestMatch, StepRules,
     ValueMatch, ValueMatchType,
@@ -58,6 +60,13 @@ pub fn rules(rollout: &Rollout, step: u32) -> StepRules {
         step::read(&step.common, "", &mut Vec::new())
     };
     read().unwrap_or_default()
+}
+
+/// Whether the Rollout sets `classType` itself. Neither the CRD nor the webhook fills it in.
+pub fn names_class(rollout: &Rollout) -> bool {
+    let Ok(settings) = rollout.spec.strategy.settings() else { return false };
+    let entry = settings.common.traffic_routings.as_ref().and_then(|all| all.first());
+    entry.and_then(|it| it["ingress"]["classType"].as_str()).is_some_and(|it| !it.is_empty())
 }
 
 /// The labels of `patchPodTemplateMetadata`. Only the canary style has them.

@@ -2,6 +2,7 @@
 
 use engine::front::Style;
 use engine::front::rollout::Phase;
+use engine::traffic::IngressClass;
 use serde_json::Value;
 
 use super::version;
@@ -37,7 +38,7 @@ fn rollout(before: &View<'_>, after: &View<'_>, steps_unused: bool, out: &mut Ve
     }
     let is_old = after.version == Version::V1alpha1
         && ![before.style(), after.style()].contains(&Style::BlueGreen);
-    if before.routings() != after.routings() {
+    if routings(before) != routings(after) {
         let strategy = if is_old { "Canary" } else { "Canary|BlueGreen" };
         out.push(Finding::error(
             after.setting("trafficRoutings"),
@@ -68,6 +69,17 @@ fn rollout(before: &View<'_>, after: &View<'_>, steps_unused: bool, out: &mut Ve
     if !steps_unused && before.steps().len() != after.steps().len() {
         out.push(Finding::error(after.setting("steps"), "Amount of Rollout steps are immutable during a release: change it with the Pod template, or afterwards"));
     }
+}
+
+/// The routings without a `classType` that is the default. Naming it frees a release that its Ingress's
+/// controller has blocked, and changes no object.
+fn routings(view: &View<'_>) -> Vec<Value> {
+    let mut all = view.routings().to_vec();
+    for ingress in all.iter_mut().filter_map(|it| it.get_mut("ingress")?.as_object_mut()) {
+        let is_default = |class: &Value| class == "" || class == IngressClass::default().name();
+        ingress.retain(|key, value| key != "classType" || !is_default(value));
+    }
+    all
 }
 
 /// Switching to another workload would leave the first one held.
