@@ -73,7 +73,8 @@ pub(crate) fn wait_until_served<'a>(
         let on_update = move |seen| sender.send_modify(|state| state.update(source, seen));
         let definitions =
             Source::of("customresourcedefinitions", &["/apis/apiextensions.k8s.io/v1"]);
-        let definitions = Source { name: Some(name), ..definitions };
+        let definitions =
+            Source { name: Some(name), may_be_forbidden: source.may_be_forbidden, ..definitions };
         let mut watching = watch(client.clone(), definitions, None, jitter, on_update).boxed();
         // When to try without a sign from the watch.
         let mut due: Option<Instant> = None;

@@ -360,6 +360,7 @@ impl Cached for CachedBudget {
         let selects = |labels: &Value| {
             [&change.old, &change.new].into_iter().flatten().any(|budget| budget.selects(labels))
         };
+        stores.networks.wake_for_budget(change, woken);
         let namespace = &change.key.namespace;
         for rollout in stores.statefulset_rollouts.in_namespace(namespace) {
             let live = rollout.workload.as_ref().and_then(|it| stores.template_labels(it));

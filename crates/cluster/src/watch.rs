@@ -51,6 +51,8 @@ pub struct Source {
     pub fields: Option<&'static str>,
     /// Ask for the objects' metadata alone.
     pub metadata_only: bool,
+    /// The caller reports a missing permission, so the retries are not logged.
+    pub may_be_forbidden: bool,
 }
 
 impl Source {
@@ -64,6 +66,7 @@ impl Source {
             name: None,
             fields: None,
             metadata_only: false,
+            may_be_forbidden: false,
         }
     }
 
@@ -234,7 +237,9 @@ pub async fn watch<K: Watched>(
             }
         };
         let pause = backoff.pause().max(Duration::from_secs(asked.unwrap_or(0).into()));
-        warn!(kind, ?pause, why, "watch failed; retrying");
+        if !(forbidden && source.may_be_forbidden) {
+            warn!(kind, ?pause, why, "watch failed; retrying");
+        }
         broken = true;
         on_update(WatchUpdate::Broken { why, forbidden });
         tokio::time::sleep(pause).await;

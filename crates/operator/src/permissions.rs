@@ -218,7 +218,8 @@ pub const SERVED: &[Rule] = &[
         resource: "horizontalpodautoscalers",
         verbs: &["get", "list", "patch"],
         name: None,
-        why: "disable a workload's autoscalers during a blue-green release; give borrowed fields back",
+        why: "hold a workload's autoscalers during a blue-green or canary-style release; give \
+              borrowed fields back",
     },
     Rule {
         group: "policy",
@@ -284,16 +285,46 @@ pub const TRAFFIC: &[Rule] = &[
         name: None,
         why: "add the canary Service to a route, and restore the route",
     },
+    Rule {
+        group: "gateway.networking.k8s.io",
+        resource: "backendtlspolicies",
+        verbs: &["list", "watch"],
+        name: None,
+        why: "refuse a share if a policy names the Service but not its canary",
+    },
 ];
 
-/// The cluster-scoped rule that goes with [`TRAFFIC`].
-pub const GATEWAY_DEFINITION: &[Rule] = &[Rule {
-    group: "apiextensions.k8s.io",
-    resource: "customresourcedefinitions",
-    verbs: &["list", "watch"],
-    name: Some("httproutes.gateway.networking.k8s.io"),
-    why: "notice when Gateway API is installed",
-}];
+/// The rules that go with [`TRAFFIC`] outside the served namespaces.
+pub const TRAFFIC_LOOKUPS: &[Rule] = &[
+    Rule {
+        group: "networking.k8s.io",
+        resource: "ingressclasses",
+        verbs: &["list", "watch"],
+        name: None,
+        why: "refuse a share if the Ingress's controller ignores canary annotations",
+    },
+    Rule {
+        group: "",
+        resource: "configmaps",
+        verbs: &["list", "watch"],
+        name: Some(cluster::traffic::review::SCRIPTS),
+        why: "refuse a share if OpenKruise Rollouts had a team's script for the Ingress's class",
+    },
+    Rule {
+        group: "apiextensions.k8s.io",
+        resource: "customresourcedefinitions",
+        verbs: &["list", "watch"],
+        name: Some("httproutes.gateway.networking.k8s.io"),
+        why: "notice when Gateway API is installed",
+    },
+    Rule {
+        group: "apiextensions.k8s.io",
+        resource: "customresourcedefinitions",
+        verbs: &["list", "watch"],
+        name: Some("backendtlspolicies.gateway.networking.k8s.io"),
+        why: "the same",
+    },
+];
 
 /// Rules for leader election, in the operator's own namespace.
 pub const ELECTION: &[Rule] = &[
@@ -437,17 +468,9 @@ mod tests {
 
     #[test]
     fn no_rule_has_a_wildcard() {
-        for rule in [
-            SERVED,
-            NODES,
-            TRAFFIC,
-            GATEWAY_DEFINITION,
-            ELECTION,
-            AUTHORITY,
-            REGISTRATION,
-            OWNERSHIP,
-        ]
-        .concat()
+        for rule in
+            [SERVED, NODES, TRAFFIC, TRAFFIC_LOOKUPS, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP]
+                .concat()
         {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");

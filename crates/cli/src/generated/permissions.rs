@@ -1,7 +1,7 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
 use operator::permissions::{
-    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC,
+    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 
 const INTRODUCTION: &str = "\
@@ -23,10 +23,16 @@ const SECTIONS: [(&str, &str, &[Rule]); 8] = [
     (
         "Traffic routing",
         "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, in the \
-         same role as the served namespaces. Each kind is watched only while a Rollout names one.",
+         same role as the served namespaces. Each kind is watched only while a Rollout needs it.",
         TRAFFIC,
     ),
-    ("Gateway API", "With traffic routing, in the ClusterRole `sluice`.", GATEWAY_DEFINITION),
+    (
+        "Look-ups for traffic routing",
+        "With traffic routing, in the ClusterRole `sluice`. With `--namespace-only` they are left out: a \
+         Rollout with an Ingress goes on unchecked, and warns with `LookupForbidden` until an administrator \
+         grants the first two.",
+        TRAFFIC_LOOKUPS,
+    ),
     ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
     ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
     ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),

@@ -31,6 +31,11 @@ impl Labels {
         self.iter().find_map(|(name, value)| (name == key).then_some(value))
     }
 
+    /// Whether a Service with this selector selects them.
+    pub(crate) fn include(&self, selector: &BTreeMap<String, String>) -> bool {
+        selector.iter().all(|(key, value)| self.get(key) == Some(value))
+    }
+
     /// All of them.
     pub fn to_map(&self) -> BTreeMap<String, String> {
         self.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()

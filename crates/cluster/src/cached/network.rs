@@ -9,7 +9,7 @@ use crate::key::Key;
 use crate::table::Row;
 use crate::watch::Watched;
 
-/// A Service, an Ingress or an HTTPRoute.
+/// A Service, an Ingress, an HTTPRoute, or an object that is looked up for them.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Value")]
 pub(crate) struct CachedNetworkObject {
@@ -19,7 +19,7 @@ pub(crate) struct CachedNetworkObject {
     pub(crate) borrowed: bool,
     /// A Service's selector.
     pub(crate) selector: Labels,
-    /// Metadata, spec, and the status of a route's parents.
+    /// Metadata, spec, a ConfigMap's data, and the status of a route's parents.
     text: Box<str>,
 }
 
@@ -29,11 +29,16 @@ impl From<Value> for CachedNetworkObject {
         let borrowed = crate::ownership::any_borrowed(take("/metadata/managedFields"));
         let (mut metadata, spec, parents) =
             (take("/metadata"), take("/spec"), take("/status/parents"));
+        let data = take("/data");
         if let Some(fields) = metadata.as_object_mut() {
             fields.retain(|key, value| !value.is_null() && key != "creationTimestamp");
         }
         if let Some(all) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
             all.remove(LAST_APPLIED);
+        }
+        let mut kept = json!({"metadata": metadata, "spec": spec, "status": {"parents": parents}});
+        if !data.is_null() {
+            kept["data"] = data;
         }
         let field = |name: &str| metadata[name].as_str().unwrap_or_default().to_owned();
         Self {
@@ -41,9 +46,7 @@ impl From<Value> for CachedNetworkObject {
             resource_version: field("resourceVersion"),
             borrowed: borrowed.unwrap_or_default(),
             selector: Labels::deserialize(&spec["selector"]).unwrap_or_default(),
-            text: json!({"metadata": metadata, "spec": spec, "status": {"parents": parents}})
-                .to_string()
-                .into(),
+            text: kept.to_string().into(),
         }
     }
 }

@@ -8,8 +8,10 @@ pub(crate) mod cache;
 mod gateway;
 mod generated;
 mod ingress;
+mod lookup;
 mod objects;
 mod problems;
+pub mod review;
 mod router;
 mod service;
 #[cfg(test)]
@@ -18,8 +20,10 @@ mod tests;
 use api::batches::traffic::{CANARY_SUFFIX, StepRules};
 use serde_json::Value;
 
+pub(crate) use self::lookup::Lookup;
 pub use self::objects::{Objects, Part};
 pub use self::router::{Change, Router, Write};
+pub use self::service::{PINNED, with_pin_kept};
 
 /// What a route sends to the canary Service: a `Split` with the rules of its step.
 #[derive(Clone, Debug, Default, PartialEq)]

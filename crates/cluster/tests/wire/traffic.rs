@@ -31,6 +31,8 @@ struct Stage {
     /// The operator's requests for Services and routes.
     asked: Arc<Mutex<Vec<String>>>,
     forbidden: Arc<AtomicBool>,
+    /// Whether requests for BackendTLSPolicies get no answer.
+    silent: Arc<AtomicBool>,
 }
 
 impl Stage {
@@ -43,9 +45,11 @@ impl Stage {
         tokio::spawn(sim.drive());
         let (asked, forbidden) =
             (Arc::<Mutex<Vec<String>>>::default(), Arc::<AtomicBool>::default());
-        let (log, refuses) = (asked.clone(), forbidden.clone());
+        let silent = Arc::<AtomicBool>::default();
+        let (log, refuses, hangs) = (asked.clone(), forbidden.clone(), silent.clone());
         let guard = move |request: axum::extract::Request, next: Next| {
             let path = request.uri().path().to_owned();
+            let hangs = path.ends_with("/backendtlspolicies") && hangs.load(Ordering::Relaxed);
             let is_network =
                 ["/services", "/ingresses", "/httproutes"].iter().any(|it| path.contains(it));
             log.lock().unwrap().extend(is_network.then_some(path));
@@ -53,6 +57,7 @@ impl Stage {
             async move {
                 let status = json!({"kind": "Status", "status": "Failure", "code": 403});
                 match is_refused {
+                    _ if hangs => std::future::pending().await,
                     true => (StatusCode::FORBIDDEN, status.to_string()).into_response(),
                     false => next.run(request).await,
                 }
@@ -63,8 +68,15 @@ impl Stage {
         let wakes = woken.clone();
         let caches = Caches::new(Box::new(move |it, _| wakes.lock().unwrap().push(it.clone())));
         let user = Client::new(sim.router(), "default");
-        let stage =
-            Self { user, operator: ApiClient { client, clock }, caches, woken, asked, forbidden };
+        let stage = Self {
+            user,
+            operator: ApiClient { client, clock },
+            caches,
+            woken,
+            asked,
+            forbidden,
+            silent,
+        };
         for crd in api::crds() {
             let mut crd = json!(crd);
             crd["spec"]["conversion"] = json!({"strategy": "None"});
@@ -305,7 +317,7 @@ async fn each_obstacle_is_named_until_it_is_gone() {
     says(Reason::TrafficForbidden, "trafficRouting.enabled");
     stage.forbidden.store(false, Ordering::Relaxed);
     pass(30).await;
-    says(Reason::TrafficTargetNotFound, "its CRD is missing");
+    says(Reason::TrafficTargetNotFound, "its CRD is missing or too old");
     stage.add_route().await;
     stage.send("APPLY", SERVICE, &service("other")).await;
     says(Reason::CannotRoute, "Service web selects no Pod of Deployment web");
@@ -323,4 +335,44 @@ async fn a_second_rollout_leaves_the_pin_of_the_first_alone() {
     assert_eq!((in_sync, found), (true, Routing::default()));
     assert!(problem.unwrap().message.contains("is in a release of Rollout web"));
     assert_eq!(stage.network().problem, None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_look_up_without_an_answer_hides_no_pod_and_is_soon_given_up() {
+    let stage = Stage::start("apps/v1", "Deployment").await;
+    stage.silent.store(true, Ordering::Relaxed);
+    stage.add_route().await;
+    stage.add_rollout("web", "apps/v1", "Deployment").await;
+    let Network { looking_up, stable_pods, warnings, .. } = stage.network();
+    assert_eq!((looking_up, stable_pods.len(), warnings.len()), (true, 1, 0));
+    stage.was_woken();
+    pass(10).await;
+    let Network { looking_up, refusal, warnings, .. } = stage.network();
+    assert_eq!((stage.was_woken(), looking_up, refusal), (true, false, None));
+    assert!(warnings[0].message.contains("fails to read BackendTLSPolicies"));
+    stage.silent.store(false, Ordering::Relaxed);
+    pass(60).await;
+    assert_eq!(stage.network().warnings, [], "a missing kind is no finding");
+}
+
+#[tokio::test(start_paused = true)]
+async fn another_workload_and_a_loose_budget_wake_a_rollout_at_rest() {
+    let stage = Stage::routed("apps/v1", "Deployment").await;
+    let deployments = "/apis/apps/v1/namespaces/default/deployments";
+    let mut second = stage.get(&format!("{deployments}/web")).await.unwrap();
+    second["metadata"] = json!({"name": "second"});
+    let budget = json!({
+        "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"},
+        "spec": {"maxUnavailable": 2, "selector": {}},
+    });
+    for (path, object, reason) in [
+        (deployments, second, Reason::SharedService),
+        ("/apis/policy/v1/namespaces/default/poddisruptionbudgets", budget, Reason::SharedBudget),
+    ] {
+        stage.was_woken();
+        stage.send("POST", path, &object).await;
+        pass(60).await;
+        assert!(stage.was_woken());
+        assert_eq!(stage.network().warnings.pop().unwrap().reason, reason);
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::{Install, NAME, labels};
 use crate::permissions::{
-    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, REGISTRATION, Rule, SERVED, TRAFFIC,
+    AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 use serde_json::{Value, json};
 
@@ -16,8 +16,7 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
     let optional = |rules| if install.traffic_routing { rules } else { [].as_slice() };
     match &install.only {
         None => {
-            let rules =
-                [SERVED, NODES, REGISTRATION, optional(TRAFFIC), optional(GATEWAY_DEFINITION)];
+            let rules = [SERVED, NODES, REGISTRATION, optional(TRAFFIC), optional(TRAFFIC_LOOKUPS)];
             all.extend(role(install, NAME, None, &rules.concat()));
             all.extend(role(install, OWN, home, &[ELECTION, AUTHORITY].concat()));
         }

@@ -1,36 +1,90 @@
-//! Checks a Rollout's routing against the Services and routes in the files, as the operator would.
+//! Checks a Rollout's routing against the objects in the files, as the operator would.
 
 use api::Finding;
+use api::batches::names::CANARY_DEPLOYMENT;
 use api::batches::{Rollout, to_stored, traffic};
+use cluster::cached::labels::Labels;
+use cluster::traffic::review::{Review, SCRIPTS, SCRIPTS_NAMESPACE, Surroundings, Workload};
 use cluster::traffic::{Objects, Part, Router};
+use engine::traffic::Split;
+use serde::Deserialize;
 use serde_json::Value;
+use verbs::facts::workload::replicas;
 
-use super::cross::namespace;
+use super::budgets;
+use super::cross::{namespace, workload_of};
+use super::kind::workload_kind;
 
-/// Warns of the first thing that would block a release.
-pub(super) fn check(manifest: &Value, all: &[Value]) -> Option<Finding> {
-    let mut stored = to_stored(manifest).ok()?;
+/// Warns of what would block a release, and of what the operator would warn of.
+pub(super) fn check(manifest: &Value, all: &[Value]) -> Vec<Finding> {
+    let Ok(mut stored) = to_stored(manifest) else { return Vec::new() };
     stored["status"] = Value::Null;
-    let rollout: Rollout = serde_json::from_value(stored).ok()?;
-    let spec = traffic::read(&rollout).ok()??;
-    let path = format!("{}.trafficRoutings[0]", rollout.spec.strategy.path());
-    let mut objects = Objects::new();
-    for (part, name) in Part::all(&spec.targets) {
-        let of_kind = || all.iter().filter(|it| it["kind"] == part.kind());
-        let is_named = |it: &&Value| {
-            it["metadata"]["name"] == name.as_str() && namespace(it) == namespace(manifest)
-        };
-        if let Some(found) = of_kind().find(is_named) {
-            objects.insert(part, found.clone());
-        } else if !part.is_generated() {
-            // Without any object of its kind, it is probably kept elsewhere.
-            let (kind, other) = (part.kind(), super::title(of_kind().next()?));
-            let words = format!(
-                "{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"
-            );
-            return Some(Finding::warning(path, words));
-        }
-    }
+    let Ok(rollout) = Rollout::deserialize(&stored) else { return Vec::new() };
+    let Ok(Some(spec)) = traffic::read(&rollout) else { return Vec::new() };
+    let find = |(part, name): (Part, String)| {
+        let mut near = of_kind(all, part.kind()).filter(|it| namespace(it) == namespace(manifest));
+        Some((part, near.find(|it| it["metadata"]["name"] == name.as_str())?.clone()))
+    };
+    let objects: Objects = Part::all(&spec.targets).filter_map(find).collect();
     let router = Router { rollout: &rollout, targets: &spec.targets, objects: &objects };
-    Some(Finding::warning(path, router.problem(&spec.steps)?.message))
+    let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, &stored, all);
+    let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit).chain(refusals);
+    let path = format!("{}.trafficRoutings[0]", rollout.spec.strategy.path());
+    let found = blocks.chain(warnings.into_iter().map(|it| it.message));
+    found.map(|words| Finding::warning(path.as_str(), words)).collect()
+}
+
+/// The first thing that is wrong with the Service and the routes themselves.
+fn problem(router: &Router<'_>, steps: &[Option<Split>], all: &[Value]) -> Option<String> {
+    let mut users = Part::all(router.targets).filter(|(part, _)| !part.is_generated());
+    let Some((part, name)) = users.find(|(part, _)| !router.objects.contains_key(part)) else {
+        return Some(router.problem(steps)?.message);
+    };
+    // Without any object of its kind, it is probably kept elsewhere.
+    let (kind, other) = (part.kind(), super::title(of_kind(all, part.kind()).next()?));
+    Some(format!("{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"))
+}
+
+fn review(router: &Router<'_>, steps: &[Option<Split>], rollout: &Value, all: &[Value]) -> Review {
+    let is_near = |it: &&Value| namespace(it) == namespace(rollout);
+    let is_scripts = |it: &&Value| {
+        it["metadata"]["name"] == SCRIPTS
+            && it["metadata"]["namespace"].as_str().is_none_or(|it| it == SCRIPTS_NAMESPACE)
+    };
+    let own = workload_of(rollout, all);
+    let is_other = |it: &&Value| {
+        Some(*it) != own
+            && it["spec"]["replicas"] != 0
+            && it["metadata"]["labels"][CANARY_DEPLOYMENT].is_null()
+    };
+    let own_pod = own.and_then(pod);
+    let other_pods: Vec<_> = all.iter().filter(is_near).filter(is_other).filter_map(pod).collect();
+    let budgets = own.map(|it| budgets::in_files(it, all)).unwrap_or_default();
+    let classes: Vec<Value> = of_kind(all, "IngressClass").cloned().collect();
+    let around = Surroundings {
+        classes: (!classes.is_empty()).then_some(classes),
+        policies: of_kind(all, "BackendTLSPolicy").filter(is_near).cloned().collect(),
+        scripts: of_kind(all, "ConfigMap").find(is_scripts).cloned(),
+        workload: own.zip(own_pod.as_ref()).map(|(object, (title, labels))| Workload {
+            title: title.clone(),
+            spec: &object["spec"],
+            replicas: workload_kind(object).map_or(0, |kind| replicas(kind, object)),
+            pods: vec![labels],
+        }),
+        other_pods: other_pods.iter().map(|(title, labels)| (title.clone(), labels)).collect(),
+        budgets: budgets.iter().collect(),
+        step: 0,
+    };
+    Review::of(router, steps, &around)
+}
+
+/// A workload's kind and name, and the labels of its Pods.
+fn pod(workload: &Value) -> Option<(String, Labels)> {
+    let (kind, name) = (workload_kind(workload)?.word(), workload["metadata"]["name"].as_str()?);
+    let labels = Labels::deserialize(workload.pointer("/spec/template/metadata/labels")?).ok()?;
+    Some((format!("{kind} {name}"), labels))
+}
+
+fn of_kind<'a>(all: &'a [Value], kind: &'a str) -> impl Iterator<Item = &'a Value> {
+    all.iter().filter(move |it| it["kind"] == kind)
 }

@@ -303,3 +303,37 @@ fn the_service_and_routes_in_the_files_must_carry_the_traffic() {
     }
     check(gateway.rsplit("---\n").next().unwrap(), &["0 errors, 0 warnings"]);
 }
+
+#[test]
+fn what_the_operator_looks_up_is_found_in_the_files() {
+    let gateway = include_str!("../../../../../examples/traffic-gateway.yaml");
+    let ingress = include_str!("../../../../../examples/traffic-canary.yaml");
+    let selector = gateway.replace("  selector:\n    app: shop\n", "  selector: {app: x}\n");
+    check(&selector, &["Service shop selects no Pod of Deployment shop"]);
+    check(
+        &ingress.replace("ClassName: nginx", "ClassName: traefik"),
+        &["usual controller ignores"],
+    );
+    let class = "kind: IngressClass, spec: {controller: nginx.org/ingress-controller}";
+    let scripts = "kind: ConfigMap, data: {lua.traffic.routing.ingress.nginx: x}";
+    let budget = "kind: PodDisruptionBudget, spec: {selector: {}, minAvailable: 1}";
+    let policy = "kind: BackendTLSPolicy, spec: {targetRefs: [{kind: Service, name: shop}]}";
+    let other = "kind: StatefulSet, spec: {template: {metadata: {labels: {app: shop}}}}";
+    for (example, version, name, rest, words) in [
+        (ingress, "networking.k8s.io/v1", "nginx", class, "which ignores the canary annotations"),
+        (ingress, "v1", "kruise-rollout-configuration", scripts, "Sluice does not run"),
+        (ingress, "policy/v1", "all", budget, "counts the old and new Pods"),
+        (gateway, "gateway.networking.k8s.io/v1", "tls", policy, "but not shop-canary"),
+        (gateway, "apps/v1", "spot", other, "also selects the Pods of StatefulSet spot"),
+    ] {
+        let with = |more: &str| {
+            format!(
+                "{example}---\n{{apiVersion: {version}, metadata: {{name: {name}{more}}}, {rest}}}"
+            )
+        };
+        check(&with(""), &[words, "0 errors, 1 warning"]);
+        if rest != class {
+            check(&with(", namespace: elsewhere"), &["0 errors, 0 warnings"]);
+        }
+    }
+}

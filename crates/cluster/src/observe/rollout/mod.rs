@@ -2,6 +2,7 @@
 
 pub(crate) mod marks;
 pub(crate) mod network;
+mod review;
 mod stable;
 mod coverage;
 

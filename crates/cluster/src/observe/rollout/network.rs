@@ -11,8 +11,8 @@ use crate::cached::{CachedPod, Resource};
 use crate::caches::Stores;
 use crate::key::Key;
 use crate::traffic::cache::Access;
-use crate::traffic::{Objects, Part, Router};
-use crate::workload::Snapshot;
+use crate::traffic::review::Review;
+use crate::traffic::{Lookup, Objects, Part, Router};
 
 /// `None` if the Rollout routes no traffic, or a kind has not been listed yet.
 pub(super) fn observe(
@@ -52,26 +52,38 @@ pub(super) fn observe(
     let not_installed = with(Access::NotInstalled).map(|(part, name)| TrafficProblem {
         reason: Reason::TrafficTargetNotFound,
         message: format!(
-            "{} {name} cannot exist, because its CRD is missing; install Gateway API 1.0 or later",
+            "{} {name} cannot be read, because its CRD is missing or too old to serve v1; install \
+             Gateway API 1.0 or later",
             part.kind()
         ),
     });
+    let Review { misfit, refusals, mut warnings, mut unverified } =
+        super::review::read(stores, seen, &router, world);
     let problem = not_installed
         .or_else(|| router.problem(asked.map_or(&[], |it| &it.steps)))
-        .or_else(|| misfit(stores, seen, &router).map(cannot_route));
+        .or_else(|| misfit.map(cannot_route));
     let count = |selector| ready_pods(stores, seen, selector, router.label());
     let selectors = router.selectors();
     let (stable_pods, other_pods) =
         selectors.as_ref().map(|(stable, _)| count(stable)).unwrap_or_default();
     let stale = router.stale_status();
+    unverified |= stale.is_some();
+    warnings.extend(stale);
+    let looking_up = Lookup::all(targets).any(|it| networks.lookup_access(it) == Access::Loading);
+    if looking_up {
+        // The last report stands, or each restart would repeat its Events.
+        warnings.clone_from(&world.status.traffic_warnings);
+        unverified = world.status.share.map_or(unverified, |it| it.unverified);
+    }
     Some(Network {
         in_sync: router.writes(&routing).is_empty(),
         found: router.found(),
         problem,
         unconfirmed: router.unconfirmed(),
-        refusal: None,
-        unverified: stale.is_some(),
-        warnings: Vec::from_iter(stale),
+        refusal: refusals.into_iter().next().map(cannot_route),
+        looking_up,
+        unverified,
+        warnings,
         route_generation: router.route_generation(),
         stable_pods,
         canary_pods: selectors.as_ref().map(|(_, canary)| count(canary).0).unwrap_or_default(),
@@ -115,39 +127,6 @@ fn routed_by_another(
     stores.networks.sharing(key, &targets.service).find(goes_first).map(|other| other.name.clone())
 }
 
-/// Why the Service cannot be pinned to the workload's revisions.
-fn misfit(stores: &Stores, seen: &Resource<Rollout>, router: &Router<'_>) -> Option<String> {
-    let workload = seen.workload.as_ref()?;
-    let snapshot = Snapshot::of(stores, workload)?;
-    let (service, label) = (&router.targets.service, router.label());
-    let title = format!("{} {}", workload.kind.word(), workload.key.name);
-    let is_headless = router.objects.get(&Part::Service)?["spec"]["clusterIP"] == "None";
-    if is_headless && snapshot.spec()["serviceName"] == **service {
-        return Some(format!(
-            "Service {service} gives the Pods of {title} their DNS names, which new Pods would lack \
-             during a release; route through a second Service"
-        ));
-    }
-    let (selector, _) = router.selectors()?;
-    let mut selected = snapshot.pods.iter().filter(|pod| selects(&selector, pod)).peekable();
-    if snapshot.pods.is_empty() {
-        None
-    } else if selected.peek().is_none() {
-        Some(format!("Service {service} selects no Pod of {title}; correct its selector"))
-    } else if selected.all(|pod| pod.labels.get(label).is_none()) {
-        Some(format!(
-            "the Pods of {title} lack the label {label}, by which Service {service} would tell \
-             revisions apart; upgrade their controller, or remove trafficRoutings"
-        ))
-    } else {
-        None
-    }
-}
-
-fn selects(selector: &BTreeMap<String, String>, pod: &CachedPod) -> bool {
-    selector.iter().all(|(key, value)| pod.labels.get(key) == Some(value))
-}
-
 /// The endpoints of a Service with this selector: the workload's by the value of `label`, and the others.
 fn ready_pods(
     stores: &Stores,
@@ -160,7 +139,7 @@ fn ready_pods(
         stores.workload_of(pod).is_none_or(|it| Some(&it) == seen.workload.as_ref())
     };
     let (mut own, mut others) = (BTreeMap::new(), 0);
-    for pod in pods.filter(|pod| pod.is_serving() && selects(selector, pod)) {
+    for pod in pods.filter(|pod| pod.is_serving() && pod.labels.include(selector)) {
         match pod.labels.get(label).filter(|_| is_own(pod)) {
             Some(revision) => *own.entry(revision.to_owned()).or_default() += 1,
             None => others += 1,

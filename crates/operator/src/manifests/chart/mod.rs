@@ -8,7 +8,7 @@ mod values;
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
 use crate::permissions::{
-    AUTHORITY, ELECTION, GATEWAY_DEFINITION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC,
+    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 use serde_json::{Value, json};
 use values::Setting;
@@ -20,7 +20,7 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
     let operator = json!({
         "gates": gates::accepted().collect::<Vec<_>>(),
         "clusterRules": rules(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
-        "trafficRules": rules(&[TRAFFIC, GATEWAY_DEFINITION]),
+        "trafficRules": rules(&[TRAFFIC, TRAFFIC_LOOKUPS]),
         "ownRules": rules(&[ELECTION, AUTHORITY]),
     });
     let crds = api::crd_manifests(api::crds::WEBHOOK);

@@ -18,6 +18,7 @@ impl Stage {
         // The operator waits for the CRD.
         tokio::time::sleep(Duration::from_secs(30)).await;
         self.send("POST", DEFINITIONS, &json!(simcluster::gateway::http_route_definition())).await;
+        self.send("POST", DEFINITIONS, &policy_definition()).await;
         tokio::time::sleep(Duration::from_secs(300)).await;
         let backend = json!({"service": {"name": "web", "port": {"number": 80}}});
         let path = json!({"path": "/", "pathType": "Prefix", "backend": backend});
@@ -51,6 +52,21 @@ impl Stage {
     }
 }
 
+/// BackendTLSPolicy, in a version before v1.
+fn policy_definition() -> Value {
+    let mut definition = json!(simcluster::gateway::http_route_definition());
+    definition["metadata"]["name"] = json!("backendtlspolicies.gateway.networking.k8s.io");
+    definition["spec"]["names"] =
+        json!({"kind": "BackendTLSPolicy", "plural": "backendtlspolicies"});
+    definition["spec"]["versions"][0]["name"] = json!("v1alpha3");
+    definition
+}
+
+fn forbidden_lookups(rollout: &Value) -> usize {
+    let warnings = rollout["status"]["trafficWarnings"].as_array().into_iter().flatten();
+    warnings.filter(|it| it["reason"] == "LookupForbidden").count()
+}
+
 fn has_condition(rollout: &Value, field: &str, value: &str) -> bool {
     let mut conditions = rollout["status"]["conditions"].as_array().into_iter().flatten();
     conditions.any(|it| it[field] == value && it["status"] == "True")
@@ -70,9 +86,13 @@ async fn the_rules_for_routing_are_what_a_routed_release_asks_for() {
         let life = stage.begin();
         stage.begin_routed_release().await;
         stage.until_it(ROLLOUT, |it| has_condition(it, "type", "Succeeded")).await;
+        // A Role in the served namespace cannot grant these.
+        let outside: &[&str] = if only.is_some() { &["ingressclasses", "configmaps"] } else { &[] };
+        stage.until_it(ROLLOUT, |it| forbidden_lookups(it) == outside.len()).await;
         life.ends().await;
         let refused = stage.authorizer.seen().refused.clone();
-        assert!(refused.is_empty(), "no rule covers these: {refused:#?}");
+        assert_eq!(refused.len(), outside.len(), "no rule covers these: {refused:#?}");
+        assert!(refused.iter().zip(outside).all(|(it, kind)| it.contains(kind)), "{refused:#?}");
         let mut unused = stage.authorizer.unused();
         unused.retain(|grant| !others.contains(grant));
         assert!(unused.is_empty(), "nobody asks for these: {unused:#?}");
@@ -88,5 +108,69 @@ async fn without_them_a_routed_rollout_says_what_is_missing() {
     stage
         .until_it(ROLLOUT, |it| has_condition(it, "reason", "TrafficForbidden") && names_value(it))
         .await;
+    life.ends().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_the_rules_for_look_ups_a_release_warns_and_goes_on() {
+    let mut stage = Stage::set(HOME, None).await;
+    allow_routing(&mut stage);
+    stage.authorizer = stage
+        .authorizer
+        .without("ingressclasses")
+        .without("configmaps")
+        .without("backendtlspolicies");
+    let life = stage.begin();
+    stage.begin_routed_release().await;
+    let share = json!({"updated": 10, "stable": 90, "unverified": true});
+    stage.until_it(ROLLOUT, |it| it["status"]["trafficShare"] == share).await;
+    stage
+        .until_it(ROLLOUT, |it| {
+            has_condition(it, "type", "Succeeded") && forbidden_lookups(it) == 3
+        })
+        .await;
+    life.ends().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_them_each_finding_takes_the_share_back_until_it_is_gone() {
+    let mut stage = Stage::set(HOME, None).await;
+    allow_routing(&mut stage);
+    let life = stage.begin();
+    stage
+        .send("POST", "/api/v1/namespaces", &json!({"metadata": {"name": "kruise-rollout"}}))
+        .await;
+    stage.begin_routed_release().await;
+    let default = json!({"ingressclass.kubernetes.io/is-default-class": "true"});
+    let class = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "IngressClass",
+        "metadata": {"name": "traefik", "annotations": default},
+        "spec": {"controller": "traefik.io/ingress-controller"},
+    });
+    let policy = json!({
+        "apiVersion": "gateway.networking.k8s.io/v1alpha3", "kind": "BackendTLSPolicy",
+        "metadata": {"name": "encrypted"},
+        "spec": {"targetRefs": [{"group": "", "kind": "Service", "name": "web"}]},
+    });
+    let scripts = json!({
+        "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kruise-rollout-configuration"},
+        "data": {"lua.traffic.routing.ingress.nginx": "return {}"},
+    });
+    let share = |it: &Value| it["status"]["trafficShare"]["updated"].as_u64();
+    for (path, object) in [
+        ("/apis/networking.k8s.io/v1/ingressclasses", class),
+        ("/apis/gateway.networking.k8s.io/v1alpha3/namespaces/shop/backendtlspolicies", policy),
+        ("/api/v1/namespaces/kruise-rollout/configmaps", scripts),
+    ] {
+        let name = object["metadata"]["name"].as_str().unwrap();
+        stage.until_it(ROLLOUT, |it| share(it) > Some(0)).await;
+        stage.send("POST", path, &object).await;
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        let seen = stage.send("GET", ROLLOUT, &Value::Null).await;
+        assert!(has_condition(&seen, "reason", "CannotRoute") && share(&seen) == Some(0), "{seen}");
+        assert!(seen["status"]["conditions"].to_string().contains(name), "{seen}");
+        stage.send("DELETE", &format!("{path}/{name}"), &json!({})).await;
+    }
+    stage.until_it(ROLLOUT, |it| has_condition(it, "type", "Succeeded")).await;
     life.ends().await;
 }

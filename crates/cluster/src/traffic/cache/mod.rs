@@ -1,36 +1,34 @@
-//! Services, Ingresses and HTTPRoutes. Each kind is watched only while a Rollout routes through one.
+//! Services, Ingresses, HTTPRoutes and each [`Lookup`]. A kind is watched only while a Rollout needs it.
 //!
 //! The caches are ready without them, so a missing CRD or permission holds only the Rollouts that ask.
 //!
 //! RBAC: `list` and `watch` on `services`, `ingresses` and `httproutes`.
 
+mod follow;
+
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use api::batches::Rollout;
 use engine::traffic::{Targets, TrafficStatus};
-use futures::FutureExt;
-use futures::future::{BoxFuture, join_all};
-use kube::Client;
-use tokio::sync::Notify;
-use tracing::info;
+use serde_json::Value;
 
 use super::objects::SOURCES;
-use super::{Part, service};
-use crate::backoff::Backoff;
-use crate::cached::CachedPod;
+use super::{Lookup, Part, service};
 use crate::cached::network::CachedNetworkObject;
-use crate::caches::{Caches, Trigger};
+use crate::cached::{CachedBudget, CachedPod};
+use crate::caches::Trigger;
 use crate::key::Key;
 use crate::subject::{Front, Subject};
 use crate::table::{RowChange, Table};
 use crate::triggers::Woken;
-use crate::watch::{WatchUpdate, watch};
+use crate::watch::WatchUpdate;
+
+const KINDS: usize = SOURCES.len() + Lookup::ALL.len();
 
 /// The objects, and the Rollouts that need them.
 #[derive(Default)]
 pub(crate) struct Networks {
-    kinds: [Followed; SOURCES.len()],
+    kinds: [Followed; KINDS],
     needs: BTreeMap<Key, Need>,
 }
 
@@ -39,6 +37,8 @@ pub(crate) struct Networks {
 struct Followed {
     table: Table<CachedNetworkObject>,
     forbidden: bool,
+    /// The time for the first list of a look-up is over.
+    overdue: bool,
     needed: tokio::sync::watch::Sender<bool>,
 }
 
@@ -46,16 +46,18 @@ struct Followed {
 #[derive(Clone, PartialEq)]
 struct Need {
     targets: Targets,
-    /// Whether they are those of `status.traffic`.
-    recorded: bool,
+    /// Whether its status has a routing or a share, which depend on the ready Pods.
+    counts_pods: bool,
 }
 
 /// What is known of a kind.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
     Loading,
+    /// A look-up that is no longer waited for.
+    Failing,
     Forbidden,
-    /// Its CRD is missing.
+    /// Its CRD is missing or too old.
     NotInstalled,
     Listed,
 }
@@ -64,6 +66,7 @@ impl Followed {
     fn access(&self) -> Access {
         match self.table.served() {
             _ if self.forbidden => Access::Forbidden,
+            _ if !self.table.listed() && self.overdue => Access::Failing,
             _ if !self.table.listed() => Access::Loading,
             None => Access::NotInstalled,
             Some(_) => Access::Listed,
@@ -75,13 +78,20 @@ impl Need {
     fn of(rollout: &Rollout) -> Option<Self> {
         match rollout.status.as_ref().and_then(|status| status.traffic.as_ref()) {
             Some(stored) => {
-                Some(Self { targets: TrafficStatus::from(stored).targets, recorded: true })
+                Some(Self { targets: TrafficStatus::from(stored).targets, counts_pods: true })
             }
             None => {
                 let asked = api::batches::traffic::read(rollout).ok()??;
-                Some(Self { targets: asked.targets, recorded: false })
+                let counts_pods =
+                    rollout.status.as_ref().is_some_and(|it| it.traffic_share.is_some());
+                Some(Self { targets: asked.targets, counts_pods })
             }
         }
+    }
+
+    fn reads(&self, kind: usize) -> bool {
+        self.names(kind).next().is_some()
+            || Lookup::all(&self.targets).any(|it| it.kind_index() == kind)
     }
 
     fn names(&self, kind: usize) -> impl Iterator<Item = String> {
@@ -108,7 +118,7 @@ impl Networks {
             }
         }
         for (index, kind) in self.kinds.iter().enumerate() {
-            let now = self.needs.values().any(|need| need.names(index).next().is_some());
+            let now = self.needs.values().any(|need| need.reads(index));
             kind.needed.send_if_modified(|needed| std::mem::replace(needed, now) != now);
         }
     }
@@ -119,6 +129,17 @@ impl Networks {
 
     pub(crate) fn get(&self, part: Part, key: &Key) -> Option<&CachedNetworkObject> {
         self.kinds[part.kind_index()].table.get(key)
+    }
+
+    pub(crate) fn lookup_access(&self, lookup: Lookup) -> Access {
+        self.kinds[lookup.kind_index()].access()
+    }
+
+    /// What a look-up finds for the Rollouts of a namespace; `None` if that is not known.
+    pub(crate) fn look_up(&self, lookup: Lookup, namespace: &str) -> Option<Vec<Value>> {
+        let table = &self.kinds[lookup.kind_index()].table;
+        let found = table.in_namespace(lookup.namespace(Some(namespace)).unwrap_or_default());
+        table.listed().then(|| found.map(CachedNetworkObject::tree).collect())
     }
 
     /// The objects of a Rollout.
@@ -144,16 +165,28 @@ impl Networks {
         })
     }
 
-    /// Wakes the Rollouts with changed traffic for which this Pod begins or ceases to serve.
-    pub(crate) fn wake_for_pod(&self, change: &RowChange<CachedPod>, woken: &mut Woken) {
+    /// Wakes the routed Rollouts beside a budget whose spec has changed.
+    pub(crate) fn wake_for_budget(&self, change: &RowChange<CachedBudget>, woken: &mut Woken) {
         let [old, new] = [&change.old, &change.new]
-            .map(|pod| pod.as_ref().filter(|it| it.is_serving()).map(|it| &it.labels));
-        if old == new {
+            .map(|it| it.as_ref().map(|it| (&it.selector, it.budget.limit)));
+        if old != new {
+            self.in_namespace(&change.key.namespace).for_each(|(key, _)| wake(key, woken));
+        }
+    }
+
+    /// Wakes the Rollouts whose Service gains or loses this Pod. In a release, its readiness counts too.
+    pub(crate) fn wake_for_pod(&self, change: &RowChange<CachedPod>, woken: &mut Woken) {
+        let both = [&change.old, &change.new];
+        let [old, new] = both.map(|pod| pod.as_ref().map(|it| &it.labels));
+        let [served, serves] = both.map(|pod| pod.as_ref().is_some_and(|it| it.is_serving()));
+        if old == new && served == serves {
             return;
         }
         let namespace = change.key.namespace.as_str();
         let services = Part::Service.kind_index();
-        for (key, need) in self.in_namespace(namespace).filter(|(_, need)| need.recorded) {
+        for (key, need) in
+            self.in_namespace(namespace).filter(|(_, it)| it.counts_pods || old != new)
+        {
             let names = need.names(services);
             let mut found =
                 names.filter_map(|name| self.get(Part::Service, &Key::new(namespace, name)));
@@ -175,6 +208,24 @@ impl Networks {
         from.take_while(move |(key, _)| key.namespace == namespace)
     }
 
+    /// The Rollouts that need a kind.
+    fn readers(&self, index: usize) -> Woken {
+        let mut woken = Woken::new();
+        let readers = self.needs.iter().filter(|(_, need)| need.reads(index));
+        readers.for_each(|(key, _)| wake(key, &mut woken));
+        woken
+    }
+
+    /// Ends the wait for a look-up's first list, and returns the Rollouts that were still waiting.
+    fn stop_waiting(&mut self, index: usize) -> Woken {
+        self.kinds[index].overdue = true;
+        if self.kinds[index].access() == Access::Failing {
+            self.readers(index)
+        } else {
+            Woken::new()
+        }
+    }
+
     /// Stores an update, and returns the Rollouts that it concerns.
     fn update(&mut self, index: usize, update: WatchUpdate<CachedNetworkObject>) -> Woken {
         let kind = &mut self.kinds[index];
@@ -186,15 +237,16 @@ impl Networks {
             changes = kind.table.apply(update);
             kind.forbidden &= !kind.table.listed();
         }
-        let mut woken = Woken::new();
-        if kind.access() != before {
-            let concerned = self.needs.iter().filter(|(_, it)| it.names(index).next().is_some());
-            concerned.for_each(|(key, _)| wake(key, &mut woken));
-            return woken;
+        let lookup = Lookup::at(index);
+        let concerns_all = lookup.is_some_and(|it| it != Lookup::TlsPolicies);
+        if kind.access() != before || (concerns_all && !changes.is_empty()) {
+            return self.readers(index);
         }
+        let mut woken = Woken::new();
         for RowChange { key: changed, .. } in &changes {
             for (key, need) in self.in_namespace(&changed.namespace) {
-                if need.names(index).any(|name| name == changed.name) {
+                let looks_up = lookup.is_some() && need.reads(index);
+                if looks_up || need.names(index).any(|name| name == changed.name) {
                     wake(key, &mut woken);
                 }
             }
@@ -205,72 +257,4 @@ impl Networks {
 
 fn wake(rollout: &Key, woken: &mut Woken) {
     woken.entry(Subject::new(Front::Rollout, rollout.clone())).or_insert(Trigger::Event);
-}
-
-impl Caches {
-    /// Watches Services, Ingresses and HTTPRoutes whenever a Rollout needs them. Runs until dropped.
-    pub fn watch_networks(
-        self: &Arc<Self>,
-        client: &Client,
-        namespace: Option<&str>,
-        seed: u64,
-    ) -> BoxFuture<'static, ()> {
-        let (caches, client, namespace) =
-            (Arc::clone(self), client.clone(), namespace.map(str::to_owned));
-        async move {
-            let namespace = namespace.as_deref();
-            let kinds = 0..SOURCES.len();
-            join_all(kinds.map(|index| caches.watch_while_needed(index, &client, namespace, seed)))
-                .await;
-        }
-        .boxed()
-    }
-
-    async fn watch_while_needed(
-        &self,
-        index: usize,
-        client: &Client,
-        namespace: Option<&str>,
-        seed: u64,
-    ) {
-        let mut needed = self.lock().networks.kinds[index].needed.subscribe();
-        while needed.wait_for(|needed| *needed).await.is_ok() {
-            info!("watching {}", SOURCES[index].title);
-            tokio::select! {
-                biased;
-                _ = needed.wait_for(|needed| !needed) => {}
-                () = self.follow_network(index, client, namespace, seed) => {}
-            }
-            let kind = &mut self.lock().networks.kinds[index];
-            (kind.table, kind.forbidden) = Default::default();
-        }
-    }
-
-    /// Starts with a new list after each refusal: a watch that is merely open again may yet be refused.
-    async fn follow_network(
-        &self,
-        index: usize,
-        client: &Client,
-        namespace: Option<&str>,
-        seed: u64,
-    ) {
-        let mut backoff = Backoff::new(seed);
-        loop {
-            let refused = Notify::new();
-            let on_update = |update| {
-                if matches!(update, WatchUpdate::Broken { forbidden: true, .. }) {
-                    refused.notify_one();
-                }
-                let woken = self.lock().networks.update(index, update);
-                woken.keys().for_each(|subject| self.wake(subject));
-            };
-            let namespace = namespace.map(str::to_owned);
-            tokio::select! {
-                biased;
-                () = refused.notified() => {}
-                () = watch(client.clone(), SOURCES[index], namespace, seed, on_update) => {}
-            }
-            tokio::time::sleep(backoff.pause()).await;
-        }
-    }
 }

@@ -1,0 +1,84 @@
+//! Reviews a Rollout's routing with what the caches show around it.
+
+use api::batches::Rollout;
+use engine::front::rollout as inner;
+
+use crate::cached::Resource;
+use crate::cached::labels::Labels;
+use crate::caches::Stores;
+use crate::subject::WorkloadKey;
+use crate::traffic::cache::Access;
+use crate::traffic::review::{Review, Surroundings, Workload};
+use crate::traffic::{Lookup, Router};
+use crate::workload::Snapshot;
+
+pub(super) fn read(
+    stores: &Stores,
+    seen: &Resource<Rollout>,
+    router: &Router<'_>,
+    world: &inner::World,
+) -> Review {
+    let namespace = seen.meta.namespace.as_str();
+    let look_up = |lookup| stores.networks.look_up(lookup, namespace);
+    let own = seen.workload.as_ref().and_then(|key| Some((key, Snapshot::of(stores, key)?)));
+    let releases = world.status.phase == Some(inner::Phase::Progressing);
+    let around = Surroundings {
+        classes: look_up(Lookup::IngressClasses),
+        policies: look_up(Lookup::TlsPolicies).unwrap_or_default(),
+        scripts: look_up(Lookup::Scripts).and_then(|mut all| all.pop()),
+        workload: own.as_ref().map(|(key, snapshot)| Workload {
+            title: title(key),
+            spec: snapshot.spec(),
+            replicas: world.workload.as_ref().map_or(0, |it| it.replicas),
+            pods: snapshot.pods.iter().map(|pod| &pod.labels).collect(),
+        }),
+        other_pods: other_pods(stores, seen, router),
+        budgets: stores.budgets.in_namespace(namespace).collect(),
+        step: world.status.canary.as_ref().filter(|_| releases).map_or(0, |it| it.current_step),
+    };
+    let steps = world.rollout.traffic.as_ref().map_or(&[][..], |it| &it.steps);
+    let mut review = Review::of(router, steps, &around);
+    review.misfit = review.misfit.or_else(|| unlabelled(router, around.workload.as_ref()?));
+    for lookup in Lookup::all(router.targets) {
+        let access = stores.networks.lookup_access(lookup);
+        if matches!(access, Access::Forbidden | Access::Failing) {
+            review.warnings.push(lookup.unread(access == Access::Forbidden));
+        }
+    }
+    review
+}
+
+/// The Service's Pods that are another workload's, ready or not, so that the warning does not come and go.
+fn other_pods<'a>(
+    stores: &'a Stores,
+    seen: &'a Resource<Rollout>,
+    router: &Router<'_>,
+) -> Vec<(String, &'a Labels)> {
+    let Some((selector, _)) = router.selectors() else { return Vec::new() };
+    // The Pods of a deleted canary Deployment are nobody's.
+    let is_other =
+        |it: &WorkloadKey| Some(it) != seen.workload.as_ref() && stores.workload(it).is_some();
+    let pods = stores.pods.in_namespace(&seen.meta.namespace);
+    pods.filter(|pod| pod.labels.include(&selector))
+        .filter_map(|pod| Some((title(&stores.workload_of(pod).filter(is_other)?), &pod.labels)))
+        .collect()
+}
+
+/// Only real Pods show whether their controller labels them.
+fn unlabelled(router: &Router<'_>, workload: &Workload<'_>) -> Option<String> {
+    let (service, label, (selector, _)) =
+        (&router.targets.service, router.label(), router.selectors()?);
+    let Workload { title, pods, .. } = workload;
+    let fits =
+        pods.is_empty() || pods.iter().any(|it| it.include(&selector) && it.get(label).is_some());
+    (!fits).then(|| {
+        format!(
+            "the Pods of {title} lack the label {label}, by which Service {service} would tell \
+             revisions apart; upgrade their controller, or remove trafficRoutings"
+        )
+    })
+}
+
+fn title(workload: &WorkloadKey) -> String {
+    format!("{} {}", workload.kind.word(), workload.key.name)
+}
