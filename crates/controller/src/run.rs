@@ -300,7 +300,8 @@ impl LoopState {
             inbox.put(&done.subject);
         }
         let before = self.rollouts.remove(&done.subject);
-        self.reconciler.context.metrics.rollouts(before.as_ref(), done.gauges.as_ref());
+        let metrics = &self.reconciler.context.metrics;
+        metrics.rollouts(&done.subject.key, before.as_ref(), done.gauges.as_ref());
         if let Some(gauges) = done.gauges {
             self.rollouts.insert(done.subject.clone(), gauges);
         }

@@ -51,6 +51,20 @@ tests:
   - expr: count by (alertname) (ALERTS{alertname="SluiceRolloutBlocked",alertstate="firing"})
     eval_time: 35m
     exp_samples: [{labels: '{alertname="SluiceRolloutBlocked"}', value: 1}]
+- name: SluiceTrafficDiverged
+  interval: 1m
+  input_series:
+  - series: sluice_traffic_diverged{rollout_namespace="shop",rollout="web"}
+    values: 0+0x19 1+0x300
+  - series: sluice_traffic_diverged{rollout_namespace="shop",rollout="cart"}
+    values: 0+0x19 1 0+0x300
+  promql_expr_test:
+  - expr: count by (rollout) (ALERTS{alertname="SluiceTrafficDiverged",alertstate="firing"})
+    eval_time: 21m
+    exp_samples: []
+  - expr: count by (rollout) (ALERTS{alertname="SluiceTrafficDiverged",alertstate="firing"})
+    eval_time: 22m
+    exp_samples: [{labels: '{rollout="web"}', value: 1}]
 - name: SluiceCheckFailed
   interval: 1m
   input_series:

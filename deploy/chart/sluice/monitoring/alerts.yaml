@@ -32,6 +32,13 @@ groups:
     annotations:
       summary: A rollout is blocked by {{ $labels.reason }}.
       description: Find it with `sluice list -A --stuck`.
+  - alert: SluiceTrafficDiverged
+    expr: max by (rollout_namespace, rollout) (sluice_traffic_diverged) > 0
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: The requests of {{ $labels.rollout_namespace }}/{{ $labels.rollout }} do not flow as its step says.
+      description: See why with `sluice get rollout/{{ $labels.rollout }} -n {{ $labels.rollout_namespace }}`.
   - alert: SluiceCheckFailed
     # A rollout that went back by itself is not blocked, so no other alert would tell of it.
     expr: sum(increase(sluice_check_verdicts_total{verdict="Failed"}[15m])) > 0

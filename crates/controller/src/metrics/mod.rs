@@ -1,12 +1,16 @@
-//! Prometheus metrics. Labels never contain object names, so the number of series is bounded.
+//! Prometheus metrics. Only those of traffic name objects, so rollouts at rest add no series.
 
-use cluster::Front;
+mod traffic;
+
+use cluster::{Front, Key};
 use engine::analysis::Verdict;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
+
+use self::traffic::{TrafficGauges, TrafficMetrics};
 
 /// The labels of a series.
 type Labels = [(&'static str, String); 2];
@@ -36,6 +40,7 @@ pub struct Metrics {
     orphans: Gauge,
     admissions: Family<Labels, Counter>,
     verdicts: Family<[(&'static str, &'static str); 1], Counter>,
+    traffic: TrafficMetrics,
 }
 
 impl Metrics {
@@ -75,6 +80,7 @@ impl Metrics {
         );
         r.register("admissions", "Admission reviews, by verdict", self.admissions.clone());
         r.register("check_verdicts", "Changes of a step's verdict", self.verdicts.clone());
+        self.traffic.register(r);
         // A series that began at 1 would hide the first failure from `increase`.
         for verdict in Verdict::ALL {
             self.verdicts.get_or_create(&[("verdict", verdict.name())]).inc_by(0);
@@ -127,7 +133,11 @@ impl Metrics {
     }
 
     /// Replaces one rollout's contribution to the gauges.
-    pub(crate) fn rollouts(&self, before: Option<&Gauges>, after: Option<&Gauges>) {
+    pub(crate) fn rollouts(&self, key: &Key, before: Option<&Gauges>, after: Option<&Gauges>) {
+        let traffic = after.and_then(|it| it.traffic);
+        if traffic != before.and_then(|it| it.traffic) {
+            self.traffic.set(key, traffic);
+        }
         for (gauges, by) in [(before, -1), (after, 1)] {
             let Some(gauges) = gauges else { continue };
             let phases = match gauges.front {
@@ -157,6 +167,7 @@ pub struct Gauges {
     pub leaked: u32,
     /// Whether the current step is done and waits for an approval.
     pub awaits_approval: bool,
+    traffic: Option<TrafficGauges>,
 }
 
 impl Gauges {
@@ -169,6 +180,7 @@ impl Gauges {
                 .map_or("RolloutPending", engine::front::statefulset_rollout::Phase::name),
             blocked: blocked.map(|reason| reason.name().to_owned()),
             leaked: status.leaked_replicas,
+            traffic: None,
             awaits_approval: false,
         }
     }
@@ -191,6 +203,7 @@ impl Gauges {
             leaked: 0,
             awaits_approval: status.phase == Some(Phase::Progressing)
                 && step.is_some_and(|step| step.pause == Pause::Approval),
+            traffic: TrafficGauges::of(rollout, status),
         }
     }
 
@@ -206,78 +219,11 @@ impl Gauges {
             phase: status.phase.map_or("Initial", Phase::name),
             blocked: blocked.map(|condition| condition.reason.name().to_owned()),
             leaked: 0,
+            traffic: None,
             awaits_approval: false,
         }
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use std::collections::BTreeSet;
-
-    #[test]
-    fn a_series_has_a_named_label_and_the_same_value_under_word() {
-        let (metrics, mut registry) = (Metrics::default(), Registry::default());
-        metrics.register(&mut registry);
-        metrics.action("evict");
-        metrics.disruptions("accepted", 1);
-        metrics.error("conflict");
-        metrics.admission("denied");
-        for front in [Front::Rollout, Front::BatchRelease] {
-            let blocked = (front == Front::Rollout).then(|| "BudgetExhausted".to_owned());
-            let gauges =
-                Gauges { front, phase: "Progressing", blocked, leaked: 0, awaits_approval: false };
-            metrics.rollouts(None, Some(&gauges));
-        }
-        let mut served = String::new();
-        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
-        for (metric, label, value) in [
-            ("actions_total", "action", "evict"),
-            ("disruptions_total", "result", "accepted"),
-            ("errors_total", "reason", "conflict"),
-            ("admissions_total", "result", "denied"),
-            ("rollouts", "phase", "Progressing"),
-            ("releases", "phase", "Progressing"),
-            ("rollouts_blocked", "reason", "BudgetExhausted"),
-        ] {
-            let line = format!("sluice_{metric}{{{label}=\"{value}\",word=\"{value}\"}} 1\n");
-            assert!(served.contains(&line), "{line} is not in {served}");
-        }
-    }
-
-    #[test]
-    fn every_verdict_is_counted_from_zero() {
-        let (metrics, mut registry) = (Metrics::default(), Registry::default());
-        metrics.register(&mut registry);
-        metrics.status_write(Some(Verdict::Passed));
-        metrics.status_write(None);
-        let mut served = String::new();
-        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
-        for series in [r#"{verdict="Passed"} 1"#, r#"{verdict="Failed"} 0"#] {
-            assert!(served.contains(&format!("sluice_check_verdicts_total{series}\n")), "{served}");
-        }
-    }
-
-    #[test]
-    fn the_docs_list_exactly_the_registered_metrics() {
-        let (metrics, mut registry) = (Metrics::default(), Registry::default());
-        metrics.register(&mut registry);
-        // A family without series is not encoded.
-        let label = labels("any", "any");
-        for family in [metrics.actions, metrics.disruptions, metrics.errors, metrics.admissions] {
-            family.get_or_create(&label).inc();
-        }
-        for family in [metrics.rollouts, metrics.releases, metrics.blocked] {
-            family.get_or_create(&label).inc();
-        }
-        let mut served = String::new();
-        prometheus_client::encoding::text::encode(&mut served, &registry).unwrap();
-        let names = |text: &str, prefix: &str| -> BTreeSet<String> {
-            let lines = text.lines().filter_map(|line| line.strip_prefix(prefix));
-            lines.filter_map(|line| line.split(['{', '`', ' ']).next()).map(Into::into).collect()
-        };
-        let docs = include_str!("../../../docs/operate/monitoring.md");
-        assert_eq!(names(docs, "| `sluice_"), names(&served, "sluice_"));
-    }
-}
+mod tests;
