@@ -5,7 +5,9 @@ use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Error, status};
 use engine::action::Action as PodAction;
-use engine::front::batch_release::{Action, BatchState, Phase, Status, decide, notices_between};
+use engine::front::batch_release::{
+    Action, BatchState, Change, Phase, Status, decide, notices_between,
+};
 use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::mover::surge::Opening;
 use engine::world::Uid;
@@ -23,7 +25,7 @@ impl Resource for Observed {
     type Decision = engine::front::batch_release::Decision;
     type Action = Action;
 
-    /// Only people read the counts, so the delay blocks nothing.
+    /// While Pods move, only people read the counts, so the delay blocks nothing.
     const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
     const ANNOUNCES_ACTIONS: bool = true;
 
@@ -61,8 +63,9 @@ impl Resource for Observed {
     fn decide(&self, _: &Scope<'_>, _: &mut ReconcileState, now: Timestamp) -> Plan<Self> {
         let decision = decide(&self.world, now);
         let (old, new) = (&self.world.status, &decision.status);
+        let has_settled = decision.action.is_none() && counts_have_settled(old, new);
         Plan {
-            change: new.change(old),
+            change: if has_settled { Change::State } else { new.change(old) },
             gathers_counts: old.batch_state.is_some_and(|it| it != BatchState::Ready),
             new_receipts: false,
             events: notices_between(old, new)
@@ -124,6 +127,13 @@ impl Resource for Observed {
         }
         report
     }
+}
+
+/// Whether the counts have changed to what is likely to stay. A script may read them as soon as the workload is ready.
+fn counts_have_settled(old: &Status, new: &Status) -> bool {
+    (new.phase, new.batch_state) == (Some(Phase::Progressing), Some(BatchState::Ready))
+        && new.updated == new.updated_ready
+        && (new.updated, new.updated_ready) != (old.updated, old.updated_ready)
 }
 
 fn removes_pods(observed: &Observed, action: &Action) -> bool {

@@ -6,7 +6,7 @@ use cluster::act::rollout::act;
 use cluster::kind::RevisionSource;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
 use cluster::{ActReport, Error, PendingWrites, status};
-use engine::front::rollout::{Action, Phase, RolloutSettings, Status, StepState, decide};
+use engine::front::rollout::{Action, Change, Phase, RolloutSettings, Status, StepState, decide};
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 
@@ -72,7 +72,7 @@ impl Resource for Observed {
         let contested_until = state.label_backoff.contested_until(now);
         let contested_until = contested_until.or(self.world.label_contested.then_some(now));
         Plan {
-            change: new.change(old),
+            change: if counts_have_settled(old, new) { Change::State } else { new.change(old) },
             gathers_counts: old
                 .canary
                 .as_ref()
@@ -175,6 +175,15 @@ impl Resource for Observed {
             Ok(PendingWrites::default())
         }
     }
+}
+
+/// Whether the counts of a step that has its Pods have changed to what is likely to stay.
+fn counts_have_settled(old: &Status, new: &Status) -> bool {
+    let Some((old, new)) = old.canary.as_ref().zip(new.canary.as_ref()) else { return false };
+    let (updated, ready) = (new.canary_replicas, new.canary_ready_replicas);
+    (StepState::StepTrafficRouting..=StepState::StepReady).contains(&new.state)
+        && updated == ready
+        && (updated, ready) != (old.canary_replicas, old.canary_ready_replicas)
 }
 
 /// Marks Deployments as unsupported, for when the `AdvancedDeployment` gate is off.

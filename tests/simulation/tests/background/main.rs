@@ -4,6 +4,7 @@ mod callback;
 mod checks;
 mod consul;
 mod looks;
+mod counts;
 mod gates;
 mod notices;
 mod outside;
