@@ -25,6 +25,7 @@ mod change;
 mod play;
 mod peers;
 mod timeline;
+mod traffic;
 mod assumptions;
 mod runs;
 pub mod report;

@@ -154,7 +154,7 @@ pub struct Event {
     pub what: String,
     #[serde(flatten)]
     pub counts: Counts,
-    /// The new version's share in percent, while the traffic is split.
+    /// The new version's effective share in percent, during a release with traffic routing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<u8>,
 }

@@ -2,7 +2,6 @@
 //! the same functions.
 
 use api::batches::Rollout;
-use api::batches::traffic::Share;
 use api::bedrock::StatefulsetRollout;
 use api::group::GroupStatus;
 use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
@@ -20,6 +19,7 @@ use verbs::wait::steps::Unready;
 use verbs::wait::{self, Goal, WaitState};
 
 use crate::report::WaitKind;
+use crate::traffic::Traffic;
 
 /// The default of a StatefulsetRollout's `progressDeadlineSeconds`.
 const DEADLINE_SECONDS: i64 = 600;
@@ -40,8 +40,7 @@ pub(crate) struct Status {
     pub(crate) updated: i64,
     /// The Pods that are down because of Nodes, in words.
     pub(crate) stranded: Option<String>,
-    /// The new version's share of the traffic.
-    pub(crate) traffic: Option<Share>,
+    pub(crate) traffic: Traffic,
     pub(crate) hold: Option<Hold>,
     /// When a timed pause ends.
     pub(crate) timer: Option<Timestamp>,
@@ -129,7 +128,7 @@ impl Status {
                 && (all.updated_replicas >= all.replicas || all.phase == Phase::Done),
             step: Some(format!("{}%", all.percent)),
             percent: all.percent.try_into().ok(),
-            traffic: None,
+            traffic: Traffic::default(),
             hold: all.blocked.as_ref().map(Hold::from).filter(|_| !has_failed).or(stopped),
             timer: None,
             rollback: rollback.map(|it| it.message.clone()),
@@ -178,7 +177,7 @@ impl Status {
                 .filter(|_| in_step)
                 .map(|it| format!("step {} of {} ({it})", all.step, all.steps)),
             percent: None,
-            traffic: all.traffic.as_deref().cloned(),
+            traffic: Traffic::of(&rollout, &status),
             hold,
             timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
             rollback: why.map(|it| it.message.clone()),

@@ -1,6 +1,5 @@
 //! Turns what was seen during a run into its report.
 
-use api::batches::traffic::Share;
 use cluster::cached::CachedBudget;
 use serde::Deserialize;
 use serde_json::Value;
@@ -15,6 +14,7 @@ use crate::report::{
 };
 use crate::stage::Stage;
 use crate::status::{Hold, Status};
+use crate::traffic::Traffic;
 use crate::{Error, Incident, assumptions};
 
 /// A report has about this many points for its charts.
@@ -41,7 +41,7 @@ pub(crate) struct Timeline {
     notes: Vec<(Time, EventKind, String)>,
     waits: Vec<Wait>,
     traffic: Vec<(Time, Option<u8>)>,
-    share: Option<Share>,
+    share: Traffic,
     step: Option<String>,
     domain: Option<String>,
     is_back: bool,
@@ -95,8 +95,10 @@ impl Timeline {
             self.domain.clone_from(&status.domain);
         }
         if status.traffic != self.share {
-            self.note(at, EventKind::Traffic, traffic_words(status.traffic.as_ref()));
-            self.traffic.push((at, status.traffic.as_ref().map(|it| it.weight.unwrap_or(0))));
+            for news in status.traffic.news(&self.share) {
+                self.note(at, EventKind::Traffic, news);
+            }
+            self.traffic.push((at, status.traffic.percent));
             self.share.clone_from(&status.traffic);
         }
         self.hold(at, status.hold.as_ref());
@@ -205,18 +207,6 @@ impl Timeline {
         events.sort_by_key(|it| (it.at, it.kind == EventKind::End));
         events
     }
-}
-
-fn traffic_words(share: Option<&Share>) -> String {
-    let Some(Share { weight, matches }) = share else {
-        return "the traffic is no longer split".to_owned();
-    };
-    let weight = weight.map(|it| format!("{it}% of the traffic"));
-    let matched = (!matches.is_empty()).then(|| format!("requests with {}", matches.join(" or ")));
-    format!(
-        "the new version gets {}",
-        Vec::from_iter(matched.into_iter().chain(weight)).join(", and ")
-    )
 }
 
 fn wait_row(wait: &Wait) -> Option<(Time, EventKind, String)> {

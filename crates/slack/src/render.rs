@@ -15,8 +15,12 @@ const TEXT_BYTES: usize = 3_600;
 const REASON_BYTES: usize = 1_500;
 /// For a name, version or branch.
 const NAME_BYTES: usize = 90;
+/// The share comes after its matches, which may be long.
+const TRAFFIC_BYTES: usize = 600;
 /// As many as a RolloutCheck has at most. Their lines fit into one section.
 const CHECKS: usize = 10;
+/// As many as fit into one section.
+const WARNINGS: usize = 4;
 const BAR_CELLS: u32 = 20;
 
 /// The rollout's message in the channel.
@@ -27,7 +31,7 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
         ("Where", safe(&report.place, 2 * NAME_BYTES)),
         ("Style", safe(&report.style, NAME_BYTES)),
         ("Target", target(report)),
-        ("Traffic to the new Pods", safe(traffic(report), 2 * NAME_BYTES)),
+        ("Traffic to the new Pods", safe(traffic(report), TRAFFIC_BYTES)),
         ("Updating", safe(domain(report), NAME_BYTES)),
     ];
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());
@@ -40,6 +44,8 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
     blocks.extend((!checks.is_empty()).then_some(Block::Section(checks)));
     let reason = safe(&report.reason, REASON_BYTES);
     blocks.extend((!reason.is_empty()).then_some(Block::Section(reason)));
+    let warnings = warnings(report, safe, "\n");
+    blocks.extend((!warnings.is_empty()).then_some(Block::Section(warnings)));
     let link = link(&report.release_url).unwrap_or_default();
     let text = join([safe(&summary(report), TEXT_BYTES - link.len() - 1), link.clone()], " ");
     let context = [origin(report, code), times(report, started), link];
@@ -78,7 +84,7 @@ pub(crate) fn spare_page() -> Message {
 /// The whole message as sentences, not yet escaped.
 pub(crate) fn summary(report: &Report) -> String {
     let domain = clean(domain(report), NAME_BYTES);
-    let traffic = clean(traffic(report), 2 * NAME_BYTES);
+    let traffic = clean(traffic(report), TRAFFIC_BYTES);
     let verdict = |it: &CheckLine| clean(&format!("{} {}", it.name, it.verdict), NAME_BYTES);
     let checks = join(report.checks.iter().take(CHECKS).map(verdict), ", ");
     let sentences = [
@@ -89,6 +95,7 @@ pub(crate) fn summary(report: &Report) -> String {
         if domain.is_empty() { domain } else { format!("Updating {domain}") },
         if checks.is_empty() { checks } else { format!("Checks: {checks}") },
         clean(&report.reason, REASON_BYTES),
+        warnings(report, clean, ". "),
         origin(report, clean),
     ];
     join(sentences.map(|it| it.trim_end_matches('.').to_owned()), ". ") + "."
@@ -157,6 +164,11 @@ fn target(report: &Report) -> String {
 
 fn traffic(report: &Report) -> &str {
     if report.state.is_final() { "" } else { &report.traffic }
+}
+
+fn warnings(report: &Report, text: fn(&str, usize) -> String, separator: &str) -> String {
+    let shown = report.warnings.iter().take(if report.state.is_final() { 0 } else { WARNINGS });
+    join(shown.map(|it| format!("Warning: {}", text(it, TRAFFIC_BYTES))), separator)
 }
 
 fn domain(report: &Report) -> &str {

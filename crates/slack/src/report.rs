@@ -28,8 +28,10 @@ pub struct Report {
     pub step: Option<(u32, u32)>,
     /// `canary` or `blue-green`; empty where new Pods replace old ones.
     pub style: String,
-    /// The requests that are routed to the new Pods, such as `20%`.
+    /// The requests that reach the new Pods, such as `20%`.
     pub traffic: String,
+    /// What is wrong with the traffic, the worst first.
+    pub warnings: Vec<String>,
     /// The domain that is being updated, such as a zone.
     pub domain: String,
     /// The target in percent.

@@ -70,7 +70,7 @@ impl<K> From<&Condition<K>> for Warning {
     }
 }
 
-/// The warnings among the conditions of a Rollout.
+/// The warnings in the status of a Rollout.
 pub(crate) fn of_rollout(status: &RolloutProgress) -> Vec<Warning> {
     use rollout::ConditionKind::{ChangesHeld, RolledBack};
     let warnings = status.conditions.iter().filter(|it| {
@@ -79,7 +79,10 @@ pub(crate) fn of_rollout(status: &RolloutProgress) -> Vec<Warning> {
             (Some(ChangesHeld), Some(false)) | (Some(RolledBack), Some(true))
         )
     });
-    warnings.map(Warning::from).chain(stranded(status.stranded(), status.blocked())).collect()
+    let traffic =
+        status.traffic_concerns().into_iter().map(|it| Warning::new(&it.reason, it.message));
+    let stranded = stranded(status.stranded(), status.blocked());
+    warnings.map(Warning::from).chain(traffic).chain(stranded).collect()
 }
 
 /// The warnings among the conditions of a StatefulsetRollout.

@@ -114,6 +114,7 @@ pub fn blue_green() -> Value {
     status.insert("blueGreenStatus".into(), release.expect("the fixture works"));
     let traffic = json!({"service": "web", "ingress": "shop", "weight": 20, "rulesOfStep": 2});
     status.insert("traffic".into(), traffic);
+    status.insert("trafficShare".into(), json!({"updated": 20, "stable": 80, "matchesOfStep": 2}));
     object
 }
 

@@ -99,6 +99,22 @@ impl RolloutProgress {
         self.conditions.if_true(ConditionKind::Blocked)
     }
 
+    /// The condition `TrafficDiverged`, if it is true.
+    pub fn diverged(&self) -> Option<&Condition<ConditionKind>> {
+        self.conditions.if_true(ConditionKind::TrafficDiverged)
+    }
+
+    /// The divergence, unless the block says the same, and then the warnings about traffic.
+    pub fn traffic_concerns(&self) -> Vec<TrafficWarning> {
+        let said = self.blocked().map(|it| &it.message);
+        let diverged = self.diverged().filter(|it| Some(&it.message) != said);
+        let diverged = diverged.map(|it| TrafficWarning {
+            reason: it.reason.as_ref().map_or("", Reported::name).to_owned(),
+            message: it.message.clone(),
+        });
+        diverged.into_iter().chain(self.traffic_warnings.iter().cloned()).collect()
+    }
+
     /// The condition `Stuck`, if it is true. A Rollout that is blocked for long is also stuck.
     pub fn stuck(&self) -> Option<&Condition<ConditionKind>> {
         self.conditions.if_true(ConditionKind::Stuck)

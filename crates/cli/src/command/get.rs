@@ -192,6 +192,54 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn the_share_is_the_effective_one_or_is_called_configured() {
+        use serde_json::{Value, json};
+        for (share, words, document) in [
+            (json!({"updated": 62, "stable": 38}), "62%", json!({"weight": 62})),
+            (
+                json!({"abandoned": 30, "failing": 20, "unverified": true}),
+                "0% (20% failing, 30% to an abandoned revision, unverified)",
+                json!({"weight": 0, "abandoned": 30, "failing": 20, "unverified": true}),
+            ),
+            (
+                Value::Null,
+                "header user=tester, and 20% of the rest (configured weight)",
+                json!({"weight": 20, "matches": ["header user=tester"], "configured": true}),
+            ),
+        ] {
+            let mut rollout = fakeapi::web::blue_green();
+            rollout["status"]["trafficShare"] = share;
+            let text = checked(&rollout, &["web"]).await;
+            assert!(text.contains(&format!("to the new Pods: {words}\n")), "{text}");
+            let json = checked(&rollout, &["web", "-o", "json"]).await;
+            assert_eq!(serde_json::from_str::<Value>(&json).unwrap()["traffic"], document);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_divergence_and_warnings_about_traffic_come_with_commands() {
+        use serde_json::json;
+        let mut rollout = fakeapi::web::blue_green();
+        rollout["spec"]["strategy"]["blueGreen"]["steps"][1]["pause"] = json!({"duration": 60});
+        rollout["status"]["trafficWarnings"] =
+            json!([{"reason": "SharedBudget", "message": "both"}]);
+        rollout["status"]["conditions"].as_array_mut().unwrap().push(json!(
+            {"type": "TrafficDiverged", "status": "True", "reason": "RoutingUndone", "message": "why"}
+        ));
+        let text = checked(&rollout, &["web"]).await;
+        for part in [
+            "(diverged)",
+            "its pause stands still",
+            "RoutingUndone: why",
+            "--show-managed-fields",
+            "SharedBudget: both",
+            "get pdb",
+        ] {
+            assert!(text.contains(part), "{part} in {text}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn a_block_by_services_or_routes_has_its_way_out() {
         for (reason, phase, command, edits) in [
             ("TrafficForbidden", "Healthy", "--set trafficRouting.enabled=true", false),

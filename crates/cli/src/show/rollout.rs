@@ -94,7 +94,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     let blocked = all.blocked.as_ref();
     let message = if blocked.is_some() { "" } else { all.message.as_str() };
     // The line Blocked has the details then.
-    let waits_for = if blocked.is_some() && all.state.is_in_progress() {
+    let waits_for = if blocked.is_some() && all.state.is_in_progress() && !all.awaits_traffic {
         all.state.waits_for()
     } else {
         all.waits_for.clone()

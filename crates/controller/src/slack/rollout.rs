@@ -59,7 +59,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let continues = matches!(stage, Reason::Cancelling | Reason::Completed);
     let identity = json!([observed.uid.0, revision, since.as_second()]);
     let stepping = matches!(stage, Reason::InRolling | Reason::Paused);
-    let share = status.split.map(|split| Share::of(&observed.rollout, split));
+    let share = Share::now(&observed.rollout, &status);
     let old = pods.iter().filter(|pod| !is_updated(pod));
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
@@ -70,6 +70,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         step: stepping.then(|| (number, count(steps.iter()))),
         style: observed.rollout.spec.style_name().unwrap_or_default().to_owned(),
         traffic: share.map(|share| share.to_string()).unwrap_or_default(),
+        warnings: status.traffic_concerns().into_iter().map(|it| it.message).collect(),
         domain: status.domain.clone().unwrap_or_default(),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,

@@ -44,6 +44,24 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
 }
 
 #[test]
+fn a_step_that_leaves_no_old_pod_shows_that_the_new_one_gets_every_request() {
+    let mut objects =
+        api::parse(include_str!("../../../../examples/traffic-gateway.yaml")).unwrap();
+    for object in &mut objects {
+        if object["kind"] == "Deployment" {
+            object["spec"]["replicas"] = json!(1);
+        } else if object["kind"] == "Rollout" {
+            object["spec"]["strategy"]["canary"]["steps"] =
+                json!([{"replicas": 1, "traffic": "5%"}, {"replicas": "100%"}]);
+        }
+    }
+    let timeline = play(&objects, exact()).timeline;
+    assert!(timeline.iter().any(|it| it.what.starts_with("TooFewStablePods: ")), "{timeline:#?}");
+    let shows = |percent| timeline.iter().any(|it| it.traffic == Some(percent));
+    assert!(shows(100) && !shows(5), "{timeline:#?}");
+}
+
+#[test]
 fn the_same_seed_gives_the_same_bytes_and_another_seed_others() {
     for objects in [by_steps("Deployment"), by_percent()] {
         let bytes = |seed| {

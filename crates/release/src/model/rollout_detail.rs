@@ -17,7 +17,7 @@ pub struct RolloutDetail {
     /// `canary` or `blue-green`; absent where new Pods replace old ones.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub style: Option<String>,
-    /// The requests that the routes send to the new Pods now, in the words of a step's `traffic`.
+    /// The requests that reach the new Pods now, in the words of a step's `traffic`, with any remarks in brackets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
     /// Its `sluice.dev/group` and whose turn it is there, in words.

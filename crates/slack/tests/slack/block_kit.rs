@@ -71,6 +71,18 @@ fn the_traffic_is_shown_as_text_until_the_end() {
 }
 
 #[test]
+fn warnings_are_shown_as_text_until_the_end() {
+    let warnings = vec![format!("<!here> {}", "&".repeat(5_000)); 9];
+    let shown =
+        |state| rendered(&Report { warnings: warnings.clone(), ..report(state, 0) }).remove(0);
+    let running = shown(ReportState::Running);
+    for part in ["text", "blocks"] {
+        assert!(running[part].to_string().contains("Warning: &lt;!here&gt;"), "{running}");
+    }
+    assert!(!shown(ReportState::Done).to_string().contains("Warning"));
+}
+
+#[test]
 fn each_state_has_its_file() {
     for (state, updated, moving, reason) in [
         (ReportState::Running, 310, 2, "waiting for 2 Pods"),

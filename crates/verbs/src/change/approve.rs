@@ -15,6 +15,7 @@ use crate::facts::steps::plan;
 use crate::find::FoundRollout;
 use crate::observe::Observation;
 use crate::state::{RolloutState, held};
+use crate::view::RolloutSummary;
 use crate::view::check::CheckView;
 use crate::wait::{Goal, WaitState};
 use crate::{RefusalReason, Session, VerbError, patch};
@@ -84,11 +85,15 @@ fn steps(found: &FoundRollout, step: Option<i64>, is_checking: bool) -> Result<E
                 ),
             );
         }
-        let too_small =
-            held(&status).is_some_and(|it| it.known_reason() == Some(Reason::TooFewReplicas));
-        if Some(step) == next && too_small {
-            let message =
-                format!("skips step {current} of {count}, which has no Pods to try{later}");
+        let dead_end = match held(&status).and_then(|it| it.known_reason()) {
+            Some(Reason::TooFewReplicas) => Some("has no Pods to try"),
+            Some(Reason::TooFewStablePods | Reason::StableDown) if !is_checking => {
+                Some("cannot have its share of the requests")
+            }
+            _ => None,
+        };
+        if let Some(why) = dead_end.filter(|_| Some(step) == next) {
+            let message = format!("skips step {current} of {count}, which {why}{later}");
             let last = usize::try_from(step).is_ok_and(|step| step == count);
             return Ok(Edit::by(patch::enter(found, step, last), message));
         }
@@ -186,7 +191,15 @@ pub(super) async fn unless_idle(
     session: &Session,
     found: &FoundRollout,
 ) -> Result<Edit, VerbError> {
-    let verdict = Observation::at(session, found, &[Goal::Done]).await?.verdict;
+    let Observation { verdict, summary, .. } =
+        Observation::at(session, found, &[Goal::Done]).await?;
+    if let RolloutSummary::Steps(all) = summary
+        && all.current
+        && all.state == RolloutState::Healthy
+        && let Some(blocked) = all.blocked
+    {
+        return Ok(Edit::none(format!("has nothing to approve, but is blocked: {blocked}")));
+    }
     // A StatefulsetRollout is also done at a partial percentage.
     if found.front != Front::StatefulsetRollout && matches!(verdict, WaitState::Reached(_)) {
         return Ok(Edit::none("has nothing to approve: every Pod is up to date"));

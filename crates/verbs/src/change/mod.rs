@@ -8,6 +8,8 @@ pub(crate) mod abort;
 mod approve;
 mod canary;
 mod checks;
+mod jump;
+pub mod direct;
 pub mod offer;
 mod pause;
 mod percent;
@@ -147,8 +149,14 @@ async fn attempt(
     if *verb == RolloutVerb::Abort {
         change.message.push_str(&abort::finish(session, &found, operator_down).await);
     }
+    let mut warnings = Vec::from_iter(stranded_of(&found).filter(|_| action == "approve"));
+    if let RolloutVerb::Approve { step: Some(step) }
+    | RolloutVerb::SkipChecks { step: Some(step), .. } = *verb
+    {
+        warnings.extend(jump::warning(session, &found, step).await);
+    }
     Ok(VerbResult {
-        warnings: Vec::from_iter(stranded_of(&found).filter(|_| action == "approve")),
+        warnings,
         kind: found.front.kind(),
         namespace: found.namespace,
         name: found.name,

@@ -4,6 +4,7 @@
 mod evidence;
 mod fleet;
 mod next;
+mod traffic;
 
 use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::Remedy;
@@ -217,6 +218,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         next.inspect(workload, &evidence);
         next.lift(&rollout, &reported, workload);
     }
+    next.leave_routing(&facts.rollout, all);
     next.checks(all.check.as_ref());
     if group::kept_after_rollback(&RolloutProgress::of(&facts.rollout)).is_some() {
         next.advance(GIVE_UP_TURN, "retry");
@@ -259,6 +261,7 @@ pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummar
 /// Whether the Pods or the reason blame the new version, so that the remedy includes a rollback.
 fn is_failure(reason: Option<Reason>, evidence: &Evidence) -> bool {
     (evidence.update_fails && reason != Some(Reason::NodeUnavailable))
+        || reason == Some(Reason::TooFewStablePods)
         || matches!(
             reason.and_then(Reason::remedy),
             Some(

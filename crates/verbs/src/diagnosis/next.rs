@@ -1,6 +1,5 @@
 //! Turns remedies into commands.
 
-use api::batches::{Rollout, traffic};
 use api::checks::impossible_name;
 use api::update_rules::{ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
@@ -10,7 +9,6 @@ use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use engine::rollback::old_pods_down;
-use engine::traffic::TrafficStatus;
 use engine::world::BudgetLimit;
 use serde_json::{Value, json};
 
@@ -22,16 +20,13 @@ use crate::facts::kind;
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
 use crate::view::check::CheckView;
-use crate::view::steps::StepsSummary;
-use crate::view::{self, Blocked};
 use crate::warning::Warning;
 
 /// Collects the commands for one rollout, in the order of the calls.
 pub(super) struct NextSteps<'a> {
     pub(super) found: &'a FoundRollout,
-    operator_down: bool,
+    pub(super) operator_down: bool,
     steps: Vec<NextStep>,
     /// A rollback that is possible, but probably not what the user needs.
     last_resort: Option<NextStep>,
@@ -53,7 +48,10 @@ impl<'a> NextSteps<'a> {
     }
 
     pub(super) fn push(&mut self, why: &str, command: String) {
-        self.steps.push(NextStep { why: why.to_owned(), command });
+        let step = NextStep { why: why.to_owned(), command };
+        if !self.steps.contains(&step) {
+            self.steps.push(step);
+        }
     }
 
     /// A verb that has no effect without the operator.
@@ -150,37 +148,6 @@ impl<'a> NextSteps<'a> {
                 self.patch("unpause the workload", &name, &json!({"updateStrategy": strategy}));
             }
             _ => {}
-        }
-    }
-
-    /// The ways out of a block by Services or routes. `object` is the Rollout for kubectl.
-    pub(super) fn traffic(&mut self, object: &str, rollout: &Rollout, all: &StepsSummary) {
-        let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
-        let why = match reason {
-            Some(Reason::TrafficForbidden) => {
-                let upgrade = "helm upgrade RELEASE CHART -n OPERATOR_NAMESPACE \
-                               --reset-then-reuse-values --set trafficRouting.enabled=true";
-                let command = self.found.commands.on_cluster(upgrade);
-                return self.push("let the operator change Services and routes", command);
-            }
-            Some(Reason::TrafficTargetNotFound) => "see which of its objects is missing",
-            Some(Reason::CannotRoute) => "see its Service and routes",
-            _ => return,
-        };
-        let recorded = rollout.status.as_ref().and_then(|it| it.traffic.as_ref());
-        let targets = recorded.map(|it| TrafficStatus::from(it).targets);
-        if let Some(targets) = targets.or_else(|| Some(traffic::read(rollout).ok()??.targets)) {
-            let objects = view::traffic::objects(&targets);
-            let mut arguments = vec!["get"];
-            arguments.extend(objects.iter().map(String::as_str));
-            if reason == Some(Reason::CannotRoute) {
-                arguments.extend(["-o", "yaml"]);
-            }
-            self.kubectl(why, &arguments);
-        }
-        // The webhook refuses that during a release.
-        if all.state == RolloutState::Healthy {
-            self.kubectl("correct trafficRoutings, if the mistake is there", &["edit", object]);
         }
     }
 

@@ -69,7 +69,7 @@ pub struct StepsSummary {
     pub updated_ready_replicas: i64,
     /// Ready Pods, of whichever revision.
     pub ready_replicas: i64,
-    /// The requests that the routes send to the new Pods; absent while they are the user's own.
+    /// The requests that reach the new Pods; absent outside a release with traffic routing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<Box<Share>>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
@@ -102,6 +102,9 @@ pub struct StepsSummary {
     /// `abort` has handed the workload back without the operator, so the status is stale.
     #[serde(skip)]
     pub aborted: bool,
+    /// `waits_for` is about traffic, of which the state does not tell.
+    #[serde(skip)]
+    pub awaits_traffic: bool,
     /// Its workload is there, and of a kind whose Pods are counted here.
     #[serde(skip)]
     is_counted: bool,
@@ -142,11 +145,11 @@ impl StepsSummary {
             RolloutState::Blocked(blocked) => Some(blocked.clone()),
             _ => held(&status).or(status.stuck()).map(Blocked::from),
         };
-        let routes = state == RolloutState::Updating(step)
-            && status.step_state() == Some(StepState::StepTrafficRouting)
-            && rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
-        let waits_for = if routes {
-            format!("the traffic of step {step} to be routed")
+        let routes = rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
+        let awaited = traffic::awaited(&state, &status, routes);
+        let awaits_traffic = awaited.is_some();
+        let waits_for = if let Some(traffic) = awaited {
+            traffic
         } else if let Some(group) = group::kept_after_rollback(&status)
             && state == RolloutState::Healthy
         {
@@ -169,7 +172,8 @@ impl StepsSummary {
             steps: plan.as_ref().map_or(0, |plan| plan.steps.len()),
             waits_for,
             style: rollout.spec.style_name(),
-            traffic: status.split.map(|split| Box::new(Share::of(rollout, split))),
+            traffic: Share::now(rollout, &status).map(Box::new),
+            awaits_traffic,
             remedy: state.remedy(&format!(
                 "rollout/{name} -n {}",
                 meta.namespace.as_deref().unwrap_or("default")
@@ -237,7 +241,7 @@ impl StepsSummary {
     /// `step 2/3` or `step 2/3, 20% traffic` during a release, otherwise `3 steps`.
     pub fn progress(&self) -> String {
         if self.state.is_in_progress() && self.step > 0 && self.state != RolloutState::Held {
-            let share = self.traffic.as_ref().map(|it| format!(", {}", traffic::brief(it)));
+            let share = self.traffic.as_ref().map(|it| format!(", {}", it.brief()));
             format!("step {}/{}{}", self.step, self.steps, share.unwrap_or_default())
         } else {
             format!("{} step{}", self.steps, if self.steps == 1 { "" } else { "s" })

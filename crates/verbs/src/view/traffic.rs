@@ -1,14 +1,35 @@
 //! A Rollout's traffic, in words.
 
-use api::batches::traffic::Share;
+use api::progress::RolloutProgress;
+use engine::front::rollout::StepState;
+use engine::reason::Reason;
 use engine::traffic::Targets;
 
-/// For a table's cell: `20% traffic`, `matched traffic` or `20%+matched traffic`.
-pub(super) fn brief(share: &Share) -> String {
-    match (share.weight.unwrap_or(0), share.matches.is_empty()) {
-        (weight, true) => format!("{weight}% traffic"),
-        (0, false) => "matched traffic".to_owned(),
-        (weight, false) => format!("{weight}%+matched traffic"),
+use crate::state::RolloutState;
+
+/// Whether the step waits for its share to be in effect. One without old or without new Pods does not.
+pub(crate) fn lacks_share(status: &RolloutProgress) -> bool {
+    let Some(diverged) = status.diverged() else { return false };
+    let is_one_sided = diverged.known_reason() == Some(Reason::TooFewStablePods)
+        || status.canary.as_ref().is_some_and(|it| it.updated == 0);
+    status.blocked().is_some() || !is_one_sided
+}
+
+/// Completes "it waits for …", if that is traffic. `routes` is whether the release has changed any routing.
+pub(super) fn awaited(
+    state: &RolloutState,
+    status: &RolloutProgress,
+    routes: bool,
+) -> Option<String> {
+    let is_routing = status.step_state() == Some(StepState::StepTrafficRouting);
+    match state {
+        RolloutState::Updating(step) if is_routing && (routes || lacks_share(status)) => {
+            Some(format!("the traffic of step {step} to be routed"))
+        }
+        RolloutState::TimedPause(step, _) if lacks_share(status) => {
+            Some(format!("the traffic of step {step} to be routed; its pause stands still"))
+        }
+        _ => None,
     }
 }
 

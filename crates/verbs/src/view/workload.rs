@@ -171,9 +171,11 @@ fn message(pod: &Pod, recovering: bool) -> String {
     let trouble = pod.trouble.as_ref().or(pod.warning.as_deref()).map(|it| it.message.clone());
     let init =
         || pod.init_container.as_ref().map(|name| format!("waits for init container {name}"));
+    let gate = || pod.readiness_gate.as_ref().map(|it| format!("waits for readiness gate {it}"));
     let restart = pod.restart.as_ref().filter(|_| recovering || pod.ready_since.is_none());
     let before = restart.and_then(|it| it.warning.clone());
-    let mut parts: Vec<String> = trouble.or_else(init).into_iter().chain(before).collect();
+    let mut parts: Vec<String> =
+        trouble.or_else(init).or_else(gate).into_iter().chain(before).collect();
     parts.dedup();
     parts.join("; ")
 }

@@ -118,8 +118,10 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
     if let Some(blocked) = crashing.filter(|_| all.phase == Phase::Done) {
         return WaitState::Blocked { message: blocked.to_string(), lasting: false };
     }
-    if goals.iter().any(|goal| reached(rollout, &status, *goal)) {
-        return WaitState::Reached(where_it_is);
+    // Pods may crash until their peers are up, so the deadline decides.
+    let may_recover = crashing.is_some() && all.phase != Phase::Paused;
+    if !may_recover && goals.iter().any(|goal| reached(rollout, &status, *goal)) {
+        return all.blocked.as_ref().map_or(WaitState::Reached(where_it_is), WaitState::from);
     }
     let reason = if status.message.is_empty() { where_it_is } else { status.message.clone() };
     match status.known_phase() {
@@ -136,8 +138,7 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             WaitState::Blocked { message: reason, lasting: true }
         }
         Some(Phase::Paused) => WaitState::Waiting("it is paused".to_owned()),
-        // Pods may crash until their peers are up, so the deadline decides.
-        _ if crashing.is_some() => WaitState::Waiting(reason),
+        _ if may_recover => WaitState::Waiting(reason),
         _ => all.blocked.as_ref().map_or(WaitState::Waiting(reason), WaitState::from),
     }
 }
@@ -267,6 +268,16 @@ mod tests {
         check(&["done"], &blocked("BudgetNeverAllows"), lasting);
         let passing = "Blocked { message: \"BudgetExhausted: words\", lasting: false";
         check(&["done"], &blocked("BudgetExhausted"), passing);
+    }
+
+    #[test]
+    fn a_blocked_rollout_reaches_no_goal() {
+        let blocked = json!({"Pods": [{"state": "Updated"}], "conditions": [
+            {"type": "Progressing", "status": "False", "reason": "BudgetNeverAllows"},
+            {"type": "Blocked", "status": "True", "reason": "BudgetNeverAllows"}]});
+        check(&["percent=25"], &status("RolloutInProgress", &blocked), "Blocked");
+        check(&["paused"], &status("RolloutPaused", &blocked), "Blocked");
+        check(&["done"], &status("RolloutDone", &blocked), "Blocked");
     }
 
     #[test]

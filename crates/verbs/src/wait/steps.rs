@@ -2,7 +2,7 @@
 
 use api::batches::Rollout;
 use api::progress::RolloutProgress;
-use engine::front::rollout::{BatchState, StepState};
+use engine::front::rollout::{BatchState, ConditionKind, StepState};
 use engine::reason::Reason;
 use serde_json::Value;
 
@@ -13,7 +13,7 @@ use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
 use crate::view::plan::sizes;
 use crate::view::steps::StepsSummary;
-use crate::view::{Blocked, name_of};
+use crate::view::{name_of, traffic};
 
 /// How a wait treats the unready Pods that a step tolerates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +70,8 @@ pub fn check_goals(
         return state;
     }
     if goals.iter().any(|goal| reached(rollout, workload, all, *goal, unready)) {
-        return WaitState::Reached(where_it_is);
+        return objection(&RolloutProgress::of(rollout), all, goals)
+            .unwrap_or(WaitState::Reached(where_it_is));
     }
     match &all.state {
         RolloutState::Healthy => {
@@ -88,6 +89,36 @@ pub fn check_goals(
     }
 }
 
+/// Why a wait does not succeed although the Pods are where a goal wants them.
+fn objection(status: &RolloutProgress, all: &StepsSummary, goals: &[Goal]) -> Option<WaitState> {
+    use Reason::{CannotRoute, TrafficForbidden, TrafficTargetNotFound};
+    if let Some(blocked) = &all.blocked {
+        let is_back = all.state == RolloutState::Healthy
+            && status.conditions.if_false(ConditionKind::Succeeded).is_some();
+        // After a rollback, these only stand in the way of the next release.
+        let is_of_routes = matches!(
+            blocked.known_reason(),
+            Some(CannotRoute | TrafficForbidden | TrafficTargetNotFound)
+        );
+        let is_excused = is_back && is_of_routes && goals.contains(&Goal::Done);
+        return (!is_excused).then(|| blocked.into());
+    }
+    if !matches!(
+        all.state,
+        RolloutState::Approval(_) | RolloutState::TimedPause(..) | RolloutState::Checking(..)
+    ) {
+        return None;
+    }
+    // A jump is written to the status, so no generation shows that it is pending.
+    if let Some(to) = status.canary.as_ref()?.next_step.filter(|to| *to < all.step) {
+        return Some(WaitState::Waiting(format!(
+            "the operator has not seen the jump to step {to} yet"
+        )));
+    }
+    let diverged = status.diverged().filter(|_| traffic::lacks_share(status))?;
+    Some(WaitState::Waiting(diverged.message.clone()))
+}
+
 fn reached(
     rollout: &Rollout,
     workload: Option<&Value>,
@@ -96,16 +127,10 @@ fn reached(
     unready: Unready,
 ) -> bool {
     let done = all.state == RolloutState::Healthy && is_done(workload, all);
-    let blocked = all.blocked.as_ref().and_then(Blocked::known_reason);
-    let unhealthy = matches!(blocked, Some(Reason::PodsRestarting | Reason::PodsNotReady));
     match goal {
         // A pipeline that runs again finds nothing to release, and must pass.
         _ if done => true,
         Goal::Done => false,
-        // The step is that of the version before.
-        _ if blocked == Some(Reason::ThirdVersionHeld) => false,
-        // A step whose Pods have died since is not reached. A pause that a user asked for still is.
-        _ if unhealthy => goal == Goal::Paused && matches!(all.state, RolloutState::Paused(_)),
         Goal::Paused => match all.state {
             RolloutState::Approval(step) => has_share(rollout, all, step, unready),
             _ => matches!(all.state, RolloutState::Paused(_)),

@@ -208,3 +208,35 @@ async fn a_blue_green_step_is_approved_and_left_in_its_own_status() {
         assert_eq!(api.patches()[0]["status"], json!({"blueGreenStatus": write}));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_jump_back_warns_if_too_few_old_pods_are_left_for_its_share() {
+    for (updated, warns) in [(3, false), (4, true), (5, true)] {
+        let mut rollout = rollout_at(&json!({}), &json!({"canaryReadyReplicas": updated}));
+        let canary = &mut rollout["spec"]["strategy"]["canary"];
+        canary["trafficRoutings"] = json!([{"service": "web", "ingress": {"name": "shop"}}]);
+        canary["steps"][0] = json!({"replicas": 1, "traffic": "5%"});
+        let api = FakeApi::in_steps_with(&rollout, &deployment("v2"));
+        let text = approved(&api, &["web", "--step=1", "-o", "json"]).await.unwrap();
+        assert_eq!(text.contains("TooFewStablePods"), warns, "{text}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_step_that_cannot_have_its_share_can_be_left_for_the_next() {
+    let blocked = json!({"type": "Blocked", "status": "True", "reason": "TooFewStablePods"});
+    let routing = json!({"currentStepState": "StepTrafficRouting"});
+    let rollout = rollout_at(&json!({"conditions": [blocked]}), &routing);
+    let api = FakeApi::in_steps_with(&rollout, &deployment("v2"));
+    assert!(approved(&api, &["web", "--step=3"]).await.unwrap().contains("skips step 2"));
+    assert_eq!(api.patches()[0]["status"]["canaryStatus"]["currentStepIndex"], 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_routing_leaves_an_idle_rollout_idle() {
+    let mut rollout = healthy("True");
+    let blocked = json!({"type": "Blocked", "status": "True", "reason": "CannotRoute"});
+    rollout["status"]["conditions"].as_array_mut().unwrap().push(blocked);
+    let api = FakeApi::in_steps_with(&rollout, &fakeapi::web::deployment_done());
+    assert!(approved(&api, &["web", "--allow-idle"]).await.unwrap().contains("nothing to approve"));
+}

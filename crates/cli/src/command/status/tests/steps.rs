@@ -64,7 +64,7 @@ async fn each_end_has_its_code() {
     };
     check(&["--timeout=20s"], held("BudgetNeverAllows"), 3).await;
     check(&["--keep-waiting", "--timeout=20s"], held("BudgetExhausted"), 3).await;
-    check(&["--for=step=1"], held("BudgetExhausted"), 0).await;
+    check(&["--for=step=1"], held("BudgetExhausted"), 3).await;
     check(&[], (Value::Null, Value::Null), 5).await;
 }
 
@@ -253,4 +253,46 @@ async fn checks_end_a_wait_when_they_fail_or_stay_inconclusive() {
     let mut looks = vec![(by_steps("Inconclusive"), deployment("v2")); 20];
     looks.push((by_steps("Passed"), deployment("v2")));
     assert_eq!(waited(&["--for=paused"], &looks).await.0, 0);
+}
+
+fn with(mut look: (Value, Value), condition: &str, reason: &str) -> (Value, Value) {
+    let condition = json!({"type": condition, "status": "True", "reason": reason});
+    look.0["status"]["conditions"].as_array_mut().unwrap().push(condition);
+    look
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_blocked_rollout_reaches_no_goal() {
+    let mut paused = at("StepUpgrade");
+    paused.0["spec"]["strategy"]["paused"] = json!(true);
+    for look in [at("StepPaused"), at("StepTrafficRouting"), at("Completed"), paused, done("True")]
+    {
+        for reason in ["CannotRoute", "StableDown", "PodsNotReady", "ThirdVersionHeld"] {
+            for goal in ["done", "paused", "step=1", "step=2", "percent=20"] {
+                let looks = [with(look.clone(), "Blocked", reason)];
+                let (code, text) = waited(&["--for", goal, "--timeout=1s"], &looks).await;
+                assert_eq!(code, 3, "{reason} {goal}: {text}");
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rollback_is_done_although_routing_is_still_refused() {
+    let back = |reason| [with(done("False"), "Blocked", reason)];
+    assert_eq!(waited(&[], &back("CannotRoute")).await.0, 0);
+    assert_eq!(waited(&["--for=paused"], &back("CannotRoute")).await.0, 3);
+    assert_eq!(waited(&[], &back("StableRevisionUnknown")).await.0, 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pause_is_not_reached_without_its_share_or_before_a_jump_back() {
+    let diverged = |reason| with(at("StepPaused"), "TrafficDiverged", reason);
+    let jumps = (rollout_at(&json!({}), &json!({"nextStepIndex": 1})), deployment("v2"));
+    // A step that updates every Pod never has its share, and is not blocked.
+    for (look, code) in
+        [(diverged("RoutingUndone"), 4), (jumps, 4), (diverged("TooFewStablePods"), 0)]
+    {
+        assert_eq!(waited(&["--for=paused", "--timeout=1s"], &[look]).await.0, code);
+    }
 }
