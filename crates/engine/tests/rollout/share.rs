@@ -248,3 +248,27 @@ fn a_canary_with_all_requests_keeps_them_until_the_old_pods_are_gone() {
     writes(&mut world);
     assert_eq!(network(&mut world).found, Routing::default());
 }
+
+#[test]
+fn a_block_outlasts_a_restart() {
+    let mut world = shared(1, 5);
+    refuse(&mut world);
+    writes(&mut world);
+    let mut read = world.network.take().expect("it is routed");
+    reconcile(&mut world, 60);
+    assert_eq!(reason(&world, Blocked), Some(Reason::CannotRoute));
+    (read.refusal, read.looking_up) = (None, true);
+    world.network = Some(read);
+    reconcile(&mut world, 61);
+    assert_eq!(reason(&world, Blocked), Some(Reason::CannotRoute));
+    network(&mut world).looking_up = false;
+    reconcile(&mut world, 62);
+    assert_eq!(reason(&world, Blocked), None);
+}
+
+#[test]
+fn on_the_way_to_an_unrouted_step_the_new_pods_get_no_more_than_its_part() {
+    let mut world = shared(2, 50);
+    world.rollout.traffic.as_mut().expect("routed").steps[1] = None;
+    assert_eq!(writes(&mut world), ["0: v1 all 50%", "4: - all 50%", "8: - all -", "12: - - -"]);
+}

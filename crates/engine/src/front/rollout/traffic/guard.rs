@@ -3,7 +3,7 @@
 
 use jiff::SignedDuration;
 
-use super::super::status::Phase;
+use super::super::status::{ConditionKind, Phase};
 use super::super::{Action, Reconcile, withheld};
 use super::{ending, endpoints, is_settled, plan, routing, service, set, settles_at, share, step};
 use crate::reason::Reason;
@@ -98,7 +98,7 @@ pub(in super::super) fn write(cx: &mut Reconcile<'_>) {
 /// What a user must fix before traffic can be routed or restored.
 pub(in super::super) fn problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let rollout = &cx.world.rollout;
-    let network = cx.world.network.as_ref()?;
+    let Some(network) = &cx.world.network else { return last_problem(cx) };
     let only_restores = rollout.disabled
         || rollout.deleted
         || matches!(cx.stage(), Some(Reason::Cancelling | Reason::Finalising))
@@ -107,9 +107,21 @@ pub(in super::super) fn problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> 
         true => {
             network.problem.as_ref().filter(|_| cx.status.traffic.is_some() && !network.in_sync)
         }
+        false if network.looking_up && network.problem.is_none() && network.refusal.is_none() => {
+            return last_problem(cx);
+        }
         false => network.problem.as_ref().or(network.refusal.as_ref()),
     }?;
     Some((problem.reason, problem.message.clone()))
+}
+
+/// After a restart, the last block stands until the objects are read.
+fn last_problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    use Reason::{CannotRoute, TrafficForbidden, TrafficTargetNotFound};
+    let routes = cx.world.rollout.traffic.is_some() || cx.status.traffic.is_some();
+    let block = cx.world.status.condition(ConditionKind::Blocked).filter(|_| routes)?;
+    matches!(block.reason, CannotRoute | TrafficForbidden | TrafficTargetNotFound)
+        .then(|| (block.reason, block.message.clone()))
 }
 
 /// Whether marks on the objects are this Rollout's to follow up.

@@ -24,7 +24,7 @@ pub(in super::super) fn prepare(
         return Some(cx.wait(Awaited::Routes { service: service(cx) }));
     }
     if planned(cx, index).is_none() {
-        return ending::restore(cx);
+        return level(cx, workload, index).or_else(|| ending::restore(cx));
     }
     limit(cx);
     if !allowed {
@@ -34,6 +34,21 @@ pub(in super::super) fn prepare(
         select_new_pods(cx, workload);
     }
     None
+}
+
+/// After the unpin, the new Pods are behind both Services until the routes are restored. Where that would give
+/// them more than the part of this unrouted step, the canary Service first selects all Pods.
+fn level(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Flow> {
+    let Routing { pin: Some(_), split: Some(split), .. } = routing(cx) else { return None };
+    let (pods, weight) = (endpoints::stable(cx), u128::from(split.percent()));
+    let [old, new, size, replicas] =
+        [pods.stable, pods.others, new_pods(cx, workload, index), workload.replicas]
+            .map(u128::from);
+    let exceeds = (weight * old + 100 * new) * replicas > 100 * size * (old + new);
+    if weight == 0 || !exceeds || problem(cx).is_some() {
+        return None;
+    }
+    apply(cx, |routing| routing.canary = Some(CanaryPods::All))
 }
 
 /// Whether everything that could refuse a share has been read.
