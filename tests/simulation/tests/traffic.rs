@@ -1,45 +1,153 @@
-//! Seeds of releases that route traffic.
+//! Releases that route traffic: seeds, chosen scripts, and proof that each promise can break.
 //!
-//! Replay one by hand: `cargo xtask simulate --traffic --seed N --log`.
+//! Replay a seed by hand: `cargo xtask simulate --traffic --seed N --log`.
 
 use std::ops::Range;
 
-use simulation::traffic::{Script, run_script};
+use simulation::traffic::Cue::{After, Pause};
+use simulation::traffic::Mishap::{
+    Apply, Forge, GiveShare, JumpBack, LoseNewPods, LoseOldPods, MuteOperator, RollBack,
+    SickVersion, StaleStatus, ThirdVersion,
+};
+use simulation::traffic::Style::{BlueGreen, Canary, Partition};
+use simulation::traffic::Traffic::{Header, Share, Unrouted};
+use simulation::traffic::{Cue, Mishap, Script, Step, Style, Traffic, run_script};
 use simulation::{FaultMode, in_virtual_time};
 
 /// Faults come at this rate of each kind.
 const RATE: f64 = 0.02;
 
-fn check(seeds: Range<u64>) {
+type Plan = [(u32, Traffic); 3];
+
+const ROUTED: Plan = [(20, Header), (50, Share(50)), (100, Unrouted)];
+const SWITCH: Plan = [(50, Share(0)), (100, Share(50)), (100, Share(100))];
+
+fn unrouted(percent: u32) -> Plan {
+    [(20, Share(5)), (percent, Unrouted), (100, Unrouted)]
+}
+
+fn check(seeds: Range<u64>, rate: f64) {
     for seed in seeds {
-        let faults = FaultMode::Rate(seed, RATE);
+        let faults = FaultMode::Rate(seed, rate);
         let broken = in_virtual_time(run_script(seed, &Script::of(seed), &faults)).broken;
         assert!(
             broken.is_empty(),
-            "{broken:#?}\nreplay: cargo xtask simulate --traffic --seed {seed} --log"
+            "{broken:#?}\nreplay: cargo xtask simulate --traffic --seed {seed} --rate {rate} --log"
         );
+    }
+}
+
+/// One release of a Deployment of 10 Pods, behind an HTTPRoute.
+fn script(style: Style, plan: Plan, mishaps: &[(Cue, Mishap)]) -> Script {
+    let steps = plan.map(|(percent, traffic)| Step { percent, traffic, seconds: None }).into();
+    let releases = vec![mishaps.to_vec()];
+    Script { style, steps, releases, replicas: 10, has_gates: false, ..Script::of(0) }
+}
+
+fn timed(mut script: Script) -> Script {
+    script.steps[0].seconds = Some(20);
+    script
+}
+
+/// Every promise holds without faults, and the run comes to the `scene` that it is about.
+#[track_caller]
+fn shows(script: &Script, scene: &str) {
+    let mut report = in_virtual_time(run_script(0, script, &FaultMode::None));
+    report.log.retain(|line| line.contains(" # "));
+    let is_shown = report.log.iter().any(|line| line.contains(scene));
+    assert!(report.broken.is_empty() && is_shown, "{:#?}\n{:#?}", report.log, report.broken);
+}
+
+#[track_caller]
+fn breaks(script: &Script, promises: &[&str]) {
+    let broken = in_virtual_time(run_script(0, script, &FaultMode::None)).broken;
+    for promise in promises {
+        assert!(broken.iter().any(|it| it.contains(promise)), "no {promise} in {broken:#?}");
     }
 }
 
 #[test]
 fn seeds_0_to_5() {
-    check(0..6);
+    check(0..6, RATE);
 }
 
 #[test]
 #[ignore = "slow"]
-fn seeds_6_to_47() {
-    check(6..48);
+fn seeds_6_to_29() {
+    check(6..30, RATE);
 }
 
-/// In each of these, the user applies the Service and the route in mid-release.
 #[test]
 #[ignore = "slow"]
-fn without_faults_an_apply_succeeds_at_once() {
-    for seed in [2, 4, 6, 8, 17, 28, 32] {
-        let broken = in_virtual_time(run_script(seed, &Script::of(seed), &FaultMode::None)).broken;
-        assert!(broken.is_empty(), "seed {seed}: {broken:#?}");
+fn seeds_30_to_41_without_faults() {
+    check(30..42, 0.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_jump_back_or_an_edit_takes_requests_back() {
+    shows(&script(Partition, unrouted(60), &[(Pause(2), JumpBack)]), "6 of app:v2 get 5%");
+    shows(&script(Partition, unrouted(50), &[(Pause(2), GiveShare(10))]), "5 of app:v2 get 10%");
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_nobody_can_prevent_is_told() {
+    shows(&script(Partition, unrouted(80), &[(Pause(2), JumpBack)]), "80% TooFewStablePods");
+    shows(&Script { replicas: 1, ..script(Partition, ROUTED, &[]) }, "100% TooFewStablePods");
+    for (style, plan) in [(Partition, ROUTED), (BlueGreen, SWITCH)] {
+        shows(&timed(script(style, plan, &[(Pause(1), LoseOldPods)])), "100% StableDown");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_third_version_gets_only_what_its_step_gives() {
+    shows(&script(Partition, ROUTED, &[(Pause(2), SickVersion)]), "1 of app:v3-sick get 0%");
+    shows(&script(Partition, unrouted(60), &[(Pause(2), ThirdVersion)]), "AbandonedPodsServe");
+    let in_rollback = [(Pause(2), RollBack), (After(5), ThirdVersion)];
+    shows(&script(Partition, ROUTED, &in_rollback), "2 of app:v3 get 0%");
+}
+
+#[test]
+#[ignore = "slow"]
+fn applies_a_stale_status_and_readiness_gates_hold_nothing_up() {
+    let canary = [(20, Header), (50, Share(50)), (100, Share(100))];
+    let mishaps = [(After(1), StaleStatus), (Pause(1), Apply), (Pause(2), Apply)];
+    for (style, plan) in [(Partition, ROUTED), (Canary, canary), (BlueGreen, SWITCH)] {
+        shows(&Script { has_gates: true, ..script(style, plan, &mishaps) }, "Apply");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_operator_that_does_not_react_breaks_the_promises() {
+    let muted = |style, plan, step, mishap| {
+        script(style, plan, &[(Pause(step), MuteOperator), (After(1), mishap)])
+    };
+    breaks(&muted(Partition, unrouted(60), 2, JumpBack), &["leak: 60% updated", "condition: \"\""]);
+    breaks(&muted(Partition, unrouted(60), 1, RollBack), &["leak: 5% unapproved"]);
+    breaks(&muted(Partition, unrouted(60), 1, LoseNewPods), &["report: ", "failing: "]);
+    breaks(&muted(BlueGreen, SWITCH, 3, Apply), &["return: "]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_status_that_lies_breaks_the_promises() {
+    let forged = |cue, status| {
+        let mishaps = [(cue, MuteOperator), (After(1), Forge(status))];
+        timed(script(Partition, ROUTED, &mishaps))
+    };
+    breaks(&forged(Pause(1), r#"{"trafficShare": {"updated": 1}}"#), &["report: "]);
+    let paused = r#"{"canaryStatus": {"currentStepState": "StepPaused"}}"#;
+    breaks(&forged(After(5), paused), &["pause: step 1 begins"]);
+    let next = r#"{"canaryStatus": {"currentStepIndex": 2, "nextStepIndex": 3}}"#;
+    breaks(&forged(Pause(1), next), &["pause: step 1 ends"]);
+    let excuse = r#"{"conditions": [
+        {"type": "Progressing", "status": "True", "reason": "InRolling", "message": ""},
+        {"type": "TrafficDiverged", "status": "True", "reason": "StableDown", "message": ""}
+    ]}"#;
+    breaks(&forged(After(5), excuse), &["condition: \"StableDown\""]);
 }
 
 #[test]

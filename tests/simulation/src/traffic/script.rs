@@ -1,12 +1,16 @@
-//! What a seed does: the style, provider and steps, and what happens to each release.
+//! What a run does: the style, provider and steps, and what happens to each release.
 
 use simcluster::json::{Value, json};
 
 use crate::batches;
-use crate::batches::kind::{KRUISE, Kind, NATIVE};
+use crate::batches::kind::Kind;
 use crate::order::ROLLOUTS;
 
-pub(super) const SERVICES: &str = "/api/v1/namespaces/default/services";
+pub(super) const ROUTE: &str =
+    "/apis/gateway.networking.k8s.io/v1/namespaces/default/httproutes/web";
+pub(super) const FIRST_IMAGE: &str = "app:v1";
+/// The readiness gate of a load balancer.
+pub(super) const GATE: &str = "example.com/registered";
 
 /// One run.
 #[derive(Clone, Debug)]
@@ -17,10 +21,16 @@ pub struct Script {
     pub provider: Provider,
     /// `gracePeriodSeconds`. Below the proxy's lag, the promises must break.
     pub grace: u32,
-    pub(super) kind: &'static Kind,
-    pub(super) replicas: u32,
-    pub(super) steps: Vec<Step>,
-    pub(super) releases: Vec<Release>,
+    /// The workload's kind.
+    pub kind: &'static Kind,
+    /// Its size.
+    pub replicas: u32,
+    /// Whether all its Pods wait for a load balancer.
+    pub has_gates: bool,
+    /// The plan.
+    pub steps: Vec<Step>,
+    /// What happens to each new version.
+    pub releases: Vec<Vec<(Cue, Mishap)>>,
 }
 
 /// A release style.
@@ -43,77 +53,73 @@ pub enum Provider {
     Ingress,
 }
 
-/// A step, which waits for an approval.
+/// A step.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Step {
-    pub(super) percent: u32,
-    pub(super) traffic: Traffic,
+pub struct Step {
+    /// Its part of the Pods.
+    pub percent: u32,
+    /// Its requests.
+    pub traffic: Traffic,
+    /// The duration of its pause; `None` waits for an approval.
+    pub seconds: Option<u64>,
 }
 
+/// Which requests a step gives its Pods.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Traffic {
+pub enum Traffic {
+    /// As many as any other Pod gets.
     Unrouted,
+    /// This percentage.
     Share(u32),
+    /// Those with a header.
     Header,
 }
 
-/// One new version.
-#[derive(Clone, Debug)]
-pub(super) struct Release {
-    /// Each with the seconds after the one before.
-    pub(super) mishaps: Vec<(u64, Mishap)>,
+/// When a mishap comes.
+#[derive(Clone, Copy, Debug)]
+pub enum Cue {
+    /// This many seconds after the one before.
+    After(u64),
+    /// In the pause of this step.
+    Pause(u32),
 }
 
+/// What happens in mid-release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mishap {
+pub enum Mishap {
+    /// Another one starts, and waits for the Lease.
     KillOperator,
     /// The user applies the Service and the route again.
     Apply,
+    /// All Pods but the stable ones are deleted.
     LoseNewPods,
+    /// All stable Pods are deleted.
+    LoseOldPods,
+    /// To this many replicas.
     Scale(u32),
+    /// To the first step.
     JumpBack,
+    /// An edit gives the current step this share, if its size allows one.
+    GiveShare(u32),
+    /// To the stable image.
     RollBack,
+    /// Another image.
     ThirdVersion,
+    /// Another image, of which only one Pod gets ready. It is rolled back after a minute.
+    SickVersion,
+    /// The route's status gets an entry that nobody updates.
+    StaleStatus,
     /// Disables the Rollout, and enables it once it has let go.
     Disable,
+    /// To test the promises: the operator writes nothing more, and gets no allowance for that.
+    MuteOperator,
+    /// To test the promises: this JSON is merged into the Rollout's status.
+    Forge(&'static str),
 }
 
 impl Script {
-    /// The script of `seed`. Any six seeds in a row have each style with each provider.
-    pub fn of(seed: u64) -> Self {
-        let mut rng = fastrand::Rng::with_seed(seed);
-        let style = [Style::Partition, Style::Canary, Style::BlueGreen][(seed % 3) as usize];
-        let kinds: &[&Kind] = match style {
-            Style::Partition => &[&NATIVE[0], &NATIVE[1], &KRUISE[0], &KRUISE[1]],
-            Style::Canary => &[&NATIVE[0]],
-            Style::BlueGreen => &[&NATIVE[0], &KRUISE[0]],
-        };
-        let kind = kinds[(seed / 6) as usize % kinds.len()];
-        // A blue-green CloneSet starts all its new Pods at once.
-        let whole = style == Style::BlueGreen && kind.is_kruise();
-        let mut step = |percent, choices: &[Traffic]| Step {
-            percent: if whole { 100 } else { percent },
-            traffic: choices[rng.usize(..choices.len())],
-        };
-        let last = if style == Style::Partition { Traffic::Unrouted } else { Traffic::Share(100) };
-        let steps = vec![
-            step(20, &[Traffic::Share(5), Traffic::Share(20), Traffic::Header]),
-            step(50, &[Traffic::Share(50), Traffic::Share(50), Traffic::Header, Traffic::Unrouted]),
-            step(100, &[last, Traffic::Unrouted]),
-        ];
-        Self {
-            style,
-            provider: [Provider::Gateway, Provider::Ingress][(seed % 2) as usize],
-            grace: 3,
-            kind,
-            replicas: [1, 2, 4, 5, 6][rng.usize(..5)],
-            steps,
-            releases: (0..2).map(|_| Release { mishaps: mishaps(&mut rng) }).collect(),
-        }
-    }
-
     /// The workload and its Rollout, each with its collection.
-    pub(super) fn objects(&self, image: &str) -> [(String, Value); 2] {
+    pub(super) fn objects(&self) -> [(String, Value); 2] {
         let start = batches::script::Start {
             kind: self.kind,
             replicas: self.replicas,
@@ -145,19 +151,30 @@ impl Script {
         }
         let mut rollout = batches::script::rollout(&start);
         rollout["spec"]["strategy"] = json!({(self.field()): strategy});
-        [(self.kind.path(), batches::script::workload(&start, image)), (ROLLOUTS.into(), rollout)]
+        let mut workload = batches::script::workload(&start, FIRST_IMAGE);
+        workload["spec"]["template"]["spec"] = self.pod_spec(FIRST_IMAGE);
+        [(self.kind.path(), workload), (ROLLOUTS.into(), rollout)]
+    }
+
+    /// A sick image needs the gate, which is what keeps its Pods unready.
+    pub(super) fn pod_spec(&self, image: &str) -> Value {
+        let mut spec = json!({"containers": [{"name": "main", "image": image}]});
+        if self.has_gates || image.ends_with("sick") {
+            spec["readinessGates"] = json!([{"conditionType": GATE}]);
+        }
+        spec
     }
 
     /// The user's Service and route, each with its path.
-    pub(super) fn network(&self) -> [(String, Value); 2] {
+    pub(super) fn network(&self) -> [(&'static str, Value); 2] {
         let metadata = json!({"name": "web", "namespace": "default"});
         let service = json!({
             "apiVersion": "v1", "kind": "Service", "metadata": metadata,
             "spec": {"selector": {"app": "web"}, "ports": [{"port": 80, "protocol": "TCP"}]},
         });
-        let (collection, route) = match self.provider {
+        let route = match self.provider {
             Provider::Gateway => (
-                "gateway.networking.k8s.io/v1/namespaces/default/httproutes",
+                ROUTE,
                 json!({
                     "apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": metadata,
                     "spec": {
@@ -167,7 +184,7 @@ impl Script {
                 }),
             ),
             Provider::Ingress => (
-                "networking.k8s.io/v1/namespaces/default/ingresses",
+                "/apis/networking.k8s.io/v1/namespaces/default/ingresses/web",
                 json!({
                     "apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": metadata,
                     "spec": {"rules": [{"http": {"paths": [{
@@ -177,11 +194,16 @@ impl Script {
                 }),
             ),
         };
-        [(format!("{SERVICES}/web"), service), (format!("/apis/{collection}/web"), route)]
+        [("/api/v1/namespaces/default/services/web", service), route]
     }
 
-    /// The field of `spec.strategy`. With `Status` appended, it is the field of the status.
-    pub(super) fn field(&self) -> &'static str {
+    /// The field of the status that has the step.
+    pub(super) fn status_field(&self) -> &'static str {
+        if self.style == Style::BlueGreen { "blueGreenStatus" } else { "canaryStatus" }
+    }
+
+    /// The field of `spec.strategy`.
+    fn field(&self) -> &'static str {
         if self.style == Style::BlueGreen { "blueGreen" } else { "canary" }
     }
 }
@@ -189,6 +211,9 @@ impl Script {
 impl Step {
     fn manifest(self) -> Value {
         let mut step = json!({"replicas": format!("{}%", self.percent), "pause": {}});
+        if let Some(seconds) = self.seconds {
+            step["pause"]["duration"] = json!(seconds);
+        }
         match self.traffic {
             Traffic::Unrouted => {}
             Traffic::Share(share) => step["traffic"] = json!(format!("{share}%")),
@@ -200,17 +225,26 @@ impl Step {
     }
 }
 
-/// Those that take Pods away excuse an empty Service for a while, so they are rare.
-fn mishaps(rng: &mut fastrand::Rng) -> Vec<(u64, Mishap)> {
-    let mishap = |rng: &mut fastrand::Rng| match rng.u32(..16) {
-        0..4 => Mishap::KillOperator,
-        4..6 => Mishap::Apply,
-        6 => Mishap::LoseNewPods,
-        7 => Mishap::Scale(rng.u32(1..7)),
-        8 => Mishap::JumpBack,
-        9..12 => Mishap::RollBack,
-        12..15 => Mishap::ThirdVersion,
-        _ => Mishap::Disable,
-    };
-    (0..rng.u32(1..4)).map(|_| (rng.u64(2..45), mishap(rng))).collect()
+impl Traffic {
+    /// Its percent of the ordinary requests, if it is routed.
+    pub(super) fn percent(self) -> Option<f64> {
+        match self {
+            Self::Unrouted => None,
+            Self::Share(share) => Some(share.into()),
+            Self::Header => Some(0.0),
+        }
+    }
+}
+
+impl Mishap {
+    pub(super) fn moves_pods_or_steps(self) -> bool {
+        !matches!(
+            self,
+            Self::KillOperator
+                | Self::Apply
+                | Self::StaleStatus
+                | Self::MuteOperator
+                | Self::Forge(_)
+        )
+    }
 }

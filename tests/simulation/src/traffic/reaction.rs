@@ -1,0 +1,50 @@
+//! The time that the operator has had to react.
+
+use std::time::Duration;
+
+use simcluster::behaviour::View;
+use simcluster::object::Collection;
+
+use crate::testbed::Testbed;
+
+/// How long the operator may take to follow or report what somebody else did.
+pub(super) const REACTION: Duration = Duration::from_secs(1);
+/// What one injected fault costs: the longest delay of a request, or the pause before its retry.
+const FAULT: Duration = Duration::from_secs(2);
+
+const LEASES: Collection = Collection::known("coordination.k8s.io", "leases");
+
+/// A clock that stands still while a fault or a restart keeps the operator from seeing or writing.
+#[derive(Default)]
+pub(super) struct ReactionClock {
+    pub(super) now: Duration,
+    /// Whether it stood still in the last tick.
+    pub(super) is_hindered: bool,
+    seen_faults: usize,
+    /// What is left of their cost.
+    owed: Duration,
+}
+
+impl ReactionClock {
+    pub(super) fn advance(&mut self, testbed: &Testbed, tick: Duration) {
+        let faults = testbed.faults.log();
+        // Only `Mishap::MuteOperator` refuses requests, and that must be noticed.
+        let hinders =
+            |line: &&String| !["/leases", "/events", "refused"].iter().any(|it| line.contains(it));
+        self.owed += faults[self.seen_faults..].iter().filter(hinders).map(|_| FAULT).sum();
+        self.seen_faults = faults.len();
+        self.is_hindered = !self.owed.is_zero() || !leads(testbed);
+        self.owed = self.owed.saturating_sub(tick);
+        if !self.is_hindered {
+            self.now += tick;
+        }
+    }
+}
+
+/// Whether the running operator has the Lease.
+fn leads(testbed: &Testbed) -> bool {
+    let identity = format!("operator-{}", testbed.starts());
+    let view = testbed.recorder.server.view();
+    view.list(&LEASES, Some("kube-system"))
+        .any(|it| it["spec"]["holderIdentity"] == identity.as_str())
+}

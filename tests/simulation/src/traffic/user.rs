@@ -1,0 +1,197 @@
+//! What the user does in a run, and what befalls the release.
+
+use std::time::Duration;
+
+use simcluster::json::{Value, json};
+use tokio::time::Instant;
+
+use super::network::text;
+use super::run::{PATIENCE, REPAIR, Run};
+use super::scene::reason;
+use super::script::{Cue, Mishap, Style, Traffic};
+use crate::batches::snapshot::image;
+use crate::order::ROLLOUTS;
+use crate::pods::{NAME, NAMESPACE, number};
+
+/// How long the user looks at a step before acting.
+const LOOK: Duration = Duration::from_secs(8);
+
+impl Run {
+    pub(super) async fn release(&mut self, mishaps: &[(Cue, Mishap)]) {
+        self.promises.begin_release();
+        self.roll_new("").await;
+        for (cue, mishap) in mishaps {
+            match *cue {
+                Cue::After(seconds) => self.pass(Duration::from_secs(seconds)).await,
+                Cue::Pause(step) => {
+                    let has_come = |run: &Self| run.paused_step() >= Some(step) || run.is_at_rest();
+                    self.until("the step pauses", has_come).await;
+                }
+            }
+            if !self.is_at_rest() && self.testbed.broken.is_empty() {
+                self.befall(*mishap).await;
+            }
+        }
+        self.until("the release ends", Self::is_at_rest).await;
+        self.stable.clone_from(&self.image);
+    }
+
+    /// After a look, approves a step that waits, and rolls back one that has too few stable Pods.
+    pub(super) async fn attend(&mut self) {
+        let is_blocked = reason(&self.rollout(), "Blocked") == "TooFewStablePods";
+        let step = self.paused_step().and_then(|it| self.script.steps.get(it as usize - 1));
+        let waits = is_blocked || step.is_some_and(|it| it.seconds.is_none());
+        self.waits_since = self.waits_since.or(Some(Instant::now())).filter(|_| waits);
+        if self.waits_since.take_if(|since| since.elapsed() >= LOOK).is_none() {
+            return;
+        }
+        match is_blocked {
+            true => self.roll(self.stable.clone()).await,
+            false => self.patch_step(json!({"currentStepState": "StepReady"})).await,
+        }
+    }
+
+    fn paused_step(&self) -> Option<u32> {
+        let status = &self.rollout()["status"];
+        (status["currentStepState"] == "StepPaused").then(|| number(&status["currentStepIndex"]))
+    }
+
+    async fn befall(&mut self, mishap: Mishap) {
+        self.log(&format!("{mishap:?}"));
+        self.promises.note(mishap);
+        let (rollout, workload) = (format!("{ROLLOUTS}/{NAME}"), self.workload_path());
+        match mishap {
+            Mishap::KillOperator => self.testbed.restart_operator().await,
+            Mishap::Apply => self.apply().await,
+            Mishap::LoseNewPods => self.lose_pods(false).await,
+            Mishap::LoseOldPods => self.lose_pods(true).await,
+            Mishap::Scale(replicas) => {
+                // A StatefulSet's controller removes its highest Pods, which are the updated ones.
+                if self.script.kind.ordinals || self.script.kind.is_kruise() {
+                    self.testbed.recorder.note_disruption();
+                }
+                self.patch(&workload, json!({"spec": {"replicas": replicas}})).await;
+                self.script.replicas = replicas;
+            }
+            Mishap::JumpBack => self.patch_step(json!({"nextStepIndex": 1})).await,
+            Mishap::RollBack => self.roll(self.stable.clone()).await,
+            Mishap::GiveShare(share) => self.give_share(share).await,
+            Mishap::ThirdVersion => self.third_version().await,
+            Mishap::SickVersion => {
+                self.roll_new("-sick").await;
+                self.proxy.sick = Some(self.image.clone());
+                self.pass(Duration::from_secs(60)).await;
+                self.roll(self.stable.clone()).await;
+                self.proxy.sick = None;
+            }
+            Mishap::StaleStatus => self.proxy.has_stale_entry = true,
+            Mishap::MuteOperator => {
+                self.testbed
+                    .faults
+                    .refuse(|method, path| method != "GET" && !path.contains("/leases"));
+            }
+            Mishap::Forge(status) => {
+                let status: Value = serde_json::from_str(status).expect("a script has JSON");
+                self.testbed
+                    .send_as_user("PATCH", &format!("{rollout}/status"), json!({"status": status}))
+                    .await;
+            }
+            Mishap::Disable => {
+                self.patch(&rollout, json!({"spec": {"disabled": true}})).await;
+                let ended =
+                    |run: &Self| run.rollout()["status"]["phase"] == "Disabled" && run.is_updated();
+                self.until("the Rollout is disabled", ended).await;
+                self.patch(&rollout, json!({"spec": {"disabled": false}})).await;
+            }
+        }
+    }
+
+    async fn third_version(&mut self) {
+        let second = self.image.clone();
+        self.roll_new("").await;
+        if self.script.style == Style::BlueGreen {
+            // It is held until the template goes back, unless the release had not begun.
+            let is_held = |run: &Self| {
+                let message = &run.rollout()["status"]["message"];
+                message.as_str().is_some_and(|it| it.contains("please rollback first"))
+            };
+            self.until("it is held or released", |run| is_held(run) || run.is_at_rest()).await;
+            if is_held(self) {
+                self.pass(Duration::from_secs(20)).await;
+                self.roll(second).await;
+            }
+        }
+    }
+
+    async fn lose_pods(&mut self, stable: bool) {
+        self.testbed.recorder.note_disruption();
+        for pod in self.pods().iter().filter(|pod| (image(&pod["spec"]) == self.stable) == stable) {
+            let name = text(&pod["metadata"]["name"]);
+            let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}");
+            self.testbed.send_as_user("DELETE", &path, json!({})).await;
+        }
+    }
+
+    async fn give_share(&mut self, share: u32) {
+        let index = number(&self.rollout()["status"]["currentStepIndex"]).saturating_sub(1);
+        let mut edited = self.script.clone();
+        let step = &mut edited.steps[index as usize];
+        if edited.style != Style::Partition || step.percent <= 50 {
+            step.traffic = Traffic::Share(share);
+            let [_, (_, rollout)] = edited.objects();
+            self.patch(&format!("{ROLLOUTS}/{NAME}"), rollout).await;
+            self.script = edited;
+        }
+    }
+
+    /// Applies the user's Service and route without force.
+    pub(super) async fn apply(&mut self) {
+        for (path, object) in self.script.network() {
+            // A fault between a write and the one that gives its field back leaves a conflict until the repair.
+            let end = Instant::now() + if self.has_faults { REPAIR } else { Duration::ZERO };
+            while let Some(refusal) = self.testbed.apply(path, &object).await {
+                if Instant::now() >= end {
+                    return self.fail(&format!("apply: {path}: {refusal}"));
+                }
+                self.tick().await;
+            }
+            // The webhook keeps the pin, so there is no reaction time unless its caches are behind.
+            if self.clock.is_hindered {
+                self.promises.provoke();
+            }
+            self.judge();
+        }
+    }
+
+    async fn roll_new(&mut self, suffix: &str) {
+        self.versions += 1;
+        self.roll(format!("app:v{}{suffix}", self.versions)).await;
+    }
+
+    async fn roll(&mut self, image: String) {
+        let mut spec = self.script.pod_spec(&image);
+        // A merge patch removes a field by a null.
+        spec["readinessGates"] = spec["readinessGates"].clone();
+        let patch = json!({"spec": {"template": {"spec": spec}}});
+        self.patch(&self.workload_path(), patch).await;
+        self.image = image;
+    }
+
+    /// Tries until a webhook answers.
+    async fn patch(&mut self, path: &str, patch: Value) {
+        let end = Instant::now() + PATIENCE;
+        while !self.testbed.try_send("PATCH", path, &patch).await && Instant::now() < end {
+            self.tick().await;
+        }
+        self.promises.provoke();
+    }
+
+    async fn patch_step(&mut self, fields: Value) {
+        let patch = json!({"status": {(self.script.status_field()): fields}});
+        self.testbed.send_as_user("PATCH", &format!("{ROLLOUTS}/{NAME}/status"), patch).await;
+    }
+
+    fn workload_path(&self) -> String {
+        format!("{}/{NAME}", self.script.kind.path())
+    }
+}
