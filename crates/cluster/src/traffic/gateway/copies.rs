@@ -1,67 +1,78 @@
-//! The rules that send a step's matching requests to the canary Service.
+//! The copies of the user's rules that a step's matches add.
+//!
+//! A copy of a rule that leads to the stable Service leads to the canary Service instead. A copy of any other
+//! rule is a *shield*: it keeps that rule's requests from a copy that would outrank it.
 
 use std::collections::BTreeSet;
 
-use api::batches::traffic::HeaderChanges;
+use api::batches::traffic::{HeaderChanges, PathMatchType, StepRules};
 use serde_json::{Value, json};
 
-use super::{Sides, backends, weights};
-use crate::traffic::{Share, canary_name, items, text};
+use super::pattern::Pattern;
+use super::plan::{self, Place};
+use super::record::Record;
+use super::requests::Requests;
+use super::{Sides, backends, filters, identity, weights};
+use crate::traffic::{canary_name, text};
 
-/// The schema's limit for filters, for the conditions of one kind in a match, and for a modifier's lists.
-const MAX_ITEMS: usize = 16;
 const MAX_NAME: usize = 253;
 
-/// A copy of each rule that leads to the stable Service, for the requests that also match the step.
+/// The rules to add for the step's matches, and their place.
 pub(super) fn for_matches(
     rules: &[Value],
     sides: &Sides,
-    share: &Share,
-) -> Result<Vec<Value>, String> {
-    let (mut with_path, narrowing): (Vec<Value>, Vec<Value>) =
-        share.rules.matches.iter().map(|it| json!(it)).partition(|it| !it["path"].is_null());
+    step: &StepRules,
+) -> Result<(Vec<Value>, Place), String> {
+    let matches = step_matches(rules, step);
+    let plan_at = |place| plan::stand_ins(rules, sides, &matches, place).map(|it| (it, place));
+    // At the end, they leave the user's rules the indices that patches and metrics know them by.
+    let (stand_ins, place) = plan_at(Place::Last).or_else(|_| plan_at(Place::First))?;
+    if stand_ins.is_empty() && !matches.is_empty() {
+        return Err(format!(
+            "has no rule that a matching request could take to Service {}; change the matches",
+            sides.stable
+        ));
+    }
     let mut names: BTreeSet<String> = rules.iter().map(|it| text(&it["name"]).to_owned()).collect();
     let mut copies = Vec::new();
-    for rule in rules {
-        let stable = backends(rule).iter().filter(|it| sides.serves(it));
-        let canaries: Vec<Value> = stable.map(|it| to_canary(it, sides)).collect();
-        if canaries.is_empty() {
-            continue;
+    for stand_in in stand_ins {
+        let rule = &rules[stand_in.rule];
+        let mut copy = rule.clone();
+        copy["matches"] =
+            stand_in.matches.iter().map(Requests::to_match).collect::<Result<_, _>>()?;
+        if sides.is_served_by(rule) {
+            lead_to_canary(&mut copy, sides, step.header_changes.as_ref())?;
         }
-        // The API server allows such a rule only one match, of a path prefix.
-        let replaces_prefix = replaces_prefix(rule) || canaries.iter().any(replaces_prefix);
-        if replaces_prefix && !with_path.is_empty() {
-            return Err("rewrites a path prefix, which a step's own path would change; \
-                 match by headers or query parameters"
-                .to_owned());
+        let prefix = Requests::of_rule(rule)[0].path().value;
+        filters::narrow_prefix(&mut copy, prefix, stand_in.matches[0].path())?;
+        if let Some(name) = rule["name"].as_str() {
+            copy["name"] = json!(unique(name, &mut names)?);
         }
-        // As in OpenKruise Rollouts, a match with a path stands alone, in the first copy.
-        let mut matches = std::mem::take(&mut with_path);
-        for own in own_matches(rule) {
-            for step in &narrowing {
-                matches.extend(both(&own, step)?);
+        copies.push(copy);
+    }
+    Ok((copies, place))
+}
+
+/// Removes the rules that were added.
+pub(super) fn remove(rules: &mut Vec<Value>, sides: &Sides, record: Option<&Record>) {
+    let is_copy = |rule: &Value| {
+        sides.has_canary(rule)
+            && match record {
+                Some(record) => !sides.are_both_in(rule) && record.added.contains(&identity(rule)),
+                // OpenKruise Rollouts keeps no record.
+                None => backends(rule).iter().all(|it| sides.is_canary(it)),
             }
-        }
-        if rules.iter().flat_map(own_matches).any(|own| matches.contains(&own)) {
-            return Err("has a rule with the same match, which would get its requests; \
-                 add a condition to the step's"
-                .to_owned());
-        }
-        for matches in matches.chunks(if replaces_prefix { 1 } else { usize::MAX }) {
-            let mut copy = rule.clone();
-            (copy["matches"], copy["backendRefs"]) = (json!(matches), json!(canaries));
-            // Every Gateway knows a rule's filters, but not all know a backend's.
-            modify_headers(&mut copy, share.rules.header_changes.as_ref())?;
-            if let Some(name) = rule["name"].as_str() {
-                copy["name"] = json!(unique(name, &mut names)?);
-            }
-            copies.push(copy);
+    };
+    for shield in record.iter().flat_map(|it| &it.shields) {
+        // Shields stand beside the other copies. Without those, the user has replaced all rules.
+        let Some(copy) = rules.iter().position(is_copy) else { break };
+        let alike =
+            (0..rules.len()).filter(|at| identity(&rules[*at]) == *shield && !is_copy(&rules[*at]));
+        if let Some(at) = alike.min_by_key(|at| at.abs_diff(copy)) {
+            rules.remove(at);
         }
     }
-    if copies.is_empty() && !share.rules.matches.is_empty() {
-        return Err("has no rule that a matching request could take; change the matches".to_owned());
-    }
-    Ok(copies)
+    rules.retain(|rule| !is_copy(rule));
 }
 
 /// The canary backend beside a stable one.
@@ -71,92 +82,48 @@ pub(super) fn to_canary(stable: &Value, sides: &Sides) -> Value {
     canary
 }
 
-/// Adds a step's `requestHeaderModifier` to the filters of a rule or backend. Each may have only one, so the
-/// user's is extended; for a header that both name, the step decides.
-pub(super) fn modify_headers(
-    holder: &mut Value,
-    modifier: Option<&HeaderChanges>,
-) -> Result<(), String> {
-    const LISTS: [&str; 3] = ["set", "add", "remove"];
-    let Some(modifier) = modifier.map(|it| json!(it)) else { return Ok(()) };
-    let header = |it: &Value| text(it.get("name").unwrap_or(it)).to_lowercase();
-    let named: BTreeSet<String> =
-        LISTS.iter().flat_map(|list| items(&modifier[list])).map(header).collect();
-    let mut filters = items(&holder["filters"]).to_vec();
-    let at = filters.iter().position(|it| it["type"] == "RequestHeaderModifier");
-    let at = at.unwrap_or_else(|| {
-        filters.push(json!({"type": "RequestHeaderModifier"}));
-        filters.len() - 1
-    });
-    let mut longest = filters.len();
-    let mut merged = json!({});
-    for list in LISTS {
-        let own = items(&filters[at]["requestHeaderModifier"][list]).iter();
-        let own = own.filter(|it| !named.contains(&header(it)));
-        let all: Vec<&Value> = own.chain(items(&modifier[list])).collect();
-        longest = longest.max(all.len());
-        if !all.is_empty() {
-            merged[list] = json!(all);
-        }
-    }
-    if longest > MAX_ITEMS {
-        return Err(format!(
-            "would have more than {MAX_ITEMS} filters or changed headers; remove some"
-        ));
-    }
-    filters[at]["requestHeaderModifier"] = merged;
-    holder["filters"] = filters.into();
-    Ok(())
-}
-
-fn replaces_prefix(holder: &Value) -> bool {
-    let replaces = |filter: &Value| filter["urlRewrite"]["path"]["type"] == "ReplacePrefixMatch";
-    items(&holder["filters"]).iter().any(replaces)
-}
-
-/// A rule's matches, with the default path.
-fn own_matches(rule: &Value) -> Vec<Value> {
-    let mut all = items(&rule["matches"]).to_vec();
-    if all.is_empty() {
-        all.push(json!({}));
-    }
-    for one in all.iter_mut().filter(|it| it["path"].is_null()) {
-        one["path"] = json!({"type": "PathPrefix", "value": "/"});
-    }
-    all
-}
-
-/// The match for requests that meet both; `None` if there are no such requests.
-fn both(own: &Value, step: &Value) -> Result<Option<Value>, String> {
-    let mut both = own.clone();
-    for list in ["headers", "queryParams"] {
-        let mut all = items(&own[list]).to_vec();
-        for new in items(&step[list]) {
-            let name = text(&new["name"]);
-            let is_same = |it: &&Value| match list {
-                "headers" => text(&it["name"]).eq_ignore_ascii_case(name),
-                _ => it["name"] == name,
-            };
-            match all.iter().find(is_same) {
-                None => all.push(new.clone()),
-                Some(old) if (&old["type"], &old["value"]) == (&new["type"], &new["value"]) => {}
-                Some(old) if old["type"] == "Exact" && new["type"] == "Exact" => return Ok(None),
-                Some(_) => {
-                    return Err(format!(
-                        "has a rule that matches {name} too, which a match may name only once; \
-                         use another name"
-                    ));
-                }
+/// The step's matches, those with a path first, in a form that all Gateways read alike.
+fn step_matches(rules: &[Value], step: &StepRules) -> Vec<Value> {
+    let has_paths = || rules.iter().flat_map(Requests::of_rule).any(|it| it.path().value != "/");
+    let mut matches = step.matches.clone();
+    matches.sort_by_key(|it| it.path.is_none());
+    for path in matches.iter_mut().filter_map(|it| it.path.as_mut()) {
+        match path.type_ {
+            PathMatchType::PathPrefix if path.value != "/" => {
+                path.value = path.value.trim_end_matches('/').to_owned();
             }
-        }
-        if all.len() > MAX_ITEMS {
-            return Err(format!("would have more than {MAX_ITEMS} {list} in a match; remove some"));
-        }
-        if !all.is_empty() {
-            both[list] = all.into();
+            // A Gateway that searches would also find it in the middle of another rule's path.
+            PathMatchType::RegularExpression
+                if Pattern::new(&path.value, true).lacks_anchor && has_paths() =>
+            {
+                path.value = format!("^(?:{})", path.value);
+            }
+            _ => {}
         }
     }
-    Ok(Some(both))
+    matches.iter().map(|it| json!(it)).collect()
+}
+
+/// Replaces the stable Service. Other backends keep their part of the requests, with the headers unchanged.
+fn lead_to_canary(
+    rule: &mut Value,
+    sides: &Sides,
+    changes: Option<&HeaderChanges>,
+) -> Result<(), String> {
+    let used = backends(rule).iter().filter(|it| weights::of(it) > 0);
+    let mut all: Vec<Value> = used
+        .map(|it| if sides.is_stable(it) { to_canary(it, sides) } else { it.clone() })
+        .collect();
+    if all.iter().all(|it| sides.is_canary(it)) {
+        // Every Gateway knows a rule's filters, but not all know a backend's.
+        filters::modify_headers(rule, changes)?;
+    } else {
+        for canary in all.iter_mut().filter(|it| sides.is_canary(it)) {
+            filters::modify_headers(canary, changes)?;
+        }
+    }
+    rule["backendRefs"] = all.into();
+    Ok(())
 }
 
 fn unique(name: &str, taken: &mut BTreeSet<String>) -> Result<String, String> {

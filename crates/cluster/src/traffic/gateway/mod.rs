@@ -3,8 +3,14 @@
 //! Every routing starts from the restored route, so it depends on the user's rules and one step alone. All that
 //! the API server would default is written out, so that a stored route equals the computed one.
 
+mod condition;
 mod copies;
+mod filters;
+mod layers;
+mod pattern;
+mod plan;
 mod record;
+mod requests;
 mod status;
 mod weights;
 
@@ -12,6 +18,8 @@ use api::canonical::fingerprint;
 use engine::traffic::Split;
 use serde_json::Value;
 
+pub(super) use self::layers::{restored, routed};
+use self::plan::Place;
 use self::record::Record;
 
 use super::{Share, canary_name, items, text};
@@ -21,6 +29,8 @@ const MAX_RULES: usize = 16;
 const MAX_BACKENDS: usize = 16;
 const MAX_MATCHES_OF_RULE: usize = 64;
 const MAX_MATCHES: usize = 128;
+/// For filters, for the conditions of one kind in a match, and for a modifier's lists.
+const MAX_ITEMS: usize = 16;
 
 /// Tells the backends of one stable Service and its canary Service.
 #[derive(Clone, Debug)]
@@ -56,8 +66,16 @@ impl Sides {
         self.names(backend, &self.canary)
     }
 
-    fn leads_only_to_canary(&self, rule: &Value) -> bool {
-        !backends(rule).is_empty() && backends(rule).iter().all(|it| self.is_canary(it))
+    fn is_served_by(&self, rule: &Value) -> bool {
+        backends(rule).iter().any(|it| self.serves(it))
+    }
+
+    fn has_canary(&self, rule: &Value) -> bool {
+        backends(rule).iter().any(|it| self.is_canary(it))
+    }
+
+    fn are_both_in(&self, rule: &Value) -> bool {
+        self.has_canary(rule) && backends(rule).iter().any(|it| self.is_stable(it))
     }
 }
 
@@ -82,21 +100,16 @@ pub(super) fn is_recorded(route: &Value, service: &str) -> bool {
 /// Whether a backend is the canary Service.
 pub(super) fn names_canary(route: &Value, service: &str) -> bool {
     let sides = Sides::of(route, service);
-    rules(route).iter().flat_map(backends).any(|it| sides.is_canary(it))
+    rules(route).iter().any(|rule| sides.has_canary(rule))
 }
 
-/// The route without the canary Service, and with the user's weights.
-pub(super) fn restored(route: &Value, service: &str) -> Value {
+/// Undoes [`with_share`], and keeps what the user has edited since.
+fn without_share(route: &Value, service: &str) -> Value {
     let sides = Sides::of(route, service);
     let mut record = record::all(route).remove(service);
     let mut restored = route.clone();
     if let Some(rules) = restored.pointer_mut("/spec/rules").and_then(Value::as_array_mut) {
-        // OpenKruise Rollouts keeps no record.
-        let is_added = |rule: &Value| {
-            sides.leads_only_to_canary(rule)
-                && record.as_ref().is_none_or(|it| it.added.contains(&identity(rule)))
-        };
-        rules.retain(|rule| !is_added(rule));
+        copies::remove(rules, &sides, record.as_ref());
         for rule in rules {
             weights::unsplit(
                 rule,
@@ -109,31 +122,29 @@ pub(super) fn restored(route: &Value, service: &str) -> Value {
     restored
 }
 
-/// `own`, a restored route, with `share` going to the canary Service.
-///
-/// # Errors
-/// What the route cannot express, and the remedy.
-pub(super) fn routed(own: &Value, service: &str, share: &Share) -> Result<Value, String> {
+/// Makes and records one Service's changes.
+fn with_share(own: &Value, service: &str, share: &Share) -> Result<Value, String> {
     let sides = Sides::of(own, service);
     let others = record::all(own).into_keys().map(|other| Sides::of(own, &other));
     let others: Vec<Sides> = others.collect();
-    let serves = |rule: &Value| backends(rule).iter().any(|it| sides.serves(it));
     let mut all = rules(own).to_vec();
-    if !all.iter().any(serves) {
+    if !all.iter().any(|rule| sides.is_served_by(rule)) {
         return Err(format!(
             "has no backend with a weight that leads to Service {service}; add one"
         ));
     }
-    let added = copies::for_matches(&all, &sides, share)?;
+    let (added, place) = copies::for_matches(&all, &sides, &share.rules)?;
     let mut record = Record {
         step: share.step,
-        added: added.iter().map(identity).collect(),
+        matches: share.rules.matches.clone(),
+        header_changes: share.rules.header_changes.clone(),
+        added: added.iter().filter(|it| sides.has_canary(it)).map(identity).collect(),
+        shields: added.iter().filter(|it| !sides.has_canary(it)).map(identity).collect(),
         weights: Vec::new(),
     };
     if let Some(percent) = share.weight {
-        for rule in all.iter_mut().filter(|rule| serves(rule)) {
-            let is_split = |other: &&Sides| backends(rule).iter().any(|it| other.is_canary(it));
-            if let Some(other) = others.iter().find(is_split) {
+        for rule in all.iter_mut().filter(|rule| sides.is_served_by(rule)) {
+            if let Some(other) = others.iter().find(|other| other.are_both_in(rule)) {
                 return Err(format!(
                     "has a rule whose weights the release of Service {} has changed; let that end first",
                     other.stable
@@ -147,10 +158,7 @@ pub(super) fn routed(own: &Value, service: &str, share: &Share) -> Result<Value,
             )?);
         }
     }
-    // The rules for several Services stand in a fixed order, or their Rollouts would take turns at the end.
-    let later = others.iter().filter(|other| other.stable > sides.stable);
-    let at = all.iter().position(|rule| later.clone().any(|it| it.leads_only_to_canary(rule)));
-    let at = at.unwrap_or(all.len());
+    let at = if place == Place::First { 0 } else { all.len() };
     all.splice(at..at, added);
     check_limits(&all)?;
     let mut routed = own.clone();
@@ -159,11 +167,15 @@ pub(super) fn routed(own: &Value, service: &str, share: &Share) -> Result<Value,
     Ok(routed)
 }
 
-/// What the route sends to the canary Service.
+/// What the route sends to the canary Service. Where its rules differ, the largest share counts.
 pub(super) fn split(route: &Value, service: &str) -> Option<Split> {
     let sides = Sides::of(route, service);
-    let weight = rules(route).iter().find_map(|rule| weights::percent(rule, &sides));
-    let rules_of = record::all(route).get(service).and_then(|it| it.step);
+    let record = record::all(route).remove(service);
+    // A copy for matches has no stable backend, and gets no ordinary request.
+    let has_no_copies = record.as_ref().is_some_and(|it| it.added.is_empty());
+    let ordinary = rules(route).iter().filter(|rule| has_no_copies || sides.are_both_in(rule));
+    let weight = ordinary.filter_map(|rule| weights::percent(rule, &sides)).max();
+    let rules_of = record.and_then(|it| it.step);
     let weight = weight.or(rules_of.is_none().then_some(0));
     names_canary(route, service).then_some(Split { weight, rules_of })
 }

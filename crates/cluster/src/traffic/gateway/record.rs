@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use api::batches::traffic::{HeaderChanges, RequestMatch};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -13,14 +14,22 @@ const ANNOTATION: &str = "sluice.dev/canary-routes";
 
 /// The changes for one Service.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 pub(super) struct Record {
     /// The step whose matches apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) step: Option<u32>,
-    /// The identities of the rules that were added.
+    /// That step's rules, with which another Service's Rollout can make these changes again.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) matches: Vec<RequestMatch>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) header_changes: Option<HeaderChanges>,
+    /// The identities of the added rules that lead to the canary Service.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) added: Vec<String>,
+    /// Those of the other added rules.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) shields: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) weights: Vec<Weights>,
 }
@@ -34,6 +43,9 @@ pub(super) struct Weights {
     pub(super) own: Vec<Option<u64>>,
     /// As Sluice wrote them, with each canary backend counted for its stable one.
     pub(super) scaled: Vec<u64>,
+    /// As Sluice wrote them, without the canary backends. Left out for a single backend.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) kept: Vec<u64>,
 }
 
 /// The records by stable Service. An unreadable annotation has none.

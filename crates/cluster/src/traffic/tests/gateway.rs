@@ -31,7 +31,7 @@ fn a_share_is_taken_from_the_stable_service_alone() {
     let mut site = Site::with_route(&rules, &twenty());
     site.step(1);
     let expected =
-        ["web=80 web-canary=20", "web=240 legacy=100 web-canary=60", "web=1", "web=0 legacy=5"];
+        ["web=80 web-canary=20", "web=24 legacy=10 web-canary=6", "web=1", "web=0 legacy=5"];
     assert_eq!(site.weights(), expected);
 }
 
@@ -78,15 +78,92 @@ fn a_rule_that_rewrites_its_prefix_gets_a_copy_for_each_match() {
 }
 
 #[test]
-fn weights_that_the_user_has_edited_stay() {
-    let rules = json!([rule("/", &[backend("web", 3), backend("legacy", 1)])]);
+fn an_edited_weight_is_read_in_the_users_scale() {
+    let check = |traffic: &str, edits: &[(usize, u64)], during: &str, after: &str| {
+        let rules = json!([rule("/", &[backend("web", 90), backend("legacy", 10)])]);
+        let mut site = Site::with_route(&rules, &json!([{"traffic": traffic}]));
+        site.step(1);
+        for (at, weight) in edits {
+            route_rules(&mut site)[0]["backendRefs"][*at]["weight"] = json!(weight);
+        }
+        let mut repaired = site.clone();
+        repaired.step(1);
+        assert_eq!(repaired.weights(), [during]);
+        for mut site in [site, repaired] {
+            site.restore();
+            assert_eq!(site.weights(), [after]);
+        }
+    };
+    check("20%", &[(1, 90)], "web=72 legacy=90 web-canary=18", "web=90 legacy=90");
+    check("5%", &[(1, 90)], "web=8550 legacy=9000 web-canary=450", "web=90 legacy=90");
+    check("5%", &[(1, 10)], "web=8550 legacy=1000 web-canary=450", "web=90 legacy=10");
+    check("20%", &[(0, 50), (1, 50)], "web=40 legacy=50 web-canary=10", "web=50 legacy=50");
+    check("20%", &[(2, 0)], "web=72 legacy=10 web-canary=18", "web=90 legacy=10");
+}
+
+#[test]
+fn a_backend_that_is_added_meanwhile_has_the_users_scale() {
+    let mut site = Site::with_route(&json!([rule("/", &[backend("web", 300)])]), &twenty());
+    site.step(1);
+    route_rules(&mut site)[0]["backendRefs"].as_array_mut().unwrap().insert(0, backend("new", 100));
+    site.restore();
+    assert_eq!(site.weights(), ["new=100 web=300"]);
+}
+
+#[test]
+fn what_version_0_7_has_written_is_restored() {
+    let check = |rules: Value, record: Value, expected: &str| {
+        let mut site = Site::with_route(&rules, &twenty());
+        site.edit(Part::HttpRoute)["metadata"]["annotations"] =
+            json!({"sluice.dev/canary-routes": json!({"web": record}).to_string()});
+        site.restore();
+        assert_eq!(site.weights(), [expected]);
+    };
+    let identity = |rule: &Value| api::canonical::fingerprint(&rule["matches"]);
+    for (legacy, expected) in [(100, "web=90 legacy=10"), (90, "web=90 legacy=90")] {
+        let split = rule(
+            "/",
+            &[backend("web", 720), backend("legacy", legacy), backend("web-canary", 180)],
+        );
+        let weights = json!({"rule": identity(&split), "own": [90, 10], "scaled": [900, 100]});
+        check(json!([split]), json!({"weights": [weights]}), expected);
+    }
+    let copy = rule("/beta", &[backend("web-canary", 1)]);
+    check(json!([web(), copy]), json!({"step": 1, "added": [identity(&copy)]}), "web=1");
+}
+
+#[test]
+fn the_largest_share_is_found_and_only_none_or_all_is_0_or_100() {
+    let rules = json!([web(), rule("/api", &[backend("web", 1)])]);
     let mut site = Site::with_route(&rules, &twenty());
     site.step(1);
-    route_rules(&mut site)[0]["backendRefs"][1]["weight"] = json!(300);
+    route_rules(&mut site)[0]["backendRefs"][1]["weight"] = json!(0);
+    let mut found = |backends: &[Value]| {
+        route_rules(&mut site)[1] = rule("/api", backends);
+        site.ask(|it| it.found()).split.unwrap().weight.unwrap()
+    };
+    for (stable, canary, share) in [(1, 0, 0), (999, 1, 1), (1, 2, 67), (1, 999, 99), (0, 1, 100)] {
+        assert_eq!(found(&[backend("web", stable), backend("web-canary", canary)]), share);
+    }
+    assert_eq!(found(&[backend("web-canary", 1)]), 100);
+}
+
+#[test]
+fn a_rule_of_the_users_with_the_matches_of_a_shield_stays() {
+    let mut export = rule("/", &[backend("export", 1)]);
+    export["matches"][0]["queryParams"] = by_header("format", "json")["headers"].clone();
+    let mut site = Site::with_route(&json!([web(), export]), &tester());
     site.step(1);
-    assert_eq!(site.weights(), ["web=80 legacy=100 web-canary=20"]);
-    site.restore();
-    assert_eq!(site.weights(), ["web=300 legacy=300"]);
+    assert_eq!(site.weights(), ["web=1", "export=1", "web-canary=1", "export=1"]);
+    let mut new = site.rules()[3].clone();
+    new["backendRefs"][0]["name"] = json!("new");
+    let mut applied = site.clone();
+    *route_rules(&mut applied) = vec![web(), export, new.clone()];
+    route_rules(&mut site).push(new);
+    for mut site in [site, applied] {
+        site.restore();
+        assert_eq!(site.weights(), ["web=1", "export=1", "new=1"]);
+    }
 }
 
 #[test]
@@ -158,11 +235,13 @@ fn what_a_route_cannot_express_is_found_in_advance() {
     check(&json!([rule("/", &vec![backend("web", 1); 9])]), &twenty(), "18 backends");
     check(&json!([rule("/", &[backend("api", 1)])]), &twenty(), "no backend with a weight");
     check(&json!([rule("/", &[backend("web", 10_001), backend("api", 1)])]), &twenty(), "too fine");
-    check(&json!([web()]), &json!([{"matches": web()["matches"]}]), "the same match");
+    let scripts = json!([{"matches": [{"path": {"type": "RegularExpression", "value": ".*js"}}]}]);
+    check(&json!([rule("/app", &[backend("web", 1)])]), &scripts, "both the paths /app and .*js");
     let mut own = web();
     own["matches"][0]["headers"] = by_header("User", "admin")["headers"].clone();
     check(&json!([own]), &tester(), "no rule that a matching request could take");
     own["matches"][0]["headers"][0]["type"] = json!("RegularExpression");
+    own["matches"][0]["headers"][0]["value"] = json!("test");
     check(&json!([own]), &tester(), "matches user too");
 }
 

@@ -1,8 +1,12 @@
 //! The providers, through the [`Router`] and a store that applies its writes.
 
+mod destinations;
+mod evaluator;
 mod gateway;
+mod generated;
 mod ingress;
 mod properties;
+mod review;
 mod route_status;
 mod service;
 

@@ -1,0 +1,60 @@
+//! The releases of several Services in one route.
+//!
+//! Each treats the rules of those before it, by name, as the user's, and may have copied them. So to change
+//! one, those after it are taken off and put on again. All Rollouts thus compute the same route.
+
+use api::batches::traffic::StepRules;
+use serde_json::Value;
+
+use super::{Sides, names_canary, record, rules, weights, with_share, without_share};
+use crate::traffic::Share;
+
+/// The route without the canary Service, and with the user's weights.
+pub(in crate::traffic) fn restored(route: &Value, service: &str) -> Value {
+    let (route, later) = without_later(route, service);
+    later.iter().fold(without_share(&route, service), |route, (other, share)| {
+        // An edit may have left no room for its rules. Its own Rollout reports that.
+        let plain = share.weight.map(|it| Share { weight: Some(it), ..Share::default() });
+        let routed =
+            [share].into_iter().chain(&plain).find_map(|it| with_share(&route, other, it).ok());
+        routed.unwrap_or(route)
+    })
+}
+
+/// `own`, a restored route, with `share` going to the canary Service.
+///
+/// # Errors
+/// What the route cannot express, and the remedy.
+pub(in crate::traffic) fn routed(
+    own: &Value,
+    service: &str,
+    share: &Share,
+) -> Result<Value, String> {
+    let (own, later) = without_later(own, service);
+    later.iter().try_fold(with_share(&own, service, share)?, |route, (other, share)| {
+        with_share(&route, other, share).map_err(|_| {
+            format!(
+                "has no room beside the rules or weights that the release of Service {other} has \
+                 changed; let that end first"
+            )
+        })
+    })
+}
+
+/// The route without the releases after that of `service`, and their Services and shares in order.
+fn without_later(route: &Value, service: &str) -> (Value, Vec<(String, Share)>) {
+    let (mut route, mut later) = (route.clone(), Vec::new());
+    for (other, record) in record::all(&route).into_iter().rev() {
+        let of_step = StepRules { matches: record.matches, header_changes: record.header_changes };
+        // Up to 0.7.0, a record lacked its step's rules. Its own Rollout writes it again.
+        let is_complete = record.step.is_none() || !of_step.is_empty();
+        if other.as_str() > service && is_complete && names_canary(&route, &other) {
+            let sides = Sides::of(&route, &other);
+            let split = rules(&route).iter().filter(|rule| sides.are_both_in(rule));
+            let weight = split.filter_map(|rule| weights::percent(rule, &sides)).min();
+            route = without_share(&route, &other);
+            later.insert(0, (other, Share { weight, step: record.step, rules: of_step }));
+        }
+    }
+    (route, later)
+}
