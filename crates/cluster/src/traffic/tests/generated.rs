@@ -102,6 +102,8 @@ fn the_full_copies_of_an_earlier_operator_are_corrected_and_keep_what_controller
         for field in ["labels", "annotations"] {
             copy["metadata"][field] = original["metadata"][field].clone();
         }
+        // No earlier operator wrote this label.
+        crate::traffic::remove(&mut copy["metadata"]["labels"], "sluice.dev/pinned");
         copy["metadata"]["annotations"]["cert-manager.io/issuer"] = json!("an earlier one");
         json_patch::merge(copy, &written);
         json_patch::merge(expected.edit(part), &written);
