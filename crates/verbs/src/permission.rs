@@ -34,6 +34,11 @@ impl Permission {
         Self { verb: "get", group: String::new(), resource, subresource, name: String::new() }
     }
 
+    /// Whether it is for a Service or a route.
+    pub fn is_for_routing(&self) -> bool {
+        matches!(self.resource.as_str(), "services" | "ingresses" | "httproutes")
+    }
+
     /// Whether the cluster says that it would refuse. An authorizer that has failed says nothing.
     pub async fn is_denied(&self, session: &Session) -> Result<bool, VerbError> {
         let Self { verb, group, resource, subresource, name } = self;

@@ -338,6 +338,21 @@ fn the_server_changes_no_rollout_and_reads_no_log_unless_it_is_told_to() {
 
 #[test]
 #[ignore = "needs helm"]
+fn the_server_changes_routes_only_with_both_values() {
+    let shell = Shell::new();
+    for (values, expected) in [
+        ("api.changeRollouts=true", false),
+        ("trafficRouting.enabled=true", false),
+        ("api.changeRollouts=true,trafficRouting.enabled=true", true),
+    ] {
+        let chart = render(&shell, &format!("{API} --set {values}"));
+        let rules = find(&chart, "ClusterRole", "sluice-api-rollouts")["rules"].to_string();
+        assert_eq!(rules.contains("services"), expected, "{values}");
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn bad_values_are_refused_by_name() {
     let shell = Shell::new();
     for (flags, message) in [

@@ -104,7 +104,11 @@ impl Rollouts {
         }
         // One text for all buttons, so that a page says it once and people ask once.
         let missing = refusal::missing(&Vec::from_iter(&denied), key);
-        let message = format!("{missing} {}", self.remedy("api.changeRollouts"));
+        let values = match denied.iter().any(Permission::is_for_routing) {
+            true => "api.changeRollouts=true,trafficRouting.enabled=true",
+            false => "api.changeRollouts",
+        };
+        let message = format!("{missing} {}", self.remedy(values));
         for offer in &mut detail.offers {
             if needs.iter().any(|(action, need)| *action == offer.action && denied.contains(need)) {
                 refuse(offer, ErrorCode::ClusterRefused, message.clone());

@@ -52,7 +52,10 @@ pub(super) fn lack(what: &str, permission: &str, error: &VerbError) -> String {
 
 /// What a review has found, without the remedy.
 pub(super) fn missing(denied: &[&Permission], key: &RolloutKey) -> String {
-    let names = Vec::from_iter(denied.iter().map(|it| format!("`{it}`"))).join(" and ");
+    let mut names = Vec::from_iter(denied.iter().map(|it| format!("`{it}`")));
+    // Several objects of one kind need one rule.
+    names.dedup();
+    let names = names.join(" and ");
     let RolloutKey { cluster, namespace, .. } = key;
     format!("The permission to {names} in the namespace {namespace} of {cluster} is missing.")
 }

@@ -18,7 +18,7 @@ use crate::harness::{
 };
 
 /// The harness's operators have their Lease here.
-const HOME: &str = "kube-system";
+pub(crate) const HOME: &str = "kube-system";
 
 fn operator(cluster: &TestCluster, name: &str) -> Operator {
     let mut settings = controller::ControllerSettings::default();
@@ -27,8 +27,19 @@ fn operator(cluster: &TestCluster, name: &str) -> Operator {
     cluster.harness.operator(cluster.harness.router(), name, settings)
 }
 
+/// With a new webhook: the first one knows nothing of what has happened since.
+pub(crate) async fn replace_operator(cluster: &TestCluster) -> Operator {
+    for kind in ["validating", "mutating"] {
+        let path = format!("/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations");
+        send(&cluster.client, "DELETE", &path, &Value::Null).await.unwrap();
+    }
+    let second = operator(cluster, "second");
+    cluster.harness.admit_by(second.admission.clone()).await;
+    second
+}
+
 /// The webhook outlives the operator, so no write is refused for the lack of one.
-async fn start(operator_namespace: Option<&str>) -> (Rig, Operator) {
+pub(crate) async fn start(operator_namespace: Option<&str>) -> (Rig, Operator) {
     let cluster = TestCluster::without_operator().await;
     let operator = operator(&cluster, "first");
     cluster.harness.admit_by(operator.admission.clone()).await;
@@ -45,11 +56,11 @@ async fn start(operator_namespace: Option<&str>) -> (Rig, Operator) {
     )
 }
 
-fn launch(service: &str, kind: &str, version: &str) -> LaunchRequest {
+pub(crate) fn launch(service: &str, kind: &str, version: &str) -> LaunchRequest {
     edited(request(service, version, &["a"]), "StatefulSet", kind)
 }
 
-async fn at_first_phase(rig: &Rig, service: &str, kind: &str) -> String {
+pub(crate) async fn at_first_phase(rig: &Rig, service: &str, kind: &str) -> String {
     rig.install(launch(service, kind, "v1")).await;
     let id = rig.launch(launch(service, kind, "v2")).await.id;
     rig.until_all(&id, PhaseReached).await.id
@@ -117,14 +128,7 @@ async fn every_kind_and_verb_is_blocked_until_an_operator_is_back() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(rig.events().await.iter().all(|it| it.kind != "target.unblocked"));
 
-    // The first one's webhook knows nothing of what has happened since.
-    let cluster = rig.cluster("a");
-    for kind in ["validating", "mutating"] {
-        let path = format!("/apis/admissionregistration.k8s.io/v1/{kind}webhookconfigurations");
-        send(&cluster.client, "DELETE", &path, &Value::Null).await.unwrap();
-    }
-    let second = operator(cluster, "second");
-    cluster.harness.admit_by(second.admission.clone()).await;
+    let _second = replace_operator(rig.cluster("a")).await;
     for (id, code) in &expected {
         rig.until_all(id, *code).await;
     }

@@ -10,7 +10,9 @@ use engine::quantity::Percent;
 use engine::reason::Reason;
 
 use super::rollback::{describe, moves};
-use super::{Edit, abort, approve, checks, pause, percent, resume, retry, retry_conflicts, undo};
+use super::{
+    Edit, abort, approve, checks, pause, percent, resume, retry, retry_conflicts, traffic, undo,
+};
 use crate::activity::RolloutActivity;
 use crate::facts::rollout::RolloutFacts;
 use crate::name::RolloutName;
@@ -80,7 +82,12 @@ pub fn offers(seen: &Sighting) -> Vec<Offer> {
     let offer = |action| {
         let press = Press { action, seen: "", percent: Percent::ALL, seed: 0, note: "" };
         let Proposal { writes, effect } = propose(seen, press, seen.silence.is_some()).ok()?;
-        let needs = writes.iter().map(PatchRequest::permission).collect();
+        let mut needs: Vec<_> = writes.iter().map(PatchRequest::permission).collect();
+        if let (RollBack, RolloutFacts::Steps(facts), Some(_)) =
+            (action, &seen.facts, &seen.silence)
+        {
+            needs.extend(traffic::needs(&seen.found, &facts.rollout));
+        }
         Some(Offer { action, seen: seen.token(action), effect, needs })
     };
     [Approve, Resume, Pause, Retry, SkipChecks, RollBack].into_iter().filter_map(offer).collect()

@@ -5,12 +5,30 @@ use api::batches::Rollout;
 use cluster::ownership;
 use cluster::traffic::{Change, Objects, Part, Router, Write};
 use cluster::workload::difference;
+use engine::front::rollout::ConditionKind;
 use engine::traffic::{DEFAULT_GRACE, Routing, Targets, TrafficStatus};
 use serde_json::{Value, json};
 
+use super::retry_conflicts;
 use crate::facts::steps::StepsFacts;
 use crate::find::FoundRollout;
+use crate::permission::Permission;
 use crate::{Session, VerbError};
+
+/// The permissions without which [`withdraw`] stops an abort.
+pub(super) fn needs(found: &FoundRollout, rollout: &Rollout) -> Vec<Permission> {
+    let Some(TrafficStatus { targets, .. }) = recorded(rollout) else { return Vec::new() };
+    let of_part = |(part, name): (Part, String)| {
+        let verbs: &'static [&'static str] = match part {
+            Part::Service | Part::HttpRoute => &["get", "patch"],
+            Part::CanaryIngress | Part::SecondCanaryIngress => &["get", "delete"],
+            Part::CanaryService | Part::Ingress => &["get"],
+        };
+        let (path, _) = place(found, part, &name);
+        verbs.iter().map(move |verb| Permission::of(verb, &path))
+    };
+    Part::all(&targets).flat_map(of_part).collect()
+}
 
 /// Takes the routes off the canary Service, gives the proxies time to follow, and unpins the stable Service: no
 /// operator would do that later. Only then may the new Pods go.
@@ -30,6 +48,7 @@ pub(super) async fn withdraw(
     });
     let closed = Routing { pin, canary: routing.canary, split: None };
     route(session, found, rollout, &targets, &closed).await?;
+    forget_share(session, found).await;
     // The operator may have recorded the end of a split without writing it.
     if routing.split.is_some() || closed.canary.is_some() {
         let asked = api::batches::traffic::read(rollout).ok().flatten();
@@ -45,6 +64,8 @@ pub(super) async fn withdraw(
 
 /// Deletes the canary Service after the workload's rollback. If that fails, the operator does it when it is back.
 pub(super) async fn clean_up(session: &Session, found: &FoundRollout) {
+    // A step without routing has a share too.
+    forget_share(session, found).await;
     let Ok(rollout) = serde_json::from_value::<Rollout>(found.raw.clone()) else { return };
     let Some(TrafficStatus { targets, .. }) = recorded(&rollout) else { return };
     if route(session, found, &rollout, &targets, &Routing::default()).await.is_ok() {
@@ -64,6 +85,30 @@ async fn record(session: &Session, found: &FoundRollout, traffic: &Value) {
     let _ = session.merge(&path, &body, &found.title()).await;
 }
 
+/// Removes the share and its divergence from the status: nobody is there to keep them true.
+async fn forget_share(session: &Session, found: &FoundRollout) {
+    let (path, title) = (&found.path(), &found.title());
+    let forget = || async move {
+        let live = session.get(path, title).await?;
+        let mut conditions = live["status"]["conditions"].as_array().cloned().unwrap_or_default();
+        conditions.retain(|it| it["type"] != ConditionKind::TrafficDiverged.name());
+        let body = json!({
+            "metadata": {"resourceVersion": live["metadata"]["resourceVersion"]},
+            "status": {"trafficShare": null, "conditions": conditions},
+        });
+        session.merge(&format!("{path}/status"), &body, title).await
+    };
+    if !found.raw["status"]["trafficShare"].is_null() {
+        let _ = retry_conflicts(forget).await;
+    }
+}
+
+/// An object's API path, and its name in errors.
+fn place(found: &FoundRollout, part: Part, name: &str) -> (String, String) {
+    let title = format!("{} {}/{name}", part.kind().to_lowercase(), found.namespace);
+    (format!("{}/{name}", part.collection(&found.namespace)), title)
+}
+
 async fn route(
     session: &Session,
     found: &FoundRollout,
@@ -71,13 +116,9 @@ async fn route(
     targets: &Targets,
     routing: &Routing,
 ) -> Result<(), VerbError> {
-    let place = |part: Part, name: &str| {
-        let title = format!("{} {}/{name}", part.kind().to_lowercase(), found.namespace);
-        (format!("{}/{name}", part.collection(&found.namespace)), title)
-    };
     let mut objects = Objects::new();
     for (part, name) in Part::all(targets) {
-        let (path, title) = place(part, &name);
+        let (path, title) = place(found, part, &name);
         match session.find(&path, &title).await {
             Err(VerbError::NotServed(_)) => {}
             read => objects.extend(read?.map(|object| (part, object))),
@@ -86,7 +127,7 @@ async fn route(
     for Write { part, name, change } in
         (Router { rollout, targets, objects: &objects }).writes(routing)
     {
-        let (path, title) = place(part, &name);
+        let (path, title) = place(found, part, &name);
         match change {
             // The canary Service is only kept; nothing is routed to it.
             Change::Create(_) => {}

@@ -29,6 +29,16 @@ async fn traffic_leaves_the_new_pods_a_grace_period_before_they_go() {
         &json!({"stableRevision": stable}),
     )
     .await;
+    let conditions = get(ROLLOUT).await["status"]["conditions"].take();
+    let mut diverged = conditions.as_array().unwrap().clone();
+    diverged.push(
+        json!({"type": "TrafficDiverged", "status": "True", "reason": "StableDown", "message": ""}),
+    );
+    let status = json!({"conditions": diverged, "trafficShare": {"updated": 100, "stable": 0}});
+    session
+        .merge(&format!("{ROLLOUT}/status"), &json!({"status": status}), "rollout")
+        .await
+        .unwrap();
     for (name, revision) in [("web", &stable), ("web-canary", &json!("new"))] {
         let metadata = json!({"name": name, "annotations": {"sluice.dev/canary-of": "web"}});
         let selector = json!({"app": "web", "controller-revision-hash": revision});
@@ -72,5 +82,7 @@ async fn traffic_leaves_the_new_pods_a_grace_period_before_they_go() {
         state().await,
         json!({"routed": false, "pin": null, "image": "web:v1", "canary": false})
     );
-    assert_eq!(get(ROLLOUT).await["status"].get("traffic"), None);
+    let status = get(ROLLOUT).await["status"].take();
+    assert_eq!((status.get("traffic"), status.get("trafficShare")), (None, None));
+    assert_eq!(status["conditions"], conditions);
 }

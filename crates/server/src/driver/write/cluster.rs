@@ -4,6 +4,7 @@ use bedrock::{ATTEMPT_ANNOTATION, ServiceKind, VERSION_ANNOTATIONS};
 use release::live::{ObjectKind, TEMPLATE_ANNOTATION, template_hash};
 use release::record::{ReleaseRecord, TargetRecord};
 use serde_json::{Value, json};
+use verbs::change::direct::DirectAbort;
 use verbs::find::{FoundRollout, find};
 use verbs::name::{NamedKind, RolloutName};
 use verbs::patch::PatchRequest;
@@ -59,7 +60,6 @@ impl<'a> TargetCluster<'a> {
     }
 
     /// Like [`Self::put`], with the hash of the Pod template in the workload's spec at `pointer`.
-    /// Only a dry run can tell what defaults and webhooks will make of the template.
     pub(super) async fn put_template(
         &self,
         kind: ObjectKind,
@@ -67,10 +67,30 @@ impl<'a> TargetCluster<'a> {
         mut desired: Value,
         pointer: &str,
     ) -> Result<Value, WriteFailure> {
-        let stored = self.put_through(&self.session.dry_run(), kind, live, &desired).await?;
-        let template = stored.pointer(pointer).map_or(&Value::Null, |spec| &spec["template"]);
-        desired["metadata"]["annotations"][TEMPLATE_ANNOTATION] = template_hash(template).into();
+        let hash = self.stored_template(kind, live, &desired, pointer).await?;
+        desired["metadata"]["annotations"][TEMPLATE_ANNOTATION] = hash.into();
         self.put(kind, live, &desired).await
+    }
+
+    /// That hash. Only a dry run can tell what defaults and webhooks will make of the template.
+    pub(super) async fn stored_template(
+        &self,
+        kind: ObjectKind,
+        live: Option<&Value>,
+        desired: &Value,
+        pointer: &str,
+    ) -> Result<String, WriteFailure> {
+        let stored = self.put_through(&self.session.dry_run(), kind, live, desired).await?;
+        Ok(template_hash(stored.pointer(pointer).map_or(&Value::Null, |spec| &spec["template"])))
+    }
+
+    /// `None` if the Deployment has no release to abort, or the server may not read its revisions.
+    pub(super) async fn plan_abort(&self) -> Result<Option<DirectAbort>, WriteFailure> {
+        let found = self.find_rollout(ServiceKind::Deployment).await?;
+        match DirectAbort::plan(&self.session, found).await {
+            Err(VerbError::Forbidden(_)) => Ok(None),
+            planned => Ok(planned?),
+        }
     }
 
     async fn put_through(

@@ -4,10 +4,12 @@ use api::batches::names::WORKLOAD_TYPE;
 use api::slack;
 use bedrock::{IDENTITY_ANNOTATION, Objects, ServiceKind};
 use release::decide::steps::{self, NextStep};
-use release::live::{AnyRollout, LiveObject, LiveRollout, LiveSurge, LiveWorkload, ObjectKind};
+use release::live::{
+    AnyRollout, LiveObject, LiveRollout, LiveSurge, LiveWorkload, ObjectKind, template_hash,
+};
 use release::record::{Attempt, WriteReceipt};
 use serde_json::{Value, json};
-use verbs::patch;
+use verbs::{VerbError, patch};
 
 use super::{Found, Job, WriteFailure, Writer, receipt};
 
@@ -61,30 +63,60 @@ async fn write_deployment(
     desired: Objects,
 ) -> Result<LiveWorkload, WriteFailure> {
     let Objects { rollout: mut plan, deployment, .. } = desired;
-    let mut desired = deployment.ok_or(WriteFailure::NoDeployment)?;
-    if let Some(live) = &found.workload {
-        if !job.target.rolling_back {
-            // New steps must not move the version that is being replaced.
-            plan["spec"]["strategy"]["paused"] = json!(LiveWorkload::read(live).is_held);
-            plan["metadata"]["annotations"][IDENTITY_ANNOTATION] = json!("");
-            let written =
-                job.cluster.put(ObjectKind::Rollout, found.rollout.as_ref(), &plan).await?;
-            let rollout = LiveRollout::read(&written);
-            check_managed(&rollout)?;
-            if !steps::holds_changes(&rollout)
-                || live["metadata"]["labels"][WORKLOAD_TYPE].is_null()
-            {
-                return Err(WriteFailure::NotYet);
-            }
-        }
-        keep(&mut desired["spec"], &live["spec"], &["replicas", "paused"]);
-        // During a release the webhook puts a new strategy aside, and keeps its hold.
-        let strategy = LiveSurge::read(live).and_then(|it| it.strategy(&desired));
-        desired["spec"]["strategy"] = strategy.unwrap_or_else(|| live["spec"]["strategy"].clone());
-    }
+    let desired = deployment.ok_or(WriteFailure::NoDeployment)?;
     let (live, spec) = (found.workload.as_ref(), RolloutWriter::WORKLOAD_SPEC);
-    let written = job.cluster.put_template(ObjectKind::Deployment, live, desired, spec).await?;
+    if let Some(live) = live.filter(|_| !job.target.rolling_back) {
+        // New steps must not move the version that is being replaced.
+        plan["spec"]["strategy"]["paused"] = json!(LiveWorkload::read(live).is_held);
+        plan["metadata"]["annotations"][IDENTITY_ANNOTATION] = json!("");
+        let written = job.cluster.put(ObjectKind::Rollout, found.rollout.as_ref(), &plan).await?;
+        let rollout = LiveRollout::read(&written);
+        check_managed(&rollout)?;
+        if !steps::holds_changes(&rollout) || live["metadata"]["labels"][WORKLOAD_TYPE].is_null() {
+            return Err(WriteFailure::NotYet);
+        }
+    }
+    let update = live.map_or_else(|| desired.clone(), |live| replacing(live, &desired));
+    let written = job.cluster.put_template(ObjectKind::Deployment, live, update, spec).await;
+    let written = match (written, live.filter(|_| job.target.rolling_back)) {
+        (Err(down @ WriteFailure::Cluster(VerbError::WebhookDown { .. })), Some(live)) => {
+            Box::pin(abort(job, live, &desired)).await?.ok_or(down)?
+        }
+        (written, _) => written?,
+    };
     Ok(LiveWorkload::read(&written))
+}
+
+/// Rolls back without the operator, as `sluice abort` does. `None` unless `desired` has the stable template: any
+/// other would reach all Pods without steps.
+async fn abort(
+    job: &Job<'_>,
+    live: &Value,
+    desired: &Value,
+) -> Result<Option<Value>, WriteFailure> {
+    let Some(abort) = job.cluster.plan_abort().await? else { return Ok(None) };
+    let (kind, spec) = (ObjectKind::Deployment, RolloutWriter::WORKLOAD_SPEC);
+    let handed_back = &abort.workload;
+    // Only `live` is known to be the release's to replace.
+    if handed_back["metadata"]["resourceVersion"] != live["metadata"]["resourceVersion"] {
+        return Err(WriteFailure::NotYet);
+    }
+    let update = replacing(handed_back, desired);
+    let template = job.cluster.stored_template(kind, Some(handed_back), &update, spec).await?;
+    if template != template_hash(&handed_back["spec"]["template"]) {
+        return Ok(None);
+    }
+    abort.around(job.cluster.put_template(kind, Some(handed_back), update, spec)).await.map(Some)
+}
+
+/// `desired`, with what it must keep of the Deployment that it replaces.
+fn replacing(live: &Value, desired: &Value) -> Value {
+    let mut desired = desired.clone();
+    keep(&mut desired["spec"], &live["spec"], &["replicas", "paused"]);
+    // During a release the webhook puts a new strategy aside, and keeps its hold.
+    let strategy = LiveSurge::read(live).and_then(|it| it.strategy(&desired));
+    desired["spec"]["strategy"] = strategy.unwrap_or_else(|| live["spec"]["strategy"].clone());
+    desired
 }
 
 /// Gives the Rollout the attempt.

@@ -5,6 +5,7 @@ mod checks;
 mod list;
 mod permissions;
 mod pods;
+mod without_operator;
 
 use std::time::Duration;
 

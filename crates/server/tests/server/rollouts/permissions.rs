@@ -15,9 +15,9 @@ use serde_json::{Value, json};
 use super::{App, offer, watch};
 use crate::harness::{Interference, Rig, TestCluster, caller, eventually, is_review};
 
-const FOR_RELEASES: &str =
+pub(super) const FOR_RELEASES: &str =
     include_str!("../../../../../deploy/chart/sluice/templates/api/rbac.yaml");
-const FOR_ROLLOUTS: &str =
+pub(super) const FOR_ROLLOUTS: &str =
     include_str!("../../../../../deploy/chart/sluice/templates/api/rbac-rollouts.yaml");
 
 /// The group, resource and verb of a request in a namespace.
@@ -37,16 +37,20 @@ fn asked(request: &Request) -> Option<[String; 3]> {
     Some([group.to_owned(), resource, verb.to_owned()])
 }
 
-fn rules(template: &str) -> Vec<Value> {
+pub(super) fn rules(template: &str) -> Vec<Value> {
     let lines = template.lines().filter(|it| it.starts_with("- {apiGroups"));
     lines.map(|it| serde_saphyr::from_str(&it[2..]).unwrap()).collect()
 }
 
 /// Gives the user `reader` what the chart grants by default, and these rules.
 pub(crate) async fn grant_reading(cluster: &TestCluster, more: &[Value]) {
-    let (group, app) = ("rbac.authorization.k8s.io", App::web(cluster));
     let by_default = FOR_ROLLOUTS.split_once("{{- if .Values.api.readLogs }}").unwrap().0;
-    let rules = [rules(by_default).as_slice(), more].concat();
+    grant(cluster, [rules(by_default).as_slice(), more].concat()).await;
+}
+
+/// Sends the server's requests as the user `reader`, who has only these rules.
+pub(super) async fn grant(cluster: &TestCluster, rules: Vec<Value>) {
+    let (group, app) = ("rbac.authorization.k8s.io", App::web(cluster));
     let role = json!({"kind": "ClusterRole", "rules": rules});
     let binding = json!({"kind": "ClusterRoleBinding",
         "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": "reader"},

@@ -34,6 +34,15 @@ rules:
 - {apiGroups: [rollouts.kruise.io], resources: [rollouts, rollouts/status], verbs: [patch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [patch]}
 - {apiGroups: [apps.kruise.io], resources: [clonesets, statefulsets, daemonsets], verbs: [patch]}
+{{- /* The rest is for a rollback while the operator is down. */}}
+- {apiGroups: [apps], resources: [deployments], verbs: [delete]}
+- {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
+- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, patch]}
+{{- if (.Values.trafficRouting).enabled }}
+- {apiGroups: [""], resources: [services], verbs: [get, patch, delete]}
+- {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, delete]}
+- {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [get, patch]}
+{{- end }}
 {{- end }}
 {{- range $namespace := prepend $named .Values.api.namespace | toStrings | uniq }}
 ---
