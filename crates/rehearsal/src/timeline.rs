@@ -94,12 +94,11 @@ impl Timeline {
             self.note(at, EventKind::Domain, format!("it is the turn of {domain}"));
             self.domain.clone_from(&status.domain);
         }
-        if status.traffic != self.share {
-            for news in status.traffic.news(&self.share) {
-                self.note(at, EventKind::Traffic, news);
-            }
+        if status.traffic.percent != self.share.percent {
             self.traffic.push((at, status.traffic.percent));
-            self.share.clone_from(&status.traffic);
+        }
+        for row in self.share.advance(&status.traffic) {
+            self.note(at, EventKind::Traffic, row);
         }
         self.hold(at, status.hold.as_ref());
     }

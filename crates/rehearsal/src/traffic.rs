@@ -12,6 +12,8 @@ pub(crate) struct Traffic {
     pub(crate) percent: Option<u8>,
     /// The same in words, while routes split the requests. Otherwise it changes with every Pod.
     split: Option<String>,
+    /// The routes are being written, so the share is still that of the routing before.
+    is_pending: bool,
     warnings: Vec<TrafficWarning>,
 }
 
@@ -31,23 +33,27 @@ impl Traffic {
                 Some(RoutingPending | StaleRouteStatus | UnknownIngressController)
             )
         });
+        let recorded = rollout.status.as_ref().and_then(|it| it.traffic.as_ref());
         Self {
+            is_pending: recorded.is_some_and(|it| it.applied_time.is_none()),
             percent: share.as_ref().map(|it| it.weight.unwrap_or(0)),
             split: status.split.and(share).map(|it| format!("traffic to the new Pods: {it}")),
             warnings,
         }
     }
 
-    /// The rows for what has changed.
-    pub(crate) fn news(&self, before: &Self) -> Vec<String> {
-        let split = self.split.as_deref().unwrap_or("the traffic is no longer split");
-        let split = (self.split != before.split).then(|| split.to_owned());
-        let is_new =
-            |it: &&TrafficWarning| before.warnings.iter().all(|old| old.reason != it.reason);
-        let warnings = self.warnings.iter().filter(is_new);
-        split
-            .into_iter()
-            .chain(warnings.map(|it| format!("{}: {}", it.reason, it.message)))
-            .collect()
+    /// Takes in a later moment, and returns the rows for what has changed.
+    pub(crate) fn advance(&mut self, to: &Self) -> Vec<String> {
+        let mut rows = Vec::new();
+        if !to.is_pending && to.split != self.split {
+            rows.push(to.split.as_deref().unwrap_or("the traffic is no longer split").to_owned());
+            self.split.clone_from(&to.split);
+        }
+        let is_new = |it: &&TrafficWarning| self.warnings.iter().all(|old| old.reason != it.reason);
+        rows.extend(
+            to.warnings.iter().filter(is_new).map(|it| format!("{}: {}", it.reason, it.message)),
+        );
+        *self = Self { split: self.split.take(), ..to.clone() };
+        rows
     }
 }

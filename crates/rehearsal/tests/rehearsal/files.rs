@@ -55,6 +55,7 @@ fn a_step_that_leaves_no_old_pod_shows_that_the_new_one_gets_every_request() {
                 json!([{"replicas": 1, "traffic": "5%"}, {"replicas": "100%"}]);
         }
     }
+    objects.reverse();
     let timeline = play(&objects, exact()).timeline;
     assert!(timeline.iter().any(|it| it.what.starts_with("TooFewStablePods: ")), "{timeline:#?}");
     let shows = |percent| timeline.iter().any(|it| it.traffic == Some(percent));

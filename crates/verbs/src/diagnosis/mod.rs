@@ -226,6 +226,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     if all.paused && all.blocked.is_some() {
         next.advance("resume", "resume");
     }
+    next.traffic_warnings(&facts.rollout, all);
     let next = next.finish();
     match all.state {
         // No command helps here, so the remedy is in words.

@@ -12,16 +12,10 @@ use crate::view::steps::StepsSummary;
 use crate::view::{self, Blocked};
 
 impl NextSteps<'_> {
-    /// For a block, a divergence and each warning. `object` is the Rollout for kubectl.
+    /// The ways out of a block by Services or routes. `object` is the Rollout for kubectl.
     pub(super) fn traffic(&mut self, object: &str, rollout: &Rollout, all: &StepsSummary) {
-        let recorded = rollout.status.as_ref().and_then(|it| it.traffic.as_ref());
-        let targets = recorded.map(|it| TrafficStatus::from(it).targets);
-        let Some(targets) = targets.or_else(|| Some(traffic::read(rollout).ok()??.targets)) else {
-            return;
-        };
         let blocked = all.blocked.as_ref().and_then(Blocked::known_reason);
-        let warned = all.warnings.iter().filter_map(|it| Reason::of(&it.reason));
-        for reason in blocked.into_iter().chain(warned) {
+        if let Some((reason, targets)) = blocked.zip(targets(rollout)) {
             self.look_into(reason, &targets);
         }
         // The webhook refuses that during a release.
@@ -29,6 +23,14 @@ impl NextSteps<'_> {
             && matches!(blocked, Some(Reason::TrafficTargetNotFound | Reason::CannotRoute))
         {
             self.kubectl("correct trafficRoutings, if the mistake is there", &["edit", object]);
+        }
+    }
+
+    /// Where to read more about a divergence and each warning.
+    pub(super) fn traffic_warnings(&mut self, rollout: &Rollout, all: &StepsSummary) {
+        let Some(targets) = targets(rollout) else { return };
+        for reason in all.warnings.iter().filter_map(|it| Reason::of(&it.reason)) {
+            self.look_into(reason, &targets);
         }
     }
 
@@ -87,4 +89,11 @@ impl NextSteps<'_> {
         };
         self.push(why, command);
     }
+}
+
+/// The objects that the release has changed, or else those of the spec.
+fn targets(rollout: &Rollout) -> Option<Targets> {
+    let recorded = rollout.status.as_ref().and_then(|it| it.traffic.as_ref());
+    let targets = recorded.map(|it| TrafficStatus::from(it).targets);
+    targets.or_else(|| Some(traffic::read(rollout).ok()??.targets))
 }

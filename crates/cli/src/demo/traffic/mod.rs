@@ -94,7 +94,9 @@ impl DemoView for Routed {
     }
 
     fn sentence(&self, paint: Paint) -> String {
-        format!("{}\n         {}", self.0.sentence(paint), self.1)
+        let share = self.0.summary.traffic.as_ref();
+        let reported = share.map(|it| format!("; Sluice reports {it} for v2")).unwrap_or_default();
+        format!("{}\n         {}{reported}", self.0.sentence(paint), self.1)
     }
 
     fn reason(&self) -> &str {

@@ -142,7 +142,13 @@ async fn the_page_has_the_style_and_the_traffic() {
     upgrade(&cluster, "web", "v2").await;
     let site = dashboard(&cluster, CONTEXT, URL).await;
     let html = page_with(&site, WEB, "Waits for approval at step 1 of 1").await;
-    for text in ["<dd>blue-green</dd>", "<dd>to the new Pods: 10%</dd>", "2 Pods, traffic: 10%"] {
+    // The cluster has no IngressClass.
+    for text in [
+        "<dd>blue-green</dd>",
+        "<dd>to the new Pods: 10% (unverified)</dd>",
+        "UnknownIngressController",
+        "2 Pods, traffic: 10%",
+    ] {
         assert!(html.contains(text), "{text} in {html}");
     }
     page_with(&site, "/rollouts", "step 1/1, 10% traffic").await;
